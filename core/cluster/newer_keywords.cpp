@@ -65,6 +65,9 @@ std::string watch_keyword(const configuration& wanted) {
         if (package.resource_check_interval != resource_check_interval_default)
             return "package " + package.name + " has a resource_check_interval";
         if (package.resource_restart != 0u) return "package " + package.name + " has a resource_restart";
+        for (const auto& service : package.services)
+            if (service.probes != service_probes{})
+                return "service " + service.name + " has a service_ready_cmd or a service_check keyword";
     }
     return {};
 }

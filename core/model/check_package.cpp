@@ -145,12 +145,38 @@ void check_scripted(const package_config& package, const service_config& service
                 "has no effect without service_cmd: the script says it, with cmrunserv -r");
 }
 
+void check_probes(const service_config& service, problems& found) {
+    const auto& probes = service.probes;
+    auto command = [&](const char* keyword, const std::string& text) {
+        if (text.empty()) return;
+        auto where = position(service.lines, keyword, service.where);
+        if (service.by_script()) {
+            add_error(found, where, keyword, "service " + service.name + " has no service_cmd",
+                      "a service_cmd line: a service that cmrunserv starts is not asked");
+        } else if (text.front() != '/') {
+            add_warning(found, where, keyword,
+                        "the command does not start with an absolute path, and it gets no PATH of yours");
+        }
+    };
+    command("service_ready_cmd", probes.ready_command);
+    command("service_check_cmd", probes.check_command);
+    if (!probes.check_command.empty()) return;
+    auto unused = [&](const char* keyword) {
+        if (auto line = service.lines.find(keyword); line != service.lines.end())
+            add_warning(found, line->second, keyword, "has no effect without service_check_cmd");
+    };
+    unused("service_check_interval");
+    if (probes.ready_command.empty()) unused("service_check_timeout");
+    unused("service_check_tries");
+}
+
 void check_service(const package_config& package, const service_config& service, problems& found) {
     if (service.halt_timeout.count() == 0 && service.lines.contains("service_halt_timeout")) {
         add_warning(found, position(service.lines, "service_halt_timeout", service.where), "service_halt_timeout",
                     "0 is no time to end: each halt and each move kills service " + service.name +
                         " (SIGKILL), and a database has to recover when it starts again");
     }
+    check_probes(service, found);
     if (service.by_script()) return check_scripted(package, service, found);
     if (service.command.front() != '/') {
         add_warning(found, position(service.lines, "service_cmd", service.where), "service_cmd",

@@ -14,6 +14,16 @@
 
 namespace mainstay {
 
+// How a service is asked whether it answers. An empty command is not run.
+struct service_probes {
+    std::string ready_command;  // after each start, until it ends with 0
+    std::string check_command;  // from then on
+    duration interval{10'000'000};
+    duration timeout{30'000'000};  // for one run of either command
+    std::uint32_t tries = 3;       // so many failed checks in a row end the service
+    bool operator==(const service_probes&) const = default;
+};
+
 struct service_config {
     std::string name;
     std::string command;  // empty: the package's script starts it with cmrunserv
@@ -23,6 +33,7 @@ struct service_config {
     duration halt_timeout{60'000'000};  // between SIGTERM and SIGKILL: a database writes out what it has
     // After so long without a failure the restarts are forgotten; nullopt = never (Serviceguard).
     std::optional<duration> restart_heal;
+    service_probes probes;
     source_position where;
     keyword_lines lines;
 

@@ -231,6 +231,22 @@ constexpr std::array package_table{
             [](builder& b, const statement& s) {
                 b.time(s, bare_number::seconds, duration{0}, limits::script_timeout_max, b.service().halt_timeout);
             }},
+    keyword{"service_ready_cmd", sec::service, false, false,
+            [](builder& b, const statement& s) { b.text(s, b.service().probes.ready_command); }},
+    keyword{"service_check_cmd", sec::service, false, false,
+            [](builder& b, const statement& s) { b.text(s, b.service().probes.check_command); }},
+    keyword{"service_check_interval", sec::service, false, false,
+            [](builder& b, const statement& s) {
+                b.time(s, bare_number::seconds, duration{100'000}, limits::script_timeout_max,
+                       b.service().probes.interval);
+            }},
+    keyword{"service_check_timeout", sec::service, false, false,
+            [](builder& b, const statement& s) {
+                b.time(s, bare_number::seconds, duration{1'000'000}, limits::script_timeout_max,
+                       b.service().probes.timeout);
+            }},
+    keyword{"service_check_tries", sec::service, false, false,
+            [](builder& b, const statement& s) { b.count(s, 1, 1000, b.service().probes.tries); }},
 };
 
 }  // namespace

@@ -18,6 +18,7 @@ std::vector<service_config> same_processes(std::vector<service_config> to, const
         to[i].restart_heal = from[i].restart_heal;
         to[i].fail_fast = from[i].fail_fast;
         to[i].halt_timeout = from[i].halt_timeout;
+        to[i].probes = from[i].probes;
     }
     return to;
 }

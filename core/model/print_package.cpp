@@ -15,6 +15,16 @@ std::string restarts_text(const std::optional<std::uint32_t>& most) {
     return !most ? "unlimited" : *most == 0 ? "none" : std::to_string(*most);
 }
 
+// Defaults are left out: older versions do not know these keywords.
+void print_probes(page& out, const service_probes& probes) {
+    const service_probes usual;
+    out.whole("service_ready_cmd", probes.ready_command);
+    out.whole("service_check_cmd", probes.check_command);
+    if (probes.interval != usual.interval) out.time("service_check_interval", probes.interval);
+    if (probes.timeout != usual.timeout) out.time("service_check_timeout", probes.timeout);
+    if (probes.tries != usual.tries) out.line("service_check_tries", std::to_string(probes.tries));
+}
+
 void print_service(page& out, const service_config& service) {
     out.gap();
     out.word("service_name", service.name);
@@ -24,6 +34,7 @@ void print_service(page& out, const service_config& service) {
     if (service.restart_heal) out.time("service_restart_heal_time", *service.restart_heal);
     out.line("service_fail_fast_enabled", service.fail_fast ? "yes" : "no");
     out.time("service_halt_timeout", service.halt_timeout);
+    print_probes(out, service.probes);
 }
 
 void print_policies(page& out, const package_config& package) {

@@ -76,10 +76,15 @@ public:
 private:
     void service(const package_config& package, const service_config& item) {
         auto before = out_.size();
-        add(program_of(item.command), "service_cmd", position(item.lines, "service_cmd", item.where), false);
+        auto command = [&](const std::string& text, const char* keyword) {
+            add(program_of(text), keyword, position(item.lines, keyword, item.where), false);
+        };
+        command(item.command, "service_cmd");
+        command(item.probes.ready_command, "service_ready_cmd");
+        command(item.probes.check_command, "service_check_cmd");
         bool bare = package.run_script.empty() && package.external_scripts.empty() &&
                     package.external_pre_scripts.empty() && package.resources.empty() && package.filesystems.empty();
-        if (out_.size() > before) out_.back().alone = bare;
+        for (auto i = before; i < out_.size(); ++i) out_[i].alone = bare;
     }
 
     // A logical volume of the package is there while its group is active; a pre-script may bring any other.
@@ -149,7 +154,7 @@ std::string wrong_text(const program_seen& seen) {
 }
 
 std::string remedy(const program_seen& seen, const named_program& program, const std::vector<std::string>& good) {
-    bool one = program.keyword == "service_cmd";
+    bool one = program.keyword.starts_with("service_");
     switch (seen.what) {
         case program_seen::kind::missing:
             if (program.keyword == "fs_name") return ": the package could not start there";

@@ -54,6 +54,7 @@ TEST_CASE("where it runs, and what its failure means, changes at once") {
     CHECK(down_for([](auto& p) { p.halt_script_timeout = duration{1}; }).empty());
     CHECK(down_for([](auto& p) { p.services[0].restart_max = 3; }).empty());
     CHECK(down_for([](auto& p) { p.services[1].fail_fast = true; }).empty());
+    CHECK(down_for([](auto& p) { p.services[1].probes = {"/p/ready", "/p/check"}; }).empty());
     CHECK(down_for([](auto& p) { p.services[1].halt_timeout = duration{3'000'000}; }).empty());
     CHECK(down_for([](auto& p) { p.filesystems[0].umount_options = "-f"; }).empty());
     CHECK(down_for([](auto& p) { p.storage.deactivation_retries = 2; }).empty());

@@ -141,6 +141,7 @@ configuration full() {
     service.fail_fast = true;
     service.restart_heal = duration{60'000'000};
     service.halt_timeout = duration{5'000'000};
+    service.probes = {"/opt/ready 'a # b'", "/opt/check -q", duration{500'000}, duration{7'000'000}, 5};
     service_config other;
     other.name = "other";
     other.command = "/bin/other";
@@ -176,6 +177,7 @@ TEST_CASE("canonical text carries everything") {
     CHECK(web.addresses.at(1).subnet == "10.0.0.0/24");
     CHECK_FALSE(web.services.at(0).restart_max);
     CHECK(web.services.at(0).command == "\"/opt/x\" -c 'a # b' \"y\"");
+    CHECK(web.services.at(0).probes == full().packages.at(0).services.at(0).probes);
     CHECK(web.services.at(1).restart_max == 3U);
     CHECK(web.node_fail_fast);
     CHECK(web.priority == 17U);
