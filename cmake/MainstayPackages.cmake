@@ -36,6 +36,7 @@ endif()
 
 set(CPACK_DEBIAN_NODE_PACKAGE_NAME mainstay)
 set(CPACK_DEBIAN_NODE_PACKAGE_SECTION admin)
+set(CPACK_DEBIAN_NODE_PACKAGE_DEPENDS ipmitool)
 set(CPACK_DEBIAN_NODE_PACKAGE_RECOMMENDS iputils-arping)
 set(CPACK_COMPONENT_NODE_DESCRIPTION "high-availability cluster: packages fail over once and only once
 A few machines watch each other over redundant heartbeat links. When one fails

@@ -11,11 +11,15 @@ namespace {
 
 std::vector<new_instance> named_instances(const host_setup& setup, const configuration& config) {
     std::vector<new_instance> out;
-    auto nodes = config.cluster.nodes;
+    std::vector<node_config> nodes;
     auto add = [&](const plugin_instance& from, const std::string& name, const char* keyword) {
         if (!from.plugin.empty()) out.push_back({config_of_instance(setup, from, name, nodes), from.where, keyword});
     };
-    for (const auto& item : config.cluster.stonith) add(item, item.name, "stonith_plugin");
+    for (const auto& item : config.cluster.stonith) {
+        nodes = switched_by(item, config.cluster.nodes);
+        add(item, item.name, "stonith_plugin");
+    }
+    nodes = config.cluster.nodes;
     for (const auto& item : config.cluster.arbitrators) add(item, item.name, "arbitrator_plugin");
     for (const auto& item : config.cluster.event_sources) add(item, item.name, "event_plugin");
     for (const auto& item : config.cluster.notifiers) add(item, item.name, "notifier_plugin");
@@ -53,6 +57,13 @@ plugin_instance address_instance(const package_address& item) {
     out.plugin = address_plugin;
     out.params = {{"address", item.address, {}}, {"subnet", item.subnet, {}}};
     return out;
+}
+
+std::vector<node_config> switched_by(const plugin_instance& device, std::vector<node_config> nodes) {
+    const auto& named = device.nodes;
+    if (!named.empty())
+        std::erase_if(nodes, [&](const auto& node) { return std::count(named.begin(), named.end(), node.name) == 0; });
+    return nodes;
 }
 
 plugin::instance_config config_of_instance(const host_setup& setup, const plugin_instance& from,

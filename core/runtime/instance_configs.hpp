@@ -18,6 +18,9 @@ struct host_setup {
     std::string log_dir;
 };
 
+// The nodes that a fencing device switches. It gets the values of no other node, not even those of the own one.
+[[nodiscard]] std::vector<node_config> switched_by(const plugin_instance& device, std::vector<node_config> nodes);
+
 // `nodes`: whose values it is given; its own node's always.
 [[nodiscard]] plugin::instance_config config_of_instance(const host_setup& setup, const plugin_instance& from,
                                                          const std::string& name,

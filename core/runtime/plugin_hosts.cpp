@@ -99,10 +99,9 @@ void plugin_hosts::configure(const configuration& config) {
     auto add = [&](const plugin_instance& from, const std::string& name) {
         wanted[name] = config_of_instance(setup_, from, name, nodes);
     };
-    for (const auto& item : config.cluster.stonith) {
-        add(item, item.name);
-        add(item, probe_of(item.name));
-    }
+    for (const auto& item : config.cluster.stonith)
+        for (const auto& name : {item.name, probe_of(item.name)})
+            wanted[name] = config_of_instance(setup_, item, name, switched_by(item, nodes));
     for (const auto& item : config.cluster.arbitrators) add(item, item.name);
     for (const auto& item : config.cluster.event_sources) add(item, item.name);
     for (const auto& item : config.cluster.notifiers) add(item, item.name);

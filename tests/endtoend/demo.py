@@ -44,11 +44,12 @@ def web_package(lab):
 
 
 def example_cluster():
-    """examples/three-node, with the lab's power switch as its fencing command."""
+    """examples/three-node, with the lab's power switch in the place of its BMCs."""
     with open(f"{ROOT}/examples/three-node/cluster.conf") as f:
-        text, count = re.subn(r"(stonith_param +command) \S+", rf"\1 {PROGRAMS}/power", f.read())
+        text, count = re.subn(r"stonith-ipmi\n( +stonith_(node_)?param .*\n)+",
+                              f"stonith-exec\n  stonith_param command {PROGRAMS}/power %n %a\n", f.read())
     if count != 1:
-        raise LabError("examples/three-node/cluster.conf names no fencing command")
+        raise LabError("examples/three-node/cluster.conf names no BMCs")
     return text
 
 

@@ -7,7 +7,8 @@ add_executable(mainstay_plugins_test
   arbitrator_disk.cpp arbitrator_server.cpp
   ${PROJECT_SOURCE_DIR}/plugins/heartbeat-serial/frame.cpp
   ${PROJECT_SOURCE_DIR}/resources/lvm/mapped.cpp ${PROJECT_SOURCE_DIR}/resources/lvm/owner.cpp
-  ${PROJECT_SOURCE_DIR}/resources/lvm/tools.cpp)
+  ${PROJECT_SOURCE_DIR}/resources/lvm/tools.cpp
+  stonith_ipmi.cpp)
 target_include_directories(mainstay_plugins_test PRIVATE ${PROJECT_SOURCE_DIR}/resources)
 target_link_libraries(mainstay_plugins_test PRIVATE mainstay_plugin mainstay_arbitrator mainstay_plugin_kit mainstay_test_options
   Threads::Threads)

@@ -74,3 +74,11 @@ TEST_CASE("a plugin that crashes or takes too long costs nobody else his answer"
     CHECK(trials->at(1).refused.empty());
     CHECK(trials->at(1).silent.starts_with("crashes when it is asked for a status"));
 }
+
+TEST_CASE("a fencing device is given only the nodes that it switches") {
+    const std::string bmc =
+        "stonith_name bmc\n stonith_plugin stonith-ipmi\n stonith_param user admin\n"
+        " stonith_param password_file /nowhere\n stonith_param host 127.0.0.1\n";
+    CHECK(has_errors(tried(with_device(bmc))));
+    CHECK_FALSE(has_errors(tried(with_device(bmc + " stonith_node n2\n"))));
+}

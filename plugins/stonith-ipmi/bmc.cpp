@@ -1,0 +1,113 @@
+#include "bmc.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+
+#include "common/text.hpp"
+#include "common/unique_fd.hpp"
+
+namespace mainstay::ipmi {
+
+namespace {
+
+constexpr std::size_t password_max = 20;  // the limit of IPMI 2.0
+
+// Words of `ipmitool -v`.
+constexpr std::string_view no_session = "Unable to establish IPMI";
+constexpr std::string_view no_answer = "Get Auth Capabilities error";
+constexpr std::string_view wrong_password = "HMAC is invalid";
+constexpr std::string_view wrong_user = "unauthorized name";
+
+bool says(const kit::command_end& end, std::string_view words) { return end.output.find(words) != std::string::npos; }
+
+// A wrong password is not tried a second time: BMCs lock an account after a few failed logins.
+bool another_cipher_may_help(const kit::command_end& end) {
+    return says(end, no_session) && !says(end, no_answer) && !says(end, wrong_password) && !says(end, wrong_user);
+}
+
+std::string find_ipmitool() {
+    for (const char* path : {"/usr/local/bin/ipmitool", "/usr/bin/ipmitool"})
+        if (::access(path, X_OK) == 0) return path;
+    return {};
+}
+
+std::string password_problem(const std::string& path) {
+    const kit::unique_fd file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+    struct stat info {};
+    if (!file || ::fstat(file.get(), &info) != 0)
+        return path + ": " + kit::error_text(errno) + ". Write the BMC's password into it, with mode 0600";
+    if (!S_ISREG(info.st_mode)) return path + " is not a regular file. Name one in password_file";
+    if (info.st_uid != 0) return path + " does not belong to root: chown root " + path;
+    if ((info.st_mode & 077U) != 0) return path + " is open to other users: chmod 600 " + path;
+    std::array<char, password_max + 2> text{};
+    auto length = ::read(file.get(), text.data(), text.size() - 1) > 0 ? std::strcspn(text.data(), "\r\n") : 0;
+    ::explicit_bzero(text.data(), text.size());
+    if (length == 0 || length > password_max)
+        return path + ": the first line has to be the BMC's password, 1 to 20 characters";
+    return {};
+}
+
+}  // namespace
+
+// ipmitool could ask the BMC for its ciphers. But it waits for seconds when a BMC does not know that question.
+bmc::bmc(sdk::node node) : node_(std::move(node)), ciphers_{"17", "3"} {
+    if (node_.params.has("cipher")) ciphers_ = {node_.params.text("cipher")};
+}
+
+std::string bmc::title() const { return "the BMC of " + node_.name + " (" + node_.params.text("host") + ")"; }
+
+std::string bmc::silent(const std::string& why) const {
+    return title() + " does not answer on UDP port " + node_.params.text("port") + ": " + why +
+           ". Check its address, its cable, and that IPMI over LAN is enabled";
+}
+
+std::string bmc::obstacle(clock::time_point deadline) const {
+    if (find_ipmitool().empty()) return "ipmitool is not installed: apt install ipmitool";
+    if (auto problem = password_problem(node_.params.text("password_file")); !problem.empty()) return problem;
+    auto why = knock(node_.params.text("host"), node_.params.text("port"), deadline);
+    return why.empty() ? why : silent(why);
+}
+
+bmc::reply bmc::power(const std::string& action, clock::time_point deadline) {
+    auto end = run(action, deadline);
+    if (ciphers_.size() > 1 && another_cipher_may_help(end)) {
+        std::swap(ciphers_.front(), ciphers_.back());
+        end = run(action, deadline);
+    }
+    return {end.output, end.exited_with(0) ? std::string() : explain(end), says(end, no_session)};
+}
+
+kit::command_end bmc::run(const std::string& action, clock::time_point deadline) const {
+    // Only -v tells why a login has failed. A lost datagram is sent again after a second.
+    std::vector<std::string> argv{find_ipmitool(), "-v", "-I", "lanplus", "-N", "1", "-R", "2", "-C", ciphers_.front()};
+    constexpr std::array options{std::pair{"-H", "host"}, std::pair{"-p", "port"}, std::pair{"-U", "user"},
+                                 std::pair{"-f", "password_file"}, std::pair{"-L", "privilege"}};
+    for (const auto& [option, name] : options) argv.insert(argv.end(), {option, node_.params.text(name)});
+    argv.insert(argv.end(), {"chassis", "power", action});
+    return kit::run_command(
+        {.argv = std::move(argv), .timeout = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock::now())});
+}
+
+std::string bmc::explain(const kit::command_end& end) const {
+    const auto user = node_.params.text("user");
+    if (says(end, "Address lookup")) return title() + ": this name is not known. Give its address as host";
+    if (says(end, no_answer) || end.what == kit::command_end::how::timed_out) return silent("timed out");
+    if (says(end, wrong_password))
+        return title() + " refuses the password of " + user + ". Correct " + node_.params.text("password_file");
+    if (says(end, wrong_user)) return title() + " has no user " + user + ". Correct the parameter user";
+    if (says(end, "Set Session Privilege") || says(end, "failed: Insufficient privilege") || says(end, " role"))
+        return title() + " does not give " + user + " the level " + node_.params.text("privilege") +
+               ". Give the account that level, or set the parameter privilege";
+    if (says(end, "open session response"))
+        return title() + " refuses a session with cipher suite " + (ciphers_.size() > 1 ? "17 or 3" : ciphers_[0]) +
+               ". Set the parameter cipher to one that `ipmitool lan print` lists on that machine";
+    return title() + ": ipmitool: " + end.text();
+}
+
+}  // namespace mainstay::ipmi

@@ -1,0 +1,136 @@
+// stonith-ipmi: each node is switched by its own BMC. `off` is done when the BMC reports that the power is off.
+#include <arpa/inet.h>
+#include <mainstay/plugin.hpp>
+
+#include <algorithm>
+#include <cctype>
+#include <map>
+#include <thread>
+
+#include "bmc.hpp"
+#include "common/stonith_parameters.hpp"
+#include "common/text.hpp"
+
+namespace mainstay::ipmi {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// How long a BMC may be silent at first. A person waits for a status; a fence must not fail for a busy moment.
+constexpr std::chrono::milliseconds status_patience = 1500ms;
+constexpr std::chrono::milliseconds switch_patience = 4s;
+
+// Different spellings of one address give the same text.
+std::string place_of(const sdk::node& node) {
+    auto host = node.params.text("host");
+    std::transform(host.begin(), host.end(), host.begin(), [](unsigned char c) { return std::tolower(c); });
+    in6_addr address{};
+    std::array<char, INET6_ADDRSTRLEN> text{};
+    if (::inet_pton(AF_INET6, host.c_str(), &address) == 1)
+        host = ::inet_ntop(AF_INET6, &address, text.data(), text.size());
+    return host + " port " + std::to_string(node.params.integer("port"));
+}
+
+class ipmi_device {
+public:
+    static constexpr sdk::about about{"stonith-ipmi", "1.0", "switches a node's power by its own BMC (IPMI 2.0)"};
+    static constexpr auto parameters = std::array{
+        sdk::param{.name = "host",
+                   .scope = sdk::scope::either,
+                   .required = true,
+                   .help = "address or name of the BMC of the node that is to be switched"},
+        sdk::param{.name = "port",
+                   .type = sdk::type::integer,
+                   .scope = sdk::scope::either,
+                   .fallback = "623",
+                   .minimum = 1,
+                   .maximum = 65535,
+                   .help = "UDP port of the BMC"},
+        sdk::param{.name = "user", .scope = sdk::scope::either, .required = true, .help = "account on the BMC"},
+        sdk::param{.name = "password_file",
+                   .type = sdk::type::path,
+                   .scope = sdk::scope::either,
+                   .fallback = "/etc/mainstay/ipmi.key",
+                   .help = "file with the password as its first line; owner root, mode 0600"},
+        // Suite 0 is left out: it checks no password, so anybody could answer "off".
+        sdk::param{.name = "cipher",
+                   .type = sdk::type::integer,
+                   .scope = sdk::scope::either,
+                   .minimum = 1,
+                   .maximum = 17,
+                   .help = "IPMI cipher suite; without it 17 is tried, then 3"},
+        sdk::param{.name = "privilege",
+                   .type = sdk::type::choice,
+                   .scope = sdk::scope::either,
+                   .fallback = "operator",
+                   .choices = "operator|administrator",
+                   .help = "level of the session"},
+        kit::stonith_timeout};
+
+    explicit ipmi_device(const sdk::setup& setup) {
+        std::map<std::string, std::string> owners;
+        for (const auto& node : setup.nodes) {
+            auto [owner, is_new] = owners.emplace(place_of(node), node.name);
+            if (!is_new)
+                throw sdk::refused(owner->second + " and " + node.name + " have the same BMC, " + owner->first +
+                                   ": the wrong machine would be switched off. Give each node its own: "
+                                   "stonith_node_param " +
+                                   node.name + " host ADDRESS");
+            bmcs_.emplace(node.name, node);
+        }
+    }
+
+    sdk::answer off(std::string_view node) { return act(node, "off"); }
+    sdk::answer on(std::string_view node) { return act(node, "on"); }
+    sdk::answer status(std::string_view node) { return act(node, "status"); }
+
+private:
+    sdk::answer act(std::string_view node, const std::string& action) {
+        auto found = bmcs_.find(node);
+        if (found == bmcs_.end())
+            return {sdk::outcome::failed, "this device does not serve the node " + std::string(node)};
+        auto& device = found->second;
+        const bool looks = action == "status";
+        const auto deadline = clock::now() + device.timeout();
+        auto problem = device.obstacle(std::min(deadline, clock::now() + (looks ? status_patience : switch_patience)));
+        if (!problem.empty()) return {looks ? sdk::outcome::unknown : sdk::outcome::failed, problem};
+        return looks ? read_back(device, deadline) : switch_to(device, action, deadline);
+    }
+
+    static sdk::answer read_back(bmc& device, clock::time_point deadline) {
+        auto reply = device.power("status", deadline);
+        if (!reply.problem.empty()) return {sdk::outcome::unknown, reply.problem};
+        auto has = [&reply](const char* line) { return reply.output.find(line) != std::string::npos; };
+        if (has("Chassis Power is on\n")) return {sdk::outcome::on, "read back: on"};
+        if (has("Chassis Power is off\n")) return {sdk::outcome::off, "read back: off"};
+        return {sdk::outcome::unknown, "ipmitool tells no power state: " + kit::last_line(reply.output)};
+    }
+
+    // A BMC takes the command at once and switches later. Some refuse `off` for a machine that is off already, so the
+    // state is read after a refusal too.
+    static sdk::answer switch_to(bmc& device, const std::string& state, clock::time_point deadline) {
+        const auto wanted = state == "off" ? sdk::outcome::off : sdk::outcome::on;
+        auto reply = device.power(state, deadline);
+        if (reply.no_login) return {sdk::outcome::failed, reply.problem};
+        std::string last;
+        for (auto pause = 20ms;; pause = std::min(pause * 2, 200ms)) {
+            auto seen = read_back(device, deadline);
+            if (seen.outcome == wanted) return seen;
+            if (!reply.problem.empty()) return {sdk::outcome::unknown, reply.problem};
+            // A reading that the deadline has cut short says nothing about the BMC.
+            if (last.empty() || clock::now() < deadline) last = seen.text;
+            if (clock::now() + pause >= deadline) break;
+            std::this_thread::sleep_for(pause);
+        }
+        return {sdk::outcome::unknown, device.title() + " has not confirmed " + state + " within the timeout; " + last};
+    }
+
+    std::map<std::string, bmc, std::less<>> bmcs_;
+};
+
+}  // namespace
+
+}  // namespace mainstay::ipmi
+
+MAINSTAY_STONITH_PLUGIN(mainstay::ipmi::ipmi_device)

@@ -1,0 +1,42 @@
+"""examples/two-node as it is: each node has a BMC (ipmi_sim) that really cuts its power."""
+import subprocess
+import unittest
+
+from mainstay_case import MainstayCase
+from cluster import PROGRAMS, ROOT, Cluster, echo_package
+from lab import HERE, wait
+
+
+class TwoNodesWithBmcs(MainstayCase):
+    def setUp(self):
+        with open(f"{ROOT}/examples/two-node/cluster.conf") as f:
+            self.lab = Cluster(nodes=2, text=f.read() + "  stonith_timeout 4s\n",
+                               packages={"web": lambda lab: echo_package(nodes=lab.names, shared=lab.shared)})
+        self.addCleanup(self.finish)
+        self.lab.up()
+        for number, node in enumerate(self.lab.names, 1):
+            self.lab.write(node, "/etc/mainstay/ipmi.key", "secret\n", 0o600)
+            self.start_bmc(node, f"10.77.0.{10 + number}")
+        self.lab.form()
+        self.begin()
+
+    def start_bmc(self, node, address):
+        """It runs on the client machine, which always has power."""
+        lab = self.lab
+        lab.run(lab.CLIENT, "ip", "address", "add", f"{address}/24", "dev", "eth0")
+        self.addCleanup(lab.end, lab.spawn(lab.CLIENT, f"{HERE}/bmc", f"/run/bmc.{node}", address, "623",
+                                           f"{PROGRAMS}/power", node, stdout=subprocess.DEVNULL))
+        wait("the BMC listens", lambda: f"{address}:623" in lab.run(lab.CLIENT, "ss", "-Hlun").stdout)
+
+    def test_a_hung_node_loses_its_power_before_its_package_moves(self):
+        boots = self.lab.nodes()["node1"]["boots"]
+        self.lab.freeze("node1")
+        self.prober.wait_answer("node2")
+        self.assertIn("tie_broken", self.kinds("node2", node="node1"))
+        self.lab.wait("the BMC has switched node1 off and on", lambda: self.lab.nodes()["node1"]["boots"] > boots)
+        self.lab.wait_nodes({"node1": "running", "node2": "running"})
+        self.check_safety()
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

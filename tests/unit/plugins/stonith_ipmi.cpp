@@ -1,0 +1,122 @@
+// stonith-ipmi with the real ipmitool and OpenIPMI's BMC, in a network namespace.
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <catch2/catch.hpp>
+#include <csignal>
+
+#include "host_process.hpp"
+
+using namespace mainstay;
+using Catch::Matchers::Contains;
+using plugin::outcome;
+using plugin::verb;
+
+namespace {
+
+// Node b has a BMC. Its power goes at the second reading after `off`, and never while the file `stuck` is there.
+struct bmc_lab {
+    bmc_lab() {
+        test::write_file(dir / "power", R"sh(#!/bin/sh
+cd "${0%/*}"
+case $1-$(cat state) in
+off-on) [ -e stuck ] || echo told > state ;;
+on-*) echo on > state ;;
+status-told) echo falling > state ;;
+status-falling | status-off) echo off > state; exit 2 ;;
+esac
+)sh",
+                         true);
+        test::write_file(dir / "state", "on\n");
+        test::write_file(key, "secret\n");
+        REQUIRE(::chmod(key.c_str(), 0600) == 0);
+        bmc = test::child({SOURCE_DIR "/tests/endtoend/lab/bmc", dir / "bmc", "127.0.0.1", "623", dir / "power"},
+                          [this] { net.enter(); });
+        REQUIRE(test::eventually([this] { return !net.shell("ss -Hlun").empty(); }));
+    }
+
+    [[nodiscard]] plugin::instance_config config(plugin::field_map of_b = {}) const {
+        of_b.emplace("host", "127.0.0.1");
+        return {.file = "stonith-ipmi",
+                .instance = "bmc",
+                .own_node = "a",
+                .params = {{"user", "admin"}, {"password_file", key}},
+                .nodes = {{"a", {{"host", "fd00::a"}}}, {"b", std::move(of_b)}}};
+    }
+
+    std::string failure(plugin::field_map of_b = {}, const std::function<void()>& before = {}) const {
+        auto reply = test::host_process(config(std::move(of_b)), &net, before).call(verb::off, "b");
+        CHECK(reply.outcome == outcome::failed);
+        CHECK(test::read_file(dir / "state") == "on\n");
+        return reply.text;
+    }
+
+    test::scratch dir;
+    std::string key = dir / "ipmi.key";
+    test::net_namespace net;
+    test::child bmc;
+};
+
+// Puts another file in the place of ipmitool, for this process and its children.
+void replace_ipmitool(const std::string& file) {
+    if (::unshare(CLONE_NEWNS) != 0 || ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0 ||
+        ::mount(file.c_str(), "/usr/bin/ipmitool", nullptr, MS_BIND, nullptr) != 0)
+        ::_exit(1);
+}
+
+}  // namespace
+
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: off is read back until the power is gone") {
+    test::host_process host(config(), &net);
+    CHECK(host.call(verb::status, "b").outcome == outcome::on);
+    CHECK(host.call(verb::off, "b").outcome == outcome::off);
+    CHECK(test::read_file(dir / "state") == "off\n");
+    CHECK(host.call(verb::off, "b").outcome == outcome::off);
+    CHECK(host.call(verb::on, "b").outcome == outcome::on);
+    CHECK(host.call(verb::off, "c").outcome == outcome::failed);
+}
+
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a BMC that takes the command and stays on proves nothing") {
+    test::write_file(dir / "stuck", "");
+    test::host_process host(config({{"timeout", "1s"}, {"cipher", "3"}}), &net);
+    CHECK(host.call(verb::off, "b").outcome == outcome::unknown);
+}
+
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: each obstacle is named with its remedy") {
+    CHECK_THAT(failure({{"user", "guest"}}), Contains("has no user guest"));
+    CHECK_THAT(failure({{"cipher", "17"}}), Contains("Set the parameter cipher"));
+    CHECK_THAT(failure({{"port", "624"}}), Contains("does not answer on UDP port 624: Connection refused"));
+    CHECK_THAT(failure({{"host", "10.1.1.1"}}), Contains("Network is unreachable"));
+    CHECK_THAT(failure({{"host", "no..name"}}), Contains("this name is not known"));
+    CHECK_THAT(failure({{"password_file", dir / "none"}}), Contains("Write the BMC's password"));
+    CHECK_THAT(failure({}, [] { replace_ipmitool("/dev/null"); }), Contains("apt install ipmitool"));
+    bmc.kill(SIGSTOP);
+    CHECK_THAT(failure({{"timeout", "100ms"}}), Contains("timed out") && Contains("IPMI over LAN"));
+    bmc.kill(SIGCONT);
+    test::write_file(key, "\n");
+    CHECK_THAT(failure(), Contains("1 to 20 characters"));
+    REQUIRE(::chmod(key.c_str(), 0640) == 0);
+    CHECK_THAT(failure(), Contains("chmod 600"));
+    REQUIRE(::chown(key.c_str(), 65534, 0) == 0);
+    CHECK_THAT(failure(), Contains("chown root"));
+}
+
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: the password is read at each call, and is in no command line or environment") {
+    test::shell("cp /usr/bin/ipmitool " + dir / "spy.real");
+    test::write_file(dir / "spy",
+                     "#!/bin/sh\ncd " + dir.path() + "\n(echo \"$@\"; env) >> seen\nexec ./spy.real \"$@\"\n", true);
+    test::host_process host(config(), &net, [this] { replace_ipmitool(dir / "spy"); });
+    CHECK(host.call(verb::status, "b").outcome == outcome::on);
+    test::write_file(key, "xyzzy\n");
+    CHECK_THAT(host.call(verb::status, "b").text, Contains("refuses the password of admin") && !Contains("xyzzy"));
+    auto seen = test::read_file(dir / "seen");
+    CHECK(seen.find("lanplus") != std::string::npos);
+    CHECK(seen.find("xyzzy") == std::string::npos);
+}
+
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: two nodes with one BMC are refused") {
+    CHECK_THAT(test::host_process(config({{"host", "FD00:0::A"}})).refusal(), Contains("a and b have the same BMC"));
+    CHECK(test::host_process(config({{"host", "fd00::a"}, {"port", "624"}})).refusal().empty());
+}
