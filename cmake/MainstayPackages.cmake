@@ -6,14 +6,14 @@ set(CPACK_PACKAGE_CONTACT "Mainstay maintainers <maintainers@mainstay.example>")
 set(CPACK_PACKAGE_DIRECTORY ${CMAKE_BINARY_DIR}/packages)
 set(CPACK_COMPONENTS_ALL node arbitrator dev)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
-set(CPACK_SET_DESTDIR ON)  # some files belong to /etc
-set(CPACK_INSTALL_PREFIX ${CMAKE_INSTALL_PREFIX})
+set(CPACK_SET_DESTDIR ON)  # the units need the real prefix
+set(CPACK_INSTALL_PREFIX /usr)  # no program has the prefix compiled in, so any build will do
 
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_DEBUGINFO_PACKAGE ON)  # the names of lines and functions in a package of their own
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
-set(CPACK_DEBIAN_COMPRESSION_TYPE xz)
+set(CPACK_DEBIAN_COMPRESSION_TYPE zstd)  # xz is too slow for the debug symbols
 
 set(debian ${CMAKE_CURRENT_LIST_DIR}/debian)
 foreach(part node arbitrator)
@@ -22,17 +22,7 @@ foreach(part node arbitrator)
     ${debian}/${part}/postinst ${debian}/${part}/prerm ${debian}/${part}/postrm)
 endforeach()
 list(APPEND CPACK_DEBIAN_NODE_PACKAGE_CONTROL_EXTRA ${debian}/node/conffiles)
-if(CMAKE_INSTALL_PREFIX STREQUAL "/usr")
-  execute_process(COMMAND gzip -9 -n -c ${debian}/changelog OUTPUT_FILE ${CMAKE_BINARY_DIR}/changelog.gz)
-  foreach(part IN ITEMS node: arbitrator:-arbitrator dev:-dev)
-    string(REPLACE ":" ";" part ${part})
-    list(GET part 0 component)
-    list(GET part 1 suffix)
-    install(FILES ${debian}/copyright ${CMAKE_BINARY_DIR}/changelog.gz
-      DESTINATION share/doc/mainstay${suffix} COMPONENT ${component})
-  endforeach()
-  install(FILES ${debian}/needrestart.conf DESTINATION /etc/needrestart/conf.d RENAME mainstay.conf)
-endif()
+set(CPACK_PRE_BUILD_SCRIPTS ${debian}/finish.cmake)
 
 set(CPACK_DEBIAN_NODE_PACKAGE_NAME mainstay)
 set(CPACK_DEBIAN_NODE_PACKAGE_SECTION admin)

@@ -17,7 +17,7 @@ function(mainstay_plugin name)
     CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON
     LIBRARY_OUTPUT_DIRECTORY ${MAINSTAY_PLUGIN_OUTPUT_DIR})
   target_link_options(${name} PRIVATE -Wl,-z,defs)
-  install(TARGETS ${name} LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR}/mainstay/plugins)
+  install(TARGETS ${name} LIBRARY DESTINATION lib/mainstay/plugins)  # see usual_plugin_dir()
   set_property(GLOBAL APPEND PROPERTY MAINSTAY_PLUGINS ${name})
 endfunction()
 
@@ -30,4 +30,13 @@ function(mainstay_program name)
     set(arg_COMPONENT ${CMAKE_INSTALL_DEFAULT_COMPONENT_NAME})
   endif()
   install(TARGETS ${name} RUNTIME DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT ${arg_COMPONENT})
+endfunction()
+
+# mainstay_unit(NAME COMPONENT): a unit of systemd, made from cmake/NAME.in.
+function(mainstay_unit name component)
+  install(CODE "
+    set(unit ${name})
+    set(sbin ${CMAKE_INSTALL_SBINDIR})
+    set(scratch \"${PROJECT_BINARY_DIR}\")
+    include(\"${PROJECT_SOURCE_DIR}/cmake/install-unit.cmake\")" COMPONENT ${component})
 endfunction()

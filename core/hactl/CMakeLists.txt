@@ -27,9 +27,7 @@ mainstay_library(hactl
   suggest.cpp
   LINK mainstay_model mainstay_runtime mainstay_arbitrator Boost::program_options nlohmann_json::nlohmann_json PkgConfig::SODIUM)
 mainstay_program(hactl main.cpp LINK mainstay_hactl)
-target_compile_definitions(hactl PRIVATE
-  MAINSTAY_PLUGIN_DIR="${CMAKE_INSTALL_FULL_LIBDIR}/mainstay/plugins"
-  MAINSTAY_VERSION="${PROJECT_VERSION}")
+target_compile_definitions(hactl PRIVATE MAINSTAY_VERSION="${PROJECT_VERSION}")
 # hactl is started often: it loads only the libraries it uses.
 target_link_options(hactl PRIVATE -Wl,--as-needed)
 # What Serviceguard's control scripts call; sbin is on their PATH.

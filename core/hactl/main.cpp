@@ -46,7 +46,7 @@ int main(int argc, char** argv) {
     around.connect = mainstay::hactl::connection::open;
     around.default_socket = from_environment("MAINSTAY_SOCKET", "/run/mainstay/admin.sock");
     around.node = host_name();
-    around.plugin_dir = MAINSTAY_PLUGIN_DIR;
+    around.plugin_dir = mainstay::runtime::usual_plugin_dir();
     around.plugin_host = mainstay::runtime::usual_plugin_host();
     around.version = MAINSTAY_VERSION;
     around.process = from_environment("MAINSTAY_PROCESS", "");

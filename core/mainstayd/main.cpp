@@ -31,7 +31,7 @@ int run(int argc, char** argv) {
         all.add_options()(name, po::value(&value)->default_value(value), help);
     };
     chosen.node = host_name();
-    chosen.plugin_dir = MAINSTAY_PLUGIN_DIR;
+    chosen.plugin_dir = mainstay::runtime::usual_plugin_dir();
     chosen.plugin_host = mainstay::runtime::usual_plugin_host();
     add("config-dir", chosen.config_dir, "key, cluster.conf");
     add("state-dir", chosen.state_dir, "log and identity");

@@ -102,6 +102,12 @@ std::string usual_plugin_host() {
     return text.substr(0, text.rfind('/')) + "/mainstay-plugin-host";
 }
 
+std::string usual_plugin_dir() {
+    auto host = usual_plugin_host();
+    auto programs = host.substr(0, host.rfind('/'));
+    return programs.substr(0, programs.rfind('/')) + "/lib/mainstay/plugins";
+}
+
 result<plugin_list> describe_plugins(const std::string& host_program, const std::string& directory) {
     auto said = answer_of({host_program, "--describe", directory, "--fd", "0"}, {});
     if (!said) return tl::make_unexpected(said.error());

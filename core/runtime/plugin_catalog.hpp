@@ -16,6 +16,8 @@ using plugin_list = std::vector<plugin::listed_plugin>;
 
 // mainstay-plugin-host in the folder of the running program.
 [[nodiscard]] std::string usual_plugin_host();
+// PREFIX/lib/mainstay/plugins, for a program in PREFIX/sbin.
+[[nodiscard]] std::string usual_plugin_dir();
 
 // These start the program and wait for it, some seconds at most. For hactl and tests; the error names the program.
 [[nodiscard]] result<plugin_list> describe_plugins(const std::string& host_program, const std::string& directory);

@@ -1,146 +1,134 @@
-"""Machines that boot: containers with a real systemd, each on a copy-on-write layer over one small Debian, on a bridge
-of their own. Nothing of this machine is touched but a temporary directory."""
+"""Machines that boot: containers with a real systemd, each on a copy-on-write layer over one small Debian, on bridges
+of their own. A set of machines is known by its name alone, so one program can make it and another can use it."""
+import glob
 import os
+import pathlib
 import shutil
 import subprocess
-import tempfile
-import threading
 import time
+import uuid
 
+import bmc
+from base import base
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-SYSTEM = ["systemd", "systemd-sysv", "dbus", "iproute2", "iputils-ping", "iputils-arping", "procps", "nginx-light",
-          "init-system-helpers", "libboost-program-options1.74.0", "libfmt9", "libnl-3-200", "libnl-route-3-200",
-          "libsodium23", "libsqlite3-0"]
+ROOT = os.path.dirname(os.path.dirname(HERE))
+PACKAGES = os.path.join(ROOT, os.environ.get("MAINSTAY_BUILD", "build/main"), "packages")
+ENVIRONMENT = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "HOME=/root", "USER=root", "LANG=C.UTF-8",
+               "TERM=" + os.environ.get("TERM", "dumb")]
 
 
-def base():
-    """The system that all machines have, made once: a minute, and the package registry."""
-    place = os.environ.get("MAINSTAY_MACHINES", f"{HERE}/../../build/machines")
-    if not os.path.exists(f"{place}/made"):
-        shutil.rmtree(place, ignore_errors=True)
-        os.makedirs(place)
-        sh("debootstrap", "--variant=minbase", "--include=" + ",".join(SYSTEM), "bookworm", f"{place}/root",
-           limit_s=900)
-        with open(f"{place}/made", "w"):
-            pass
-    return f"{place}/root"
-
-
-def sh(*command, check=True, limit_s=60, **more):
-    return subprocess.run(command, check=check, timeout=limit_s, text=True, capture_output=True, **more)
-
-
-# A fencing device: asks who has the plug, through a directory that the machine shares with nobody but its owner.
-POWER = """#!/bin/sh
-mkdir -p /var/power && mkfifo /var/power/answer 2>/dev/null
-echo "$1 $2" >/var/power/new && mv /var/power/new /var/power/question
-read -r answer </var/power/answer
-[ "$2 $answer" != "status off" ] || exit 2
-"""
+def sh(*command, check=True, limit_s=60, text=None):
+    done = subprocess.run(command, timeout=limit_s, text=True, capture_output=True, input=text or "")
+    if check and done.returncode != 0:
+        raise AssertionError(f"exit code {done.returncode}: {' '.join(command)}\n{done.stdout}{done.stderr}")
+    return done
 
 
 class Machines:
-    def __init__(self, root, names, subnet="10.77.0."):
-        self.names = names
-        self.directory = tempfile.mkdtemp(prefix="mainstay-machines-")
-        self.hub = os.path.basename(self.directory)
-        self.inits = {}
-        self._boots = {}
-        self._addresses = {}
-        self._closing = threading.Event()
+    """nodeN has 10.77.0.N on eth0, and 10.77.1.N on eth1 if there are two networks. Its BMC has 10.77.0.1N."""
+
+    def __init__(self, name=None):
+        self.hub = f"mainstay-machines-{name or uuid.uuid4().hex[:8]}"  # the network namespace of switch and BMCs
+        self.directory = f"/var/tmp/{self.hub}"
+        self._group = sh("findmnt", "-nf", "-t", "cgroup2", "-o", "TARGET").stdout.strip() + f"/{self.hub}"
+
+    @property
+    def names(self):
+        return sorted(os.path.basename(place) for place in glob.glob(f"{self.directory}/node?"))
+
+    def up(self, count=2, networks=1):
+        """Makes the machines and boots them. The Debian packages are in /root."""
+        system = base()
+        os.mkdir(self.directory, 0o700)
+        os.makedirs(f"{self._group}/bmc")
         sh("ip", "netns", "add", self.hub)
-        self._hub("ip", "link", "add", "lan", "up", "type", "bridge")
-        self._hub("ip", "address", "add", f"{subnet}200/24", "dev", "lan")
-        for number, name in enumerate(names, 1):
-            self._make(root, name, f"{subnet}{number}/24")
-        self._device = threading.Thread(target=self._switch)
-        self._device.start()
+        self._ip("link set lo up")
+        for network in range(networks):
+            self._ip(f"link add lan{network} address 02:77:00:00:0{network}:c8 up type bridge")
+            self._ip(f"address add 10.77.{network}.200/24 dev lan{network}")
+        for number in range(1, count + 1):
+            self._make_disk(f"node{number}", system)
+            self._connect(number, networks)
+        self.boot(*self.names)
 
-    def _hub(self, *command):
-        sh("ip", "netns", "exec", self.hub, *command)
+    def _ip(self, words):
+        sh("ip", "-n", self.hub, *words.split())
 
-    def _make(self, root, name, address):
+    def _make_disk(self, name, system):
         place = f"{self.directory}/{name}"
         for part in ("upper", "work", "root"):
             os.makedirs(f"{place}/{part}")
-        layers = f"lowerdir={root},upperdir={place}/upper,workdir={place}/work"
-        sh("mount", "-t", "overlay", "overlay", "-o", layers, f"{place}/root")
-        with open(f"{place}/root/etc/hostname", "w") as file:
-            file.write(name + "\n")
-        self.write(name, "/usr/local/sbin/power", POWER, 0o755)
-        netns = f"{self.hub}-{name}"
+        layers = f"lowerdir={system},upperdir={place}/upper,workdir={place}/work,volatile"
+        sh("mount", "-t", "overlay", "overlay", "-o", layers, self.root(name))
+        self.write(name, "/etc/hostname", name + "\n")
+        self.write(name, "/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {name}\n")
+        self.write(name, "/etc/machine-id", uuid.uuid4().hex + "\n")
+        self.write(name, "/usr/local/sbin/power", bmc.POWER, 0o755)
+        for package in glob.glob(f"{PACKAGES}/*.deb"):
+            shutil.copy(package, self.root(name) + "/root")
+
+    def _connect(self, number, networks):
+        name = f"node{number}"
+        place, netns = f"{self.directory}/{name}", f"{self.hub}-{name}"
         sh("ip", "netns", "add", netns)
-        self._hub("ip", "link", "add", name, "up", "type", "veth", "peer", "name", "eth0", "netns", netns)
-        self._hub("ip", "link", "set", name, "master", "lan")
-        for device in ("lo", "eth0"):
-            sh("ip", "-n", netns, "link", "set", device, "up")
-        self._addresses[name] = address
+        for network in range(networks):
+            self._ip(f"link add {name}-eth{network} master lan{network} up type veth peer eth{network} netns {netns}")
+        addresses = " ".join(f"eth{network}=10.77.{network}.{number}/24" for network in range(networks))
+        pathlib.Path(f"{place}/settings").write_text(
+            f"name={name} netns=/run/netns/{netns} group={self._group}/{name} addresses='{addresses}'\n")
+        shutil.copy(f"{HERE}/chassis", place)
+        self._ip(f"address add 10.77.0.1{number}/24 dev lan0")
+        sh("sh", "-c", f'echo $$ >{self._group}/bmc/cgroup.procs && setsid -f "$@" </dev/null >{place}/bmc/log 2>&1',
+           "sh", "nsenter", f"--net=/run/netns/{self.hub}", *bmc.prepare(place, f"10.77.0.1{number}"))
 
     def root(self, name):
         return f"{self.directory}/{name}/root"
 
     def write(self, name, path, text, mode=0o644):
-        place = self.root(name) + path
-        os.makedirs(os.path.dirname(place), exist_ok=True)
-        with open(place, "w") as file:
-            file.write(text)
-        os.chmod(place, mode)
+        place = pathlib.Path(self.root(name) + path)
+        place.parent.mkdir(parents=True, exist_ok=True)
+        place.write_text(text)
+        place.chmod(mode)
 
-    def _switch(self):
-        """The fencing device's own side."""
-        while not self._closing.wait(0.05):
-            for asker in self.names:
-                place = self.root(asker) + "/var/power"
-                if os.path.exists(f"{place}/question"):
-                    with open(f"{place}/question") as file:
-                        name, verb = file.read().split()
-                    os.unlink(f"{place}/question")
-                    with open(f"{place}/answer", "w") as file:
-                        file.write(self._switched(name, verb) + "\n")
-
-    def _switched(self, name, verb):
-        if verb == "off" and self.has_power(name):
-            self.cut_power(name)
-        elif verb == "on" and not self.has_power(name):
-            self._plug_in(name)
-        return "on" if self.has_power(name) else "off"
+    def _chassis(self, name, *words):
+        return sh(f"{self.directory}/{name}/chassis", f"{self.directory}/{name}", *words).stdout.strip()
 
     def has_power(self, name):
-        return name in self._boots and self._boots[name].poll() is None
-
-    def boot(self, name):
-        self._plug_in(name)
-        self.wait(f"{name} has booted", lambda: self._is_up(name))
-
-    def _plug_in(self, name):
-        # The network outlives the machine's kernel here, and what packages had added to it.
-        netns = f"{self.hub}-{name}"
-        sh("ip", "-n", netns, "address", "flush", "dev", "eth0")
-        sh("ip", "-n", netns, "address", "add", self._addresses[name], "dev", "eth0")
-        log = open(f"{self.directory}/{name}/console", "ab")
-        self._boots[name] = subprocess.Popen(
-            ["systemd-nspawn", "-b", "-D", self.root(name), "--register=no", "--keep-unit", "--console=pipe",
-             "--capability=CAP_NET_ADMIN,CAP_IPC_LOCK,CAP_SYS_RESOURCE",
-             f"--network-namespace-path=/run/netns/{self.hub}-{name}"],
-            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        log.close()
-
-    def _is_up(self, name):
-        children = sh("pgrep", "-P", str(self._boots[name].pid), check=False).stdout.split()
-        if not children:
-            return False
-        self.inits[name] = children[0]
-        return self.run(name, "systemctl", "is-system-running", check=False).stdout.strip() in ("running", "degraded")
-
-    def run(self, name, *command, check=True, limit_s=60, text=None):
-        return sh("nsenter", "-t", self.inits[name], "-a", "--", *command, check=check, limit_s=limit_s, input=text)
+        return self._chassis(name, "get", "power") == "power:1"
 
     def cut_power(self, name):
-        """Of the first process of the machine: all others end with it."""
-        for pid in sh("pgrep", "-P", str(self._boots[name].pid), check=False).stdout.split():
-            os.kill(int(pid), 9)
-        self._boots[name].wait(timeout=30)
+        self._chassis(name, "set", "power", "0")
+
+    def boot(self, *names):
+        for name in names:
+            self._chassis(name, "set", "power", "1")
+        for name in names:
+            console = pathlib.Path(f"{self.directory}/{name}/console")
+            self.wait(lambda: f"{name} has booted\n{console.read_text()[-2000:]}", lambda: self._is_up(name), 120)
+
+    def _is_up(self, name):
+        state = self.run(name, "systemctl", "is-system-running", "--wait", check=False, limit_s=120).stdout
+        return state.strip() in ("running", "degraded")
+
+    def init(self, name):
+        """The process id of the machine's systemd, or None. Each boot has another one."""
+        try:
+            for pid in pathlib.Path(f"{self._group}/{name}/payload/init.scope/cgroup.procs").read_text().split():
+                if f"NSpid:\t{pid}\t1\n" in pathlib.Path(f"/proc/{pid}/status").read_text():
+                    return pid
+        except OSError:
+            pass
+        return None
+
+    def inside(self, name, *command):
+        """The command line that runs `command` on a machine, as root in /root."""
+        if init := self.init(name):
+            return ["nsenter", "-t", init, "-a", "--", "env", "-i", "-C", "/root", *ENVIRONMENT, *command]
+        return ["sh", "-c", f"echo '{name} is not running' >&2; exit 255"]
+
+    def run(self, name, *command, **more):
+        return sh(*self.inside(name, *command), **more)
 
     @staticmethod
     def wait(what, predicate, limit_s=60):
@@ -152,13 +140,13 @@ class Machines:
         raise AssertionError(f"after {limit_s} s still not: {what() if callable(what) else what}")
 
     def close(self):
-        self._closing.set()
-        self._device.join()
+        if os.path.exists(self._group):
+            pathlib.Path(f"{self._group}/cgroup.kill").write_text("1")
+            events = pathlib.Path(f"{self._group}/cgroup.events")
+            self.wait("all machines are off", lambda: "populated 0" in events.read_text())
+            sh("find", self._group, "-depth", "-type", "d", "-delete")
         for name in self.names:
-            if self.has_power(name):
-                self.cut_power(name)
-        for name in self.names:
-            sh("umount", self.root(name), check=False)
+            sh("umount", "-l", self.root(name), check=False)
             sh("ip", "netns", "delete", f"{self.hub}-{name}", check=False)
         sh("ip", "netns", "delete", self.hub, check=False)
-        shutil.rmtree(self.directory)
+        sh("rm", "-rf", "--one-file-system", self.directory)

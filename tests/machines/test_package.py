@@ -5,7 +5,7 @@ import subprocess
 import sys
 import unittest
 
-from machines import HERE, Machines, base
+from machines import HERE, Machines
 
 WEB = """package_name web
 node_name node1
@@ -20,10 +20,9 @@ resource_name nginx
 
 class Package(unittest.TestCase):
     def setUp(self):
-        self.machines = Machines(base(), ["node1", "node2"])
+        self.machines = Machines()
         self.addCleanup(self.machines.close)
-        for node in self.machines.names:
-            self.machines.boot(node)
+        self.machines.up()
 
     def hactl(self, node, *words, check=True):
         return self.machines.run(node, "hactl", *words, check=check)
@@ -32,10 +31,7 @@ class Package(unittest.TestCase):
         return self.hactl(node, "status", check=False).stdout
 
     def install(self, node):
-        [package] = glob.glob(f"{HERE}/../../build/package/packages/mainstay_*.deb")
-        with open(package, "rb") as new, open(self.machines.root(node) + "/root/mainstay.deb", "wb") as there:
-            there.write(new.read())
-        done = self.machines.run(node, "dpkg", "-i", "/root/mainstay.deb", limit_s=120)
+        done = self.machines.run(node, "sh", "-c", "apt install --reinstall ./mainstay_*.deb", limit_s=120)
         return done.stdout + done.stderr
 
     def form(self):
@@ -93,8 +89,6 @@ class Package(unittest.TestCase):
         # An orderly reboot.
         self.machines.run("node1", "systemctl", "reboot", check=False)
         self.runs_on("node2")
-        self.machines.wait("node1 is off", lambda: not self.machines.has_power("node1"))
-        self.machines.boot("node1")
         self.machines.wait("node1 is back", lambda: "2/2 nodes" in self.status("node2"))
         self.assertNotIn("fence", self.hactl("node2", "history").stdout)
         # systemd has left nginx to the cluster: nothing died there.

@@ -1,0 +1,40 @@
+"""Runs the commands of a page of documentation word for word: the lines that begin with `nodeN# `."""
+import pathlib
+import re
+
+from machines import ROOT
+
+TOKEN = re.compile(r"--token [\w-]+")
+# A command goes on in the next line after a backslash, and to the end of a here-document.
+COMMAND = re.compile(r"^( *)(node\d)# (.*<< ?'?(\w+)'?.*\n(?:.*\n)*?\1\4$|(?:.*\\\n)*.*)", re.MULTILINE)
+
+
+class Page:
+    def __init__(self, path, heading=None):
+        """`path` is relative to the top of the tree. With `heading`, only that `##` section counts."""
+        self.text = pathlib.Path(ROOT, path).read_text()
+        if heading:
+            self.text = self.text.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+        self._token = None
+
+    def commands(self):
+        """[(node, command)], in the order of the page."""
+        return [(node, command.replace("\n" + indent, "\n")) for indent, node, command, _ in COMMAND.findall(self.text)]
+
+    def block(self, beginning):
+        """The one block between ``` lines that begins so."""
+        [found] = [text for text in re.split(r"(?m)^```.*\n", self.text)[1::2] if text.startswith(beginning)]
+        return found
+
+    def type(self, machines, node, command):
+        """Returns the output of the command, which must succeed. Only a token is replaced, by the last one printed."""
+        if self._token:
+            command = TOKEN.sub(self._token, command)
+        output = machines.run(node, "bash", "-c", "exec 2>&1\n" + command, limit_s=120).stdout
+        if printed := TOKEN.search(output):
+            self._token = printed.group()
+        return output
+
+    def run(self, machines):
+        """Types all commands, and returns their outputs."""
+        return [self.type(machines, node, command) for node, command in self.commands()]
