@@ -38,5 +38,8 @@ mainstay_library(model
   validations.cpp
   value.cpp
   weight.cpp
+  node_changes.cpp
+  reword.cpp
+  written.cpp
   config_plugin.cpp
   LINK tl::expected fmt::fmt)

@@ -14,6 +14,7 @@ add_executable(test_model
   programs_test.cpp
   reference_test.cpp
   validations_test.cpp
+  written_test.cpp
   value_test.cpp)
 target_link_libraries(test_model PRIVATE mainstay_model mainstay_test_options)
 target_compile_definitions(test_model PRIVATE
