@@ -14,6 +14,7 @@
 #include "consensus/types.hpp"
 #include "model/codec.hpp"
 #include "model/programs.hpp"
+#include "node/report_message.hpp"
 
 namespace mainstay::node {
 
@@ -343,9 +344,10 @@ struct store_silent {
     static void fields(auto&, auto&&) {}
 };
 
-using input = std::variant<datagram, tick, stored, process_exited, plugin_answer, plugin_event, admin_call, guard_hello,
-                           leave, watchdog_armed, subnets_seen, links_seen, ask_programs, tell_programs, ask_validation,
-                           tell_validation, package_cleared, plugin_events, stood_still, store_silent, strays_seen>;
+using input =
+    std::variant<datagram, tick, stored, process_exited, plugin_answer, plugin_event, admin_call, guard_hello, leave,
+                 watchdog_armed, subnets_seen, links_seen, ask_programs, tell_programs, ask_validation, tell_validation,
+                 package_cleared, plugin_events, stood_still, store_silent, strays_seen, report_message>;
 
 // ---- outputs -----------------------------------------------------------------------------------
 
@@ -658,6 +660,6 @@ struct validation_told {
 using output = std::variant<send, publish_beat, store, run_process, kill_process, call_plugin, run_event_sources,
                             set_lease, reset_node, admin_progress, admin_done, happened, configuration_changed, trace,
                             left, look_at_programs, programs_told, validate_script, validation_told, clear_package,
-                            write_log, links_wanted, distrust_store>;
+                            write_log, links_wanted, distrust_store, report_message>;
 
 }  // namespace mainstay::node

@@ -317,6 +317,7 @@ private:
     void handle(const tell_programs& item);
     void handle(const ask_validation& item);
     void handle(const tell_validation& item);
+    void handle(const report_message& item);
     bool flush_stores();
     bool apply_committed(bool replay);
     [[nodiscard]] bool too_old_for(const cluster::state& state);

@@ -30,6 +30,8 @@ void node::handle(const ask_validation& item) {
 
 void node::handle(const tell_validation& item) { transmit(item.to, validation_answer{name_, item.id, item.seen}); }
 
+void node::handle(const report_message& item) { transmit(item.to, item); }
+
 bool node::about_programs(const wire_body& body) {
     if (const auto* asked = std::get_if<program_question>(&body)) {
         if (asked->paths.empty() || asked->paths.size() > survey_paths_max) {
@@ -48,6 +50,8 @@ bool node::about_programs(const wire_body& body) {
         }
     } else if (const auto* said = std::get_if<validation_answer>(&body)) {
         out_.add(validation_told{said->node, said->id, said->seen});
+    } else if (const auto* report = std::get_if<report_message>(&body)) {
+        out_.add(*report);
     } else {
         return false;
     }

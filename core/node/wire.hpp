@@ -12,6 +12,7 @@
 #include "consensus/types.hpp"
 #include "model/codec.hpp"
 #include "model/programs.hpp"
+#include "node/report_message.hpp"
 
 namespace mainstay::node {
 
@@ -227,9 +228,9 @@ struct validation_answer {
     }
 };
 
-using wire_body =
-    std::variant<beat, consensus::message, submit, form_hello, form_log, fragment, relay, join_offer, program_question,
-                 program_answer, validation_question, validation_answer, founding_question, founding_promise>;
+using wire_body = std::variant<beat, consensus::message, submit, form_hello, form_log, fragment, relay, join_offer,
+                               program_question, program_answer, validation_question, validation_answer,
+                               founding_question, founding_promise, report_message>;
 
 struct envelope {
     mainstay::cluster_id cluster;  // 0 = not formed

@@ -11,6 +11,7 @@
 #include "node/node.hpp"
 #include "runtime/key_change.hpp"
 #include "runtime/links.hpp"
+#include "runtime/node_reports.hpp"
 #include "runtime/plugin_catalog.hpp"
 
 namespace mainstay::runtime {
@@ -37,6 +38,8 @@ public:
     // These nodes get it, and are heard. `done` comes later, within half a minute: the key's name, or why it is the
     // same as before.
     virtual void change_key(const std::vector<std::string>& nodes, key_change::done_handler done) = 0;
+    // `done` comes later, within some seconds.
+    virtual void ask_report(node::report_message question, node_reports::handler done) = 0;
     // Work that has copies of all that it looks at, beside the core; `then` comes later (beside.hpp).
     virtual bool work_beside(std::function<void()> work, std::function<void()> then) = 0;
     [[nodiscard]] virtual std::string initial_problem() const = 0;  // why an unformed node has no links

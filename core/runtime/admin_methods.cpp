@@ -15,7 +15,9 @@
 #include "model/difference.hpp"
 #include "model/limits.hpp"
 #include "model/timing.hpp"
+#include "model/written.hpp"
 #include "runtime/admin_parameters.hpp"
+#include "runtime/already_so.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/configuration_files.hpp"
 #include "runtime/forecast_json.hpp"
@@ -68,8 +70,6 @@ std::vector<std::string> hints_about_all(const admin_backend& backend, const std
             if (std::find(names.begin(), names.end(), peer.name) == names.end()) names.push_back(peer.name);
     return link_hints(links, names, said, boot_now());
 }
-
-constexpr std::string_view configuration_mark = "# configuration ";
 
 json error_object(const json& id, std::int64_t number, const std::string& message, json data = nullptr) {
     json error{{"code", number}, {"message", message}};
@@ -173,6 +173,8 @@ private:
             detach("", method == "cluster.detach");
         } else if (method == "node.fence") {
             if (need("node")) submit(cluster::fence_node{text("node")});
+        } else if (method == "node.report") {
+            if (need("node")) node_report();
         } else if (method == "cluster.certify") {
             certify();
         } else if (method == "proof") {
@@ -356,10 +358,12 @@ private:
         };
         auto& backend = backend_;
         bool founds = std::holds_alternative<node::form_cluster>(body);
-        auto done = [send, id, more, if_refused, founds, &backend](const node::admin_done& item) {
-            if (item.result == node::admin_result::done) {
+        auto done = [send, id, more, if_refused, founds, body, &backend](const node::admin_done& item) {
+            auto so = item.result == node::admin_result::refused ? already_so(backend.core().state(), body) : "";
+            if (item.result == node::admin_result::done || !so.empty()) {
                 json value = more;
-                value["text"] = item.text;
+                if (!so.empty()) value["changed"] = false;
+                value["text"] = so.empty() ? item.text : so;
                 send(dump({{"jsonrpc", "2.0"}, {"id", id}, {"result", std::move(value)}}));
                 return;
             }
@@ -462,8 +466,9 @@ private:
         if (!wrong.empty()) return error(refused, wrong);
         more["plan_id"] = cluster::plan_id_of(state(), *asked);
         foreseen(
-            [item = policy::asked{actor_, *asked}](const cluster::state& now, const policy::outset& from) {
-                return seen(policy::foresee(now, from, {item}));
+            [item = policy::asked{actor_, *asked}, so = !already_so(state(), body).empty()](
+                const cluster::state& now, const policy::outset& from) {
+                return seen(so ? policy::foresee(now, from, {}) : policy::foresee(now, from, {item}));
             },
             std::move(more));
     }
@@ -727,7 +732,8 @@ private:
                          {{"changes", changes}});
         if (state().formed() && !names_in("absent").empty())
             return error(refused, "--certify-down is for a new cluster, and this node is in one: hactl cluster run");
-        json more{{"problems", found}, {"changes", std::move(changes)}};
+        bool changed = !state().formed() || !changes.empty();
+        json more{{"problems", found}, {"changes", std::move(changes)}, {"changed", changed}};
         if (state().formed())
             return ask(cluster::command_body{cluster::configure{checked.canonical, {}}}, more,
                        {{"problems", json::parse(problems_json(compared.wrong_now))}});
@@ -756,11 +762,8 @@ private:
         problems found;
         if (!state().formed()) return found;
         for (const auto& file : files) {
-            auto at = file.text.find(configuration_mark);
-            if (at == std::string::npos) continue;
-            auto id = file.text.substr(at + configuration_mark.size());
-            id = id.substr(0, id.find_first_of(" :\n"));
-            if (id == cluster::configuration_id(state())) continue;
+            auto id = marked_configuration(file.text);
+            if (id.empty() || id == cluster::configuration_id(state())) continue;
             checking::add_warning(found, {file.name, 1}, "",
                                   "this was made from a configuration that is not in force any more; hactl cluster get "
                                   "prints the present one. To apply the file all the same take out its line '" +
@@ -795,6 +798,18 @@ private:
         }
         if (!named) return error(bad_params, "nodes is missing", {{"expected", "[\"node2\"]"}});
         ask(std::move(asked), json::object());
+    }
+
+    void node_report() {
+        node::report_message question{.to = text("node"), .log = text("log")};
+        question.offset = static_cast<std::uint64_t>(std::max<std::int64_t>(number("offset", 0), 0));
+        if (question.to != backend_.core().name() && !state().find_node(question.to)) return no_node(question.to);
+        if (!backend_.core().hears(question.to, boot_now())) return error(failed, question.to + " is not heard");
+        auto self = std::make_shared<request>(std::move(*this));
+        self->backend_.ask_report(std::move(question), [self](const result<std::string>& told) {
+            if (!told) return self->error(failed, told.error().message);
+            self->answer({{"text", *told}, {"bytes", told->size()}});
+        });
     }
 
     void proof() {

@@ -33,6 +33,7 @@ constexpr std::array of_pin{package, node, reason, until};
 constexpr std::array of_resource{admin_parameter{"resource", type::text}, node};
 constexpr std::array of_setting{admin_parameter{"resource", type::text}, node, admin_parameter{"value", type::text}};
 constexpr std::array only_node{node};
+constexpr std::array of_report{node, admin_parameter{"log", type::text}, admin_parameter{"offset", type::number}};
 constexpr std::array of_detach{node, reason};
 constexpr std::array only_reason{reason};
 constexpr std::array of_certify{admin_parameter{"nodes", type::list}, admin_parameter{"abandon", type::flag},
@@ -71,6 +72,7 @@ constexpr std::array admin_method_table{
     admin_method{"node.detach", true, takes::of_detach},
     admin_method{"node.attach", true, takes::only_node},
     admin_method{"node.fence", true, takes::only_node},
+    admin_method{"node.report", false, takes::of_report},
     admin_method{"cluster.run", true, takes::nothing},
     admin_method{"cluster.halt", true, takes::nothing},
     admin_method{"cluster.detach", true, takes::only_reason},

@@ -28,6 +28,7 @@
 #include "runtime/beside.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/configuration_files.hpp"
+#include "runtime/file_follower.hpp"
 #include "runtime/links.hpp"
 #include "runtime/plugin_hosts.hpp"
 #include "runtime/processes.hpp"
@@ -95,6 +96,9 @@ public:
     }
     void change_key(const std::vector<std::string>& nodes, key_change::done_handler done) override {
         key_change_->begin(nodes, std::move(done));
+    }
+    void ask_report(node::report_message question, node_reports::handler done) override {
+        reports_.ask(std::move(question), std::move(done));
     }
     bool work_beside(std::function<void()> work, std::function<void()> then) override {
         return beside_.run(std::move(work), std::move(then));
@@ -263,6 +267,8 @@ private:
             flush_guard();
         }
         follow_own_file();
+        keep_files_in_force();
+        reports_.repeat();
         if (++looks_ % strays_every == 0) {
             look_for_strays();
             keep_admin_socket();
@@ -432,6 +438,11 @@ private:
         read_own_file(true);
     }
 
+    // Not while this node reads old entries, and not while a change of the links may still take itself back.
+    void keep_files_in_force() {
+        if (node_->settled() && !node_->state().former_links) files_.follow(node_->state().configuration_text);
+    }
+
     void watch_signals() {
         signals_.add(SIGTERM);
         signals_.add(SIGINT);
@@ -555,6 +566,8 @@ private:
     }
     void act(const node::configuration_changed&) {
         hosts_->configure(node_->state().config);
+        files_.configuration_changed();
+        keep_files_in_force();
         for (const auto& item : node_->state().config.cluster.nodes)
             if (item.name == options_.node && !item.watchdog_device.empty())
                 guard_->arm_watchdog(item.watchdog_device, item.watchdog_timeout);
@@ -568,6 +581,7 @@ private:
     void act(const node::programs_told& item) { surveys_->told(item); }
     void act(const node::validate_script& item) { validations_->validate(item); }
     void act(const node::validation_told& item) { validations_->told(item); }
+    void act(const node::report_message& item) { reports_.heard(item); }
     void act(const node::trace& item) { log_line(item.severity, item.text); }
 
     struct waiting {
@@ -590,6 +604,8 @@ private:
     node::strays_seen strays_told_;
     static constexpr std::uint64_t strays_every = 10;  // 5 s
     beside beside_{loop_};
+    file_follower files_{loop_, options_, log_line};
+    node_reports reports_{loop_, options_, [this](node::report_message item) { feed(std::move(item)); }};
     std::unique_ptr<store> store_;
     std::unique_ptr<processes> guard_;
     hardware_clock hardware_clock_;

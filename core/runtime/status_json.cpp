@@ -566,6 +566,8 @@ private:
         out["next"] = next ? json(state_.node_name(next)) : json(nullptr);
         out["addresses"] = json::array();
         for (const auto& address : config.addresses) out["addresses"].push_back(address.address);
+        out["start_took_us"] = item.start_took ? json(item.start_took->count()) : json(nullptr);
+        out["halt_took_us"] = item.halt_took ? json(item.halt_took->count()) : json(nullptr);
         out["generation"] = item.generation.value;
         out["proof"] = to_string(item.proof);
         out["reason"] = is_over_here(item, instance)

@@ -51,6 +51,7 @@ public:
     void change_key(const std::vector<std::string>&, runtime::key_change::done_handler done) override {
         done(fail("no other node is here"));
     }
+    void ask_report(node::report_message, runtime::node_reports::handler done) override { done(fail("no logs")); }
     bool work_beside(std::function<void()> work, std::function<void()> then) override {
         work();
         then();

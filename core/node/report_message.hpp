@@ -1,0 +1,30 @@
+// A question about a node's machine or its logs, or the answer: for `hactl report`. It goes from the edge of one node
+// to the edge of another, so it is an input, a datagram and an output. Nothing is decided by it.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace mainstay::node {
+
+struct report_message {
+    static constexpr const char* name_ = "report_message";
+    std::string from;
+    std::string to;
+    std::uint64_t id = 0;
+    std::string log;  // the name of a file in the log directory; empty asks about the machine
+    std::uint64_t offset = 0;
+    bool answer = false;
+    std::string text;
+    static void fields(auto& self, auto&& visit) {
+        visit("from", self.from);
+        visit("to", self.to);
+        visit("id", self.id);
+        visit("log", self.log);
+        visit("offset", self.offset);
+        visit("answer", self.answer);
+        visit("text", self.text);
+    }
+};
+
+}  // namespace mainstay::node

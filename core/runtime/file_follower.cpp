@@ -1,0 +1,89 @@
+#include "runtime/file_follower.hpp"
+
+#include <sys/stat.h>
+
+#include <ctime>
+#include <utility>
+
+#include "runtime/clock.hpp"
+#include "runtime/own_files.hpp"
+
+namespace mainstay::runtime {
+
+namespace {
+
+std::int64_t nanoseconds_of(const timespec& time) { return std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec; }
+
+std::int64_t clock_ns(clockid_t which) {
+    timespec now{};
+    ::clock_gettime(which, &now);
+    return nanoseconds_of(now);
+}
+
+// A date in the future comes from a clock that was wrong, and says nothing.
+bool was_written_since(const std::string& path, std::int64_t since_ns) {
+    struct stat info {};
+    if (::stat(path.c_str(), &info) != 0 || info.st_mtim.tv_nsec == own_nanoseconds) return false;
+    auto written = nanoseconds_of(info.st_mtim);
+    return written >= since_ns && written <= clock_ns(CLOCK_REALTIME);
+}
+
+struct followed {
+    bool locked_out = false;
+    std::string trouble;
+    std::vector<file_change> changes;
+};
+
+// The text that the files followed last is kept, so a node that was off knows which chapters have changed meanwhile.
+followed follow_on_disk(const options& places, const std::string& in_force, std::int64_t changed_ns) {
+    auto lock = lock_own_files(places.run_dir, false);
+    if (!lock) return {.locked_out = true};
+    auto last = read_text(places.state_dir + "/mainstay.db-files");
+    if (last.text == in_force) return {};
+    auto before = parse_configuration(std::vector{last}).config;
+    auto after = parse_configuration(std::vector<named_text>{{"in force", in_force}}).config;
+    followed out;
+    for (auto& change : follow_change(read_own_files(places.config_dir), before, after, places.config_dir)) {
+        if (was_written_since(change.file, changed_ns)) continue;
+        auto done = change_file(change);
+        if (!done) out.trouble = done.error().message;
+        if (done) out.changes.push_back(std::move(change));
+    }
+    if (!out.trouble.empty()) return out;
+    if (auto kept = write_private_file(last.name, in_force); !kept) out.trouble = kept.error().message;
+    return out;
+}
+
+}  // namespace
+
+file_follower::file_follower(boost::asio::io_context& loop, options places, log_handler log)
+    : beside_(loop), places_(std::move(places)), log_(std::move(log)) {}
+
+void file_follower::configuration_changed() {
+    changed_ns_ = clock_ns(CLOCK_REALTIME_COARSE);
+    due_ = time_point::min();
+}
+
+void file_follower::follow(const std::string& in_force) {
+    if (busy_ || boot_now() < due_) return;
+    due_ = never;
+    auto found = std::make_shared<followed>();
+    auto work = [found, places = places_, in_force, since = changed_ns_] {
+        *found = follow_on_disk(places, in_force, since);
+    };
+    busy_ = beside_.run(std::move(work), [this, found] {
+        constexpr duration next_try{30'000'000};
+        busy_ = false;
+        if (found->locked_out) return void(due_ = time_point::min());
+        for (const auto& change : found->changes)
+            if (change.unapplied)
+                log_("warning", change.file +
+                                    " held an edit that was not applied, and the configuration has changed: " +
+                                    "the edit is kept as " + change.file + ".unapplied");
+        if (std::exchange(trouble_, found->trouble) != found->trouble && !trouble_.empty())
+            log_("warning", "the files of this node are not what is in force: " + trouble_);
+        if (!trouble_.empty()) due_ = std::min(due_, boot_now() + next_try);
+    });
+}
+
+}  // namespace mainstay::runtime

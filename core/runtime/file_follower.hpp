@@ -1,0 +1,36 @@
+// Keeps the configuration files of this node the same as what is in force, wherever that was applied. Belongs to the
+// loop; the disk is used beside it.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "model/time.hpp"
+#include "runtime/beside.hpp"
+#include "runtime/options.hpp"
+
+namespace mainstay::runtime {
+
+class file_follower {
+public:
+    using log_handler = std::function<void(const std::string& severity, const std::string& text)>;
+
+    file_follower(boost::asio::io_context& loop, options places, log_handler log);
+
+    // Another configuration is in force. A file that somebody writes from now on is newer, and is left alone.
+    void configuration_changed();
+    // Called now and then, while this node is sure that `in_force` is the newest text and stays in force.
+    void follow(const std::string& in_force);
+
+private:
+    beside beside_;
+    options places_;
+    log_handler log_;
+    std::int64_t changed_ns_ = 0;  // by the clock that dates files
+    time_point due_ = never;
+    bool busy_ = false;
+    std::string trouble_;  // logged once
+};
+
+}  // namespace mainstay::runtime

@@ -1,0 +1,86 @@
+#include "runtime/own_files.hpp"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <ctime>
+#include <filesystem>
+#include <fstream>
+
+#include "model/limits.hpp"
+
+namespace mainstay::runtime {
+
+named_text read_text(const std::string& path) {
+    std::error_code ignored;
+    if (std::filesystem::is_directory(path, ignored)) return {path, {}, "is a directory; a file was expected"};
+    std::ifstream in(path, std::ios::binary);
+    if (!in) return {path, {}, "can't be read: " + std::string(std::strerror(errno))};
+    named_text out{path, {}};
+    // A little more than allowed is enough for the parser to say so.
+    for (std::array<char, 4096> piece{}; in && out.text.size() <= limits::file_bytes;) {
+        in.read(piece.data(), piece.size());
+        out.text.append(piece.data(), static_cast<std::size_t>(in.gcount()));
+    }
+    return out;
+}
+
+std::vector<named_text> read_own_files(const std::string& config_dir) {
+    std::vector<std::string> packages;
+    std::error_code problem;
+    for (std::filesystem::directory_iterator at(config_dir + "/packages", problem), end; at != end;
+         at.increment(problem))
+        if (at->path().extension() == ".conf") packages.push_back(at->path().string());
+    std::sort(packages.begin(), packages.end());
+    std::vector<named_text> out{read_text(config_dir + "/cluster.conf")};
+    for (const auto& path : packages) out.push_back(read_text(path));
+    return out;
+}
+
+result<void> write_private_file(const std::string& path, std::string_view text) {
+    (void)::mkdir(std::filesystem::path(path).parent_path().c_str(), 0755);
+    auto fresh = path + ".XXXXXX";
+    unique_fd file(::mkostemp(fresh.data(), O_CLOEXEC));
+    while (file && !text.empty()) {
+        auto written = ::write(file.get(), text.data(), text.size());
+        if (written <= 0) break;
+        text.remove_prefix(static_cast<std::size_t>(written));
+    }
+    if (file && text.empty() && ::fsync(file.get()) == 0 && ::rename(fresh.c_str(), path.c_str()) == 0) return {};
+    auto why = fail(path + " can't be written: " + std::strerror(errno));
+    if (file) (void)::unlink(fresh.c_str());
+    return why;
+}
+
+result<void> change_file(const file_change& change) {
+    struct stat info {};
+    if (::lstat(change.file.c_str(), &info) == 0) {
+        if (S_ISLNK(info.st_mode)) return {};
+        auto kept = change.file + (change.unapplied ? ".unapplied" : ".former");
+        (void)::unlink(kept.c_str());
+        if (::link(change.file.c_str(), kept.c_str()) != 0)
+            return fail(kept + " can't be written: " + std::strerror(errno));
+    }
+    if (!change.text.empty()) {
+        auto written = write_private_file(change.file, change.text);
+        const std::array<timespec, 2> times{timespec{0, UTIME_OMIT}, timespec{::time(nullptr), own_nanoseconds}};
+        if (written) (void)::utimensat(AT_FDCWD, change.file.c_str(), times.data(), 0);
+        return written;
+    }
+    if (::unlink(change.file.c_str()) == 0 || errno == ENOENT) return {};
+    return fail(change.file + " can't be removed: " + std::strerror(errno));
+}
+
+result<unique_fd> lock_own_files(const std::string& run_dir, bool wait) {
+    auto path = run_dir + "/files.lock";
+    unique_fd lock(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
+    if (lock && ::flock(lock.get(), LOCK_EX | (wait ? 0 : LOCK_NB)) == 0) return lock;
+    return fail(path + ": " + std::strerror(errno));
+}
+
+}  // namespace mainstay::runtime

@@ -1,0 +1,35 @@
+// The configuration files on this machine's disk: read, and replaced. Used by the daemon and by hactl.
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "guard/unique_fd.hpp"
+#include "model/result.hpp"
+#include "model/written.hpp"
+
+namespace mainstay::runtime {
+
+using guard::unique_fd;
+
+// A file that can't be read says so in `unreadable`.
+[[nodiscard]] named_text read_text(const std::string& path);
+// cluster.conf, then packages/*.conf in the order of their names.
+[[nodiscard]] std::vector<named_text> read_own_files(const std::string& config_dir);
+
+// Whole or not at all, and on the disk when this returns. Only root may read it, because it may hold passwords.
+[[nodiscard]] result<void> write_private_file(const std::string& path, std::string_view text);
+
+// change_file() dates its files with this part of a second. That tells them from files which a person has just written.
+inline constexpr long own_nanoseconds = 1;
+
+// The former text stays beside it, as NAME.former or NAME.unapplied. A symbolic link is left alone: it leads into
+// somebody's repository.
+[[nodiscard]] result<void> change_file(const file_change& change);
+
+// Held while the files are changed. Without `wait` it is an error if somebody else holds it.
+[[nodiscard]] result<unique_fd> lock_own_files(const std::string& run_dir, bool wait);
+
+}  // namespace mainstay::runtime
