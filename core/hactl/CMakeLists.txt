@@ -6,24 +6,35 @@ mainstay_library(hactl
   commands_cluster.cpp
   commands_condition.cpp
   commands_files.cpp
+  commands_init.cpp
+  commands_invite.cpp
   commands_join.cpp
   commands_key.cpp
+  commands_members.cpp
   commands_node.cpp
   commands_quorum.cpp
+  commands_report.cpp
   commands_simulate.cpp
   connection.cpp
   console.cpp
   fields.cpp
+  first_file.cpp
   help.cpp
   invitation.cpp
+  join_port.cpp
+  letting_in.cpp
   moment.cpp
+  one_change.cpp
   options.cpp
   own_machine.cpp
+  render_check.cpp
   render_condition.cpp
   render_forecast.cpp
   render_history.cpp
   render_status.cpp
   script_commands.cpp
+  secrets.cpp
+  setting_up.cpp
   suggest.cpp
   LINK mainstay_model mainstay_runtime mainstay_arbitrator Boost::program_options nlohmann_json::nlohmann_json PkgConfig::SODIUM)
 mainstay_program(hactl main.cpp LINK mainstay_hactl)

@@ -40,11 +40,18 @@ std::string misuse_of(const command& chosen, const invocation& given) {
     return twice ? "the node is named twice, as a word and as --node" : "";
 }
 
+console folding(console to) {
+    if (to.columns == 0) return to;
+    for (auto* stream : {&to.out, &to.err})
+        *stream = [write = *stream, columns = to.columns](std::string_view text) { write(fold_lines(text, columns)); };
+    return to;
+}
+
 }  // namespace
 
 exit_code run(const std::vector<std::string>& arguments, const surroundings& around) {
     auto misused = [&around](const std::string& why) {
-        around.to.err("hactl: " + why + '\n');
+        folding(around.to).err("hactl: " + why + '\n');
         return exit_code::usage;
     };
     auto given = read_options(arguments, around);
@@ -68,7 +75,7 @@ exit_code run(const std::vector<std::string>& arguments, const surroundings& aro
     const auto* chosen = find_command(words);
     if (chosen == nullptr) return misused(no_such_command(written));
     if (auto why = misuse_of(*chosen, *given); !why.empty()) return misused(why);
-    auto to = around.to;
+    auto to = given->json ? around.to : folding(around.to);
     to.json = given->json;
     to.color = to.color && !to.json;
     context c{*given, around, to};

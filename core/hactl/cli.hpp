@@ -19,6 +19,9 @@ struct surroundings {
     std::string default_socket = "/run/mainstay/admin.sock";
     std::string config_dir = "/etc/mainstay";
     std::string state_dir = "/var/lib/mainstay";
+    std::string log_dir = "/var/log/mainstay";
+    // Asks the person at the terminal; `hidden` for a password. Not set where there is no terminal.
+    std::function<std::string(const std::string& question, bool hidden)> ask;
     std::string node;         // name of this machine, for checks without a daemon
     std::string process;      // MAINSTAY_PROCESS: which script of a package calls; empty = none
     std::string plugin_dir;   // for the same
@@ -61,7 +64,12 @@ struct invocation {
     bool write = false;                // cluster get: into the files of this node
     std::string token;                 // cluster join
     std::string fence;                 // cluster init: a command that switches machines
-    std::vector<std::string> files;    // of simulate without mainstayd
+    std::string bmc;                   // cluster init, cluster join, node add: its address
+    std::string bmc_user;
+    std::string bmc_password_file;
+    bool tell_change = false;        // --exit-code
+    bool check = false;              // status: for a monitoring system
+    std::vector<std::string> files;  // of simulate without mainstayd
     // Of simulate: what is to happen, in the order written. An --apply has several files.
     std::vector<std::pair<std::string, std::vector<std::string>>> happenings;
 };

@@ -3,7 +3,9 @@
 #include <fmt/core.h>
 #include <time.h>
 
+#include <filesystem>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <sstream>
 
 #include "hactl/fields.hpp"
@@ -50,12 +52,25 @@ exit_code report(const context& c, const call_error& error) {
     return error.code;
 }
 
-exit_code read(context& c, const std::string& method, const json& params,
+exit_code refuse(const context& c, std::string why) { return report(c, refusal(std::move(why)).value()); }
+
+tl::unexpected<call_error> refusal(std::string why) {
+    return tl::make_unexpected(call_error{exit_code::refused, std::move(why), {}});
+}
+
+std::string run_dir(const context& c) { return std::filesystem::path(c.given.socket).parent_path().string(); }
+
+reply<json> ask_daemon(const context& c, const std::string& method, const json& params) {
+    auto connected = c.around.connect(c.given.socket);
+    if (!connected) return tl::make_unexpected(connected.error());
+    // The plan of a configuration asks devices and runs scripts on all nodes.
+    return connected->call(method, params, {}, method == "cluster.apply" ? 0 : read_limit_ms);
+}
+
+exit_code read(const context& c, const std::string& method, const json& params,
                const std::function<exit_code(const json&)>& show,
                const std::function<exit_code(const json&)>& verdict) {
-    auto connected = c.around.connect(c.given.socket);
-    if (!connected) return report(c, connected.error());
-    auto answer = connected->call(method, params, {}, read_limit_ms);
+    auto answer = ask_daemon(c, method, params);
     if (!answer) return report(c, answer.error());
     if (!c.to.json) {
         if (auto stale = text_of(*answer, "stale"); !stale.empty()) c.to.out(c.to.paint(stale + "\n", tone::warn));
@@ -65,37 +80,57 @@ exit_code read(context& c, const std::string& method, const json& params,
     return verdict ? verdict(*answer) : exit_code::done;
 }
 
-exit_code act(context& c, const std::string& method, json params) {
-    if (c.given.plan) {
-        params["plan"] = true;
-        return read(c, method, params, [&c](const json& answer) {
-            c.to.err(render_problems(member(answer, "problems"), c.to));
-            c.to.out(render_forecast(answer, c.to));
-            return exit_code::done;
-        });
-    }
-    if (!c.given.plan_id.empty()) params["plan_id"] = c.given.plan_id;
+reply<json> perform(const context& c, const std::string& method, json params) {
     auto connected = c.around.connect(c.given.socket);
-    if (!connected) return report(c, connected.error());
+    if (!connected) return tl::make_unexpected(connected.error());
+    if (!c.given.plan_id.empty()) params["plan_id"] = c.given.plan_id;
     params["wait_ms"] = c.given.wait_ms;
-    auto began = monotonic_us();
-    auto progress = [&c, began](const json& step) {
+    auto progress = [&c, began = monotonic_us()](const json& step) {
         if (c.to.json) return c.to.line(dumped({{"progress", step}}, -1));
         auto seconds = static_cast<double>(monotonic_us() - began) / 1e6;
         c.to.line(c.to.paint(fmt::format("  +{:.2f} s  ", seconds), tone::dim) + text_of(step, "text", "..."));
     };
-    auto answer = connected->call(method, params, progress);
+    std::set<std::string> told;
+    connected->when_silent([&] {
+        for (const auto& line : things_under_way(ask_daemon(c, "status", json::object()).value_or(json::object())))
+            if (told.insert(line).second) progress({{"text", line}});
+    });
+    return connected->call(method, params, progress);
+}
+
+void show_changes(const context& c, const json& answer) {
+    c.to.err(render_problems(member(answer, "problems"), c.to));
+    for (const auto& change : member(answer, "changes"))
+        if (change.is_string()) c.to.line("  " + change.get<std::string>());
+}
+
+exit_code show_result(const context& c, const reply<json>& answer) {
     if (!answer) return report(c, answer.error());
+    bool changed = is_set(*answer, "changed", true);
     if (c.to.json) {
         c.to.line(dumped({{"result", *answer}}, -1));
-        return exit_code::done;
+    } else {
+        show_changes(c, *answer);
+        auto text = text_of(*answer, "text", "done");
+        c.to.line(text == "done" && !changed ? "done: this was in force already" : text);
     }
-    c.to.err(render_problems(member(*answer, "problems"), c.to));
-    for (const auto& change : member(*answer, "changes")) {
-        if (change.is_string()) c.to.line("  " + change.get<std::string>());
-    }
-    c.to.line(text_of(*answer, "text", "done"));
+    return changed && c.given.tell_change ? exit_code::changed : exit_code::done;
+}
+
+exit_code say_done(const context& c, const std::string& text, bool changed) {
+    return show_result(c, json{{"text", text}, {"changed", changed}});
+}
+
+exit_code show_plan(const context& c, const json& plan) {
+    c.to.err(render_problems(member(plan, "problems"), c.to));
+    c.to.out(render_forecast(plan, c.to));
     return exit_code::done;
+}
+
+exit_code act(const context& c, const std::string& method, json params) {
+    if (!c.given.plan) return show_result(c, perform(c, method, std::move(params)));
+    params["plan"] = true;
+    return read(c, method, params, [&c](const json& plan) { return show_plan(c, plan); });
 }
 
 }  // namespace mainstay::hactl

@@ -24,6 +24,7 @@ struct command {
     std::size_t words_max;
     std::string_view options;  // beside --socket, --json, --help: names, blank between
     exit_code (*run)(context&);
+    std::string_view example;  // its arguments and options
 };
 
 [[nodiscard]] std::span<const command> commands();
@@ -33,15 +34,35 @@ struct command {
 
 // Reports on stderr (or as JSON on stdout) and gives the exit code back.
 exit_code report(const context& c, const call_error& error);
+exit_code refuse(const context& c, std::string why);
+
+template <class T>
+using reply = tl::expected<T, call_error>;
+[[nodiscard]] tl::unexpected<call_error> refusal(std::string why);
+
+// The directory of the administration socket.
+[[nodiscard]] std::string run_dir(const context& c);
+
+// A request that reads. Nothing is printed.
+[[nodiscard]] reply<nlohmann::json> ask_daemon(const context& c, const std::string& method,
+                                               const nlohmann::json& params);
+// A request that changes something. Its steps are printed as they come, its result is not.
+[[nodiscard]] reply<nlohmann::json> perform(const context& c, const std::string& method, nlohmann::json params);
+// The `problems` and `changes` of a result.
+void show_changes(const context& c, const nlohmann::json& answer);
+// The end of a command: those, and the `text` of the result; or the error.
+exit_code show_result(const context& c, const reply<nlohmann::json>& answer);
+exit_code say_done(const context& c, const std::string& text, bool changed);
+exit_code show_plan(const context& c, const nlohmann::json& plan);
 
 // A request whose result is printed as JSON or handed to `show`. The exit code is the one of `show`; of JSON that of
 // `verdict`, if there is one.
-exit_code read(context& c, const std::string& method, const nlohmann::json& params,
+exit_code read(const context& c, const std::string& method, const nlohmann::json& params,
                const std::function<exit_code(const nlohmann::json&)>& show,
                const std::function<exit_code(const nlohmann::json&)>& verdict = {});
 // A request that changes something, or with --plan only shows what it would change: its steps are printed as they come,
 // its `text` at the end.
-exit_code act(context& c, const std::string& method, nlohmann::json params);
+exit_code act(const context& c, const std::string& method, nlohmann::json params);
 
 // In commands_quorum.cpp.
 exit_code proof(context& c);
@@ -64,26 +85,34 @@ exit_code package_unpin(context& c);
 exit_code node_reset(context& c);
 exit_code cluster_check(context& c);
 exit_code cluster_apply(context& c);
-exit_code cluster_get(context& c);
 // None named: the usual ones. One that can't be read says so in its place.
 [[nodiscard]] std::vector<named_text> read_files(const context& c, const std::vector<std::string>& names);
 [[nodiscard]] nlohmann::json files_json(const std::vector<named_text>& files);
 exit_code key_new(context& c);
-// In commands_files.cpp.
+// The result of cluster.check, from this machine alone.
+[[nodiscard]] nlohmann::json check_without_daemon(const context& c, const std::vector<named_text>& files);
+exit_code arbitrator_status(context& c);
+exit_code arbitrator_format(context& c);
+
+// In commands_files.cpp and commands_members.cpp.
+exit_code cluster_get(context& c);
 exit_code package_add(context& c);
-// Whole or not at all; its folder is made.
-result<void> write_file(const std::string& path, std::string_view text);
-struct known_files {
-    std::vector<named_text> files;
-    std::string since;  // which configuration is in force: for cluster.apply, which refuses once it is another one
-};
-// The configuration files of this node, if they are what is in force. The error is a sentence.
-[[nodiscard]] tl::expected<known_files, std::string> files_in_force(const context& c);
-// In commands_join.cpp.
+exit_code package_change(context& c);
+exit_code package_remove(context& c);
+exit_code edit(context& c);
+exit_code node_add(context& c);
+exit_code node_remove(context& c);
+exit_code stonith_add(context& c);
+
+// In commands_init.cpp, commands_invite.cpp and commands_join.cpp.
 exit_code cluster_init(context& c);
 exit_code cluster_invite(context& c);
 exit_code cluster_join(context& c);
-exit_code arbitrator_status(context& c);
-exit_code arbitrator_format(context& c);
+// Its host, token and text. An invitation that is open stays, unless `anew`.
+[[nodiscard]] reply<nlohmann::json> open_invitation(const context& c, bool anew);
+[[nodiscard]] std::uint16_t join_port_of(const invocation& given);
+
+// In commands_report.cpp.
+exit_code write_report(context& c);
 
 }  // namespace mainstay::hactl

@@ -91,11 +91,10 @@ json reply_json(const arbitrator::reply& answer) {
 }
 
 exit_code server_status(context& c, const std::string& host) {
-    auto refuse = [&](const std::string& why) { return report(c, {exit_code::refused, why, {}}); };
-    if (sodium_init() < 0) return refuse("libsodium does not start");
+    if (sodium_init() < 0) return refuse(c, "libsodium does not start");
     auto given = std::find(c.given.options.begin(), c.given.options.end(), "file") != c.given.options.end();
     auto key = secret::read_key_file(given ? c.given.file : c.around.config_dir + "/arbitrator.key");
-    if (!key) return refuse(key.error().message);
+    if (!key) return refuse(c, key.error().message);
     arbitrator::server_place where{host, c.given.port, *key};
     auto answer = arbitrator::ask(where, {}, patience);
     if (!answer) return report(c, {exit_code::unreachable, answer.error().message, {}});
@@ -129,14 +128,13 @@ exit_code arbitrator_status(context& c) {
 
 exit_code arbitrator_format(context& c) {
     const auto& path = c.given.words.at(0);
-    auto refuse = [&](const std::string& why) { return report(c, {exit_code::refused, why, {}}); };
-    if (sodium_init() < 0) return refuse("libsodium does not start");
+    if (sodium_init() < 0) return refuse(c, "libsodium does not start");
     arbitrator::format_wish wish;
     wish.path = path;
     while (!wish.store) randombytes_buf(&wish.store.value, sizeof wish.store.value);
     wish.force = c.given.force;
     auto made = arbitrator::format_device(wish);
-    if (!made) return refuse(made.error().message);
+    if (!made) return refuse(c, made.error().message);
     if (c.to.json) {
         c.to.line(
             json{{"device", path}, {"store", fmt::format("{:x}", wish.store.value)}, {"slots", wish.slots}}.dump());

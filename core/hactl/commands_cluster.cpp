@@ -1,11 +1,8 @@
-// cluster check, apply, get: configuration files from this node's disk.
+// cluster check, apply: configuration files from this node's disk.
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <nlohmann/json.hpp>
 
@@ -13,11 +10,11 @@
 #include "hactl/fields.hpp"
 #include "hactl/render.hpp"
 #include "model/check.hpp"
-#include "model/limits.hpp"
 #include "model/parse.hpp"
 #include "model/timing.hpp"
 #include "runtime/configuration_files.hpp"
 #include "runtime/instance_configs.hpp"
+#include "runtime/own_files.hpp"
 #include "runtime/plugin_catalog.hpp"
 #include "runtime/problem_json.hpp"
 #include "runtime/program_files.hpp"
@@ -27,18 +24,6 @@ namespace mainstay::hactl {
 namespace {
 
 using json = nlohmann::json;
-
-// cluster.conf and packages/*.conf, in order of name.
-std::vector<std::string> usual_files(const std::string& config_dir) {
-    std::vector<std::string> packages;
-    std::error_code problem;
-    for (const auto& entry : std::filesystem::directory_iterator(config_dir + "/packages", problem)) {
-        if (entry.path().extension() == ".conf") packages.push_back(entry.path().string());
-    }
-    std::sort(packages.begin(), packages.end());
-    packages.insert(packages.begin(), config_dir + "/cluster.conf");
-    return packages;
-}
 
 std::string counted(std::size_t count, const char* word) {
     return fmt::format("{} {}{}", count, word, count == 1 ? "" : "s");
@@ -90,8 +75,10 @@ void try_plugins_here(const context& c, const std::vector<named_text>& files, ru
     if (!c.to.json) c.to.err("hactl: " + trials.error().message + '\n');
 }
 
+}  // namespace
+
 // Without mainstayd: the same checks, with the plugins that are installed where hactl runs.
-json check_here(const context& c, const std::vector<named_text>& files) {
+json check_without_daemon(const context& c, const std::vector<named_text>& files) {
     json out{{"ok", false}, {"problems", json::array()}, {"changes", json::array()}, {"timing", ""}};
     runtime::checked_files checked;
     std::error_code problem;
@@ -116,27 +103,10 @@ json check_here(const context& c, const std::vector<named_text>& files) {
     return out;
 }
 
-}  // namespace
-
 std::vector<named_text> read_files(const context& c, const std::vector<std::string>& names) {
+    if (names.empty()) return runtime::read_own_files(c.around.config_dir);
     std::vector<named_text> out;
-    for (const auto& name : names.empty() ? usual_files(c.around.config_dir) : names) {
-        std::error_code problem;
-        if (std::filesystem::is_directory(name, problem)) {
-            out.push_back({name, {}, "is a directory; a file was expected"});
-            continue;
-        }
-        std::ifstream in(name, std::ios::binary);
-        if (!in) {
-            out.push_back({name, {}, "can't be read: " + std::string(std::strerror(errno))});
-            continue;
-        }
-        // One byte more than allowed is enough for the parser to say so.
-        std::string text(limits::file_bytes + 1, '\0');
-        in.read(text.data(), static_cast<std::streamsize>(text.size()));
-        text.resize(static_cast<std::size_t>(in.gcount()));
-        out.push_back({name, std::move(text)});
-    }
+    std::transform(names.begin(), names.end(), std::back_inserter(out), runtime::read_text);
     return out;
 }
 
@@ -174,7 +144,7 @@ exit_code cluster_check(context& c) {
             c.to.err("hactl: checked without mainstayd, which does not answer on " + c.given.socket + '\n');
         }
     }
-    if (checked.is_null()) checked = check_here(c, files);
+    if (checked.is_null()) checked = check_without_daemon(c, files);
     if (!c.to.json) return show_checked(c, checked, files.size());
     c.to.line(checked.dump(2, ' ', false, json::error_handler_t::replace));
     return is_set(checked, "ok") ? exit_code::done : exit_code::refused;

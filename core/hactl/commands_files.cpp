@@ -1,101 +1,191 @@
-// package add, cluster get: the configuration files of this node, and what is in force.
-#include <algorithm>
-#include <cerrno>
-#include <cstring>
-#include <filesystem>
-#include <fstream>
+// package add, change, remove; edit; cluster get: one part of the configuration at a time.
+#include <unistd.h>
+
 #include <nlohmann/json.hpp>
 
-#include "hactl/command.hpp"
 #include "hactl/fields.hpp"
-#include "model/parse.hpp"
+#include "hactl/one_change.hpp"
+#include "hactl/own_machine.hpp"
 #include "model/print.hpp"
+#include "runtime/own_files.hpp"
 
 namespace mainstay::hactl {
 
 using json = nlohmann::json;
 
-result<void> write_file(const std::string& path, std::string_view text) {
-    std::error_code ignored;
-    std::filesystem::create_directories(std::filesystem::path(path).parent_path(), ignored);
-    auto fresh = path + ".new";
-    {
-        std::ofstream out(fresh, std::ios::binary | std::ios::trunc);
-        out << text;
-        if (!out.flush()) return fail(fresh + ": " + std::strerror(errno));
-    }
-    if (std::rename(fresh.c_str(), path.c_str()) != 0) return fail(path + ": " + std::strerror(errno));
-    return {};
+namespace {
+
+reply<one_change> change_by_package_file(const context& c) {
+    auto file = runtime::read_text(c.given.words.front());
+    if (!file.unreadable.empty()) return refusal(file.name + " " + file.unreadable);
+    auto change = begin_change(c);
+    if (!change) return change;
+    change->given = chapters_of(file);
+    if (change->given.empty()) return refusal(file.name + " has no package: a line `package_name NAME` was expected");
+    for (const auto& item : change->given)
+        if (item.name.empty())
+            return refusal(file.name + " has a cluster_name. Use hactl cluster apply for a whole configuration");
+    return change;
 }
 
-// Else something else would be applied along with what was asked for.
-tl::expected<known_files, std::string> files_in_force(const context& c) {
-    auto connected = c.around.connect(c.given.socket);
-    if (!connected) return tl::make_unexpected(connected.error().message);
-    // Before the files are read: what is applied from now on is noticed.
-    auto in_force = connected->call("cluster.get", json::object(), {});
-    if (!in_force) return tl::make_unexpected(in_force.error().message);
-    known_files out{read_files(c, {}), text_of(*in_force, "id")};
-    auto here = parse_files(out.files);
-    auto there = parse_configuration(std::vector<named_text>{{"in force", text_of(*in_force, "text")}});
-    auto by_name = [](const auto& one, const auto& other) { return one.name < other.name; };
-    for (auto* each : {&here.config, &there.config}) std::sort(each->packages.begin(), each->packages.end(), by_name);
-    if (!has_errors(here.found) && print_configuration(here.config) == print_configuration(there.config)) return out;
-    return tl::make_unexpected("the files in " + c.around.config_dir +
-                               " are not what is in force. hactl cluster check says what differs; hactl cluster get "
-                               "--write makes them so");
+bool is_in_force(const one_change& change, const chapter& item) {
+    auto parsed = parse_files(std::vector<named_text>{{"", print_cluster(change.before.cluster)}, {"", item.text}});
+    return parsed.ok() && !changed_chapters(change.before, parsed.config).contains(item.name);
 }
+
+// Empty if no package has a similar name.
+std::string meant_package(const configuration& config, const std::string& name) {
+    std::vector<std::string_view> names;
+    for (const auto& package : config.packages) names.push_back(package.name);
+    auto nearest = nearest_word(name, names);
+    return nearest.empty() ? "" : "; did you mean " + nearest + "?";
+}
+
+// In a cluster that runs, a new package is off until somebody names it.
+reply<std::string> switch_on(const context& c, const package_config& package) {
+    auto head = "package " + package.name;
+    if (!package.auto_run) return head + " is added. It has auto_run no: hactl package start " + package.name;
+    if (package.type == package_config::kind::system_multi_node) return head + " is added, and starts on every node";
+    json asks{{"package", package.name}};
+    auto started = perform(c, "package.start", asks);
+    auto enabled = started ? perform(c, "package.enable", asks) : started;
+    if (!enabled) {
+        auto error = enabled.error();
+        error.message = head + " is added, and switched off: " + error.message + ". hactl edit " + package.name +
+                        " changes it; hactl package enable " + package.name + " lets it start";
+        return tl::make_unexpected(error);
+    }
+    auto text = text_of(*started, "text");
+    return text.substr(0, text.find("; its switching is off"));
+}
+
+bool says_yes(const context& c, const std::string& question) {
+    auto answer = c.around.ask ? c.around.ask(question + " [y/N] ", false) : std::string();
+    return answer == "y" || answer == "Y" || answer == "yes";
+}
+
+// Shows the errors of the edited text, or what would come of it.
+exit_code plan_edit(const context& c, one_change& change, const std::string& name, const std::string& path) {
+    change.given = chapters_of(runtime::read_text(path));
+    if (change.given.size() != 1 || change.given.front().name != name)
+        return refuse(c, (name.empty() ? "the cluster" : "package " + name) +
+                             " alone was expected in this text. Packages come and go by hactl package add and remove");
+    if (c.given.yes) return exit_code::done;
+    auto request = request_of(c, change);
+    request["plan"] = true;
+    return read(c, "cluster.apply", request, [&c](json plan) {
+        plan.erase("plan_id");
+        return show_plan(c, plan);
+    });
+}
+
+exit_code edit_and_apply(const context& c, one_change& change, const chapter& part, const std::string& path) {
+    for (;;) {
+        if (auto edited = run_editor(path); !edited) return refuse(c, edited.error().message);
+        if (runtime::read_text(path).text == part.text) return say_done(c, "nothing was changed", false);
+        if (auto now = begin_change(c); now && now->since != change.since)
+            return refuse(c, "somebody else has changed the configuration meanwhile, so nothing was applied");
+        auto planned = plan_edit(c, change, part.name, path);
+        if (planned == exit_code::done) break;
+        if (c.given.yes || !says_yes(c, "Edit it again?")) return planned;
+    }
+    if (!c.given.yes && !says_yes(c, "Apply this?")) return refuse(c, "nothing was changed");
+    return finish_change(c, change, "the change is in force");
+}
+
+exit_code write_all_files(const context& c) {
+    auto now = begin_change(c);
+    if (!now) return report(c, now.error());
+    auto lock = runtime::lock_own_files(run_dir(c), true);
+    auto files = runtime::read_own_files(c.around.config_dir);
+    // Every chapter is looked at, also one that is only here.
+    std::vector<chapter> here;
+    for (const auto& file : files)
+        for (auto& item : chapters_of(file)) here.push_back(std::move(item));
+    auto changes = follow_change(files, {}, now->before, c.around.config_dir, here);
+    for (const auto& item : changes)
+        if (auto written = runtime::change_file(item); !written) return refuse(c, written.error().message);
+    return say_done(c,
+                    c.around.config_dir + " has what is in force" +
+                        (changes.empty() ? "" : "; a file that differed is kept as NAME.conf.unapplied"),
+                    !changes.empty());
+}
+
+}  // namespace
 
 exit_code cluster_get(context& c) {
-    if (!c.given.write)
-        return read(c, "cluster.get", json::object(), [&c](const json& answer) {
-            c.to.out(text_of(answer, "text"));
-            return exit_code::done;
-        });
+    if (c.given.write) return write_all_files(c);
     return read(c, "cluster.get", json::object(), [&c](const json& answer) {
-        auto there = parse_configuration(std::vector<named_text>{{"in force", text_of(answer, "text")}});
-        std::vector<named_text> wanted{{c.around.config_dir + "/cluster.conf", print_cluster(there.config.cluster)}};
-        for (const auto& package : there.config.packages)
-            wanted.push_back({c.around.config_dir + "/packages/" + package.name + ".conf", print_package(package)});
-        // What somebody has written, and his comments, stay beside it.
-        std::error_code ignored;
-        for (const auto& file : read_files(c, {}))
-            if (file.unreadable.empty()) std::filesystem::rename(file.name, file.name + ".former", ignored);
-        for (const auto& file : wanted)
-            if (auto written = write_file(file.name, file.text); !written)
-                return report(c, {exit_code::refused, written.error().message, {}});
-        c.to.line(c.around.config_dir + " has what is in force; the files that were there are called NAME.conf.former");
+        c.around.to.out(text_of(answer, "text"));  // never folded: it has to be read back
         return exit_code::done;
     });
 }
 
 exit_code package_add(context& c) {
-    auto refuse = [&c](std::string why) { return report(c, {exit_code::refused, std::move(why), {}}); };
-    const auto& given = c.given.words.front();
-    auto name = std::filesystem::path(given).filename();
-    auto place = c.around.config_dir + "/packages/" + name.string();
-    std::error_code ignored;
-    if (name.extension() != ".conf") return refuse(given + ": a file of a package is called NAME.conf");
-    if (std::filesystem::exists(place, ignored))
-        return refuse(place + " is there already: change that one, then hactl cluster apply");
-    auto known = files_in_force(c);
-    if (!known) return refuse(std::move(known.error()));
-    auto added = read_files(c, {given});
-    if (!added.front().unreadable.empty()) return refuse(given + " " + added.front().unreadable);
-    known->files.push_back(added.front());
-    json asked{{"files", files_json(known->files)}, {"since", known->since}};
-    if (auto code = act(c, "cluster.apply", std::move(asked)); code != exit_code::done) return code;
-    if (auto written = write_file(place, added.front().text); !written) return refuse(written.error().message);
-    // In a cluster that runs, a new package is off until somebody names it.
-    for (const auto& package : parse_files(added).config.packages) {
-        json asks{{"package", package.name}};
-        // One that runs everywhere starts by itself where it is switched on.
-        if (!package.everywhere())
-            if (auto code = act(c, "package.start", asks); code != exit_code::done) return code;
-        if (auto code = act(c, "package.enable", asks); code != exit_code::done) return code;
-        if (!c.to.json) c.to.line("package " + package.name + " is switched on");
+    auto change = change_by_package_file(c);
+    if (!change) return report(c, change.error());
+    std::vector<named_text> added;
+    for (const auto& item : change->given) {
+        if (find_package(change->before, item.name) == nullptr) {
+            added.push_back({item.file, item.text});
+        } else if (!is_in_force(*change, item)) {
+            return refuse(c, "there is a package " + item.name + " already: hactl package change " + item.file);
+        }
     }
-    return exit_code::done;
+    if (added.empty()) return say_done(c, "it was added before; hactl status shows whether it runs", false);
+    if (c.given.plan) return finish_change(c, *change, "");
+    auto applied = apply_change(c, *change);
+    if (!applied) return report(c, applied.error());
+    if (!c.to.json) show_changes(c, std::exchange(*applied, json::object()));
+    std::string text;
+    auto code = exit_code::done;
+    for (const auto& package : parse_files(added).config.packages) {
+        auto said = switch_on(c, package);
+        if (!said) code = report(c, said.error());
+        if (said) text += (text.empty() ? "" : "\n") + *said;
+    }
+    (*applied)["text"] = text;
+    return code == exit_code::done ? show_result(c, applied) : code;
+}
+
+exit_code package_change(context& c) {
+    auto change = change_by_package_file(c);
+    if (!change) return report(c, change.error());
+    for (const auto& item : change->given)
+        if (find_package(change->before, item.name) == nullptr)
+            return refuse(c, "there is no package " + item.name + " yet: hactl package add " + item.file);
+    return finish_change(c, *change, "the change is in force");
+}
+
+exit_code package_remove(context& c) {
+    const auto& name = c.given.words.front();
+    auto change = begin_change(c);
+    if (!change) return report(c, change.error());
+    if (std::erase_if(change->wanted.packages, [&name](const auto& item) { return item.name == name; }) == 0)
+        return say_done(c, "there is no package " + name + ", so nothing was changed", false);
+    change->remove = {name};
+    return finish_change(c, *change, "package " + name + " is removed");
+}
+
+exit_code edit(context& c) {
+    if (!c.given.yes && (!c.around.ask || c.to.json))
+        return report(c,
+                      {exit_code::usage, "hactl edit asks before it applies. Without a terminal it needs --yes", {}});
+    auto name = c.given.words.empty() ? "" : c.given.words.front();
+    auto change = begin_change(c);
+    if (!change) return report(c, change.error());
+    const auto& dir = c.around.config_dir;
+    for (const auto& part : as_written(change->before, runtime::read_own_files(dir), dir)) {
+        if (part.name != name) continue;
+        auto path = run_dir(c) + "/" + (name.empty() ? "cluster" : name) + "-" + std::to_string(::getpid()) + ".conf";
+        if (auto written = runtime::write_private_file(path, part.text); !written)
+            return refuse(c, written.error().message);
+        auto code = edit_and_apply(c, *change, part, path);
+        if (code == exit_code::done) ::unlink(path.c_str());
+        if (code != exit_code::done) c.to.err("hactl: your text is kept in " + path + '\n');
+        return code;
+    }
+    return refuse(c, "there is no package " + name + meant_package(change->before, name));
 }
 
 }  // namespace mainstay::hactl

@@ -24,23 +24,23 @@ bool write_whole(int fd, const std::string& text) {
 
 exit_code key_new(context& c) {
     auto path = c.given.words.empty() ? c.given.file : c.given.words.front();
-    auto refuse = [&](const std::string& why) { return report(c, {exit_code::refused, path + ": " + why, {}}); };
-    if (sodium_init() < 0) return refuse("libsodium does not start");
+    auto file_error = [&](const std::string& why) { return report(c, {exit_code::refused, path + ": " + why, {}}); };
+    if (sodium_init() < 0) return file_error("libsodium does not start");
     auto folder = path.substr(0, path.rfind('/'));
     if (!folder.empty() && folder != path) (void)::mkdir(folder.c_str(), 0755);
     int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0 && errno == EEXIST) {
-        return refuse(
+        return file_error(
             "there is a key already; a new one would cut this node off from the others. Remove it first if "
             "you mean it");
     }
-    if (fd < 0) return refuse(std::strerror(errno));
+    if (fd < 0) return file_error(std::strerror(errno));
     bool written = ::fchmod(fd, 0600) == 0 && write_whole(fd, secret::new_key_text());
     int code = errno;
     ::close(fd);
     if (!written) {
         ::unlink(path.c_str());
-        return refuse(std::strerror(code));
+        return file_error(std::strerror(code));
     }
     if (c.to.json) {
         c.to.line(nlohmann::json{{"file", path}}.dump());

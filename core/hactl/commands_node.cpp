@@ -2,7 +2,6 @@
 #include <unistd.h>
 
 #include <climits>
-#include <filesystem>
 #include <iostream>
 #include <nlohmann/json.hpp>
 
@@ -45,8 +44,7 @@ exit_code node_reset(context& c) {
     if (c.to.json && !c.given.yes)
         return report(c, {exit_code::usage, "with --json nobody can be asked; --yes says that you mean it", {}});
     if (!meant(c, name)) return exit_code::refused;
-    auto run_dir = std::filesystem::path(c.given.socket).parent_path().string();
-    auto done = runtime::wipe_store(c.given.state_dir, run_dir);
+    auto done = runtime::wipe_store(c.given.state_dir, run_dir(c));
     if (!done) return report(c, {exit_code::refused, done.error().message, {}});
     if (c.to.json) {
         c.to.line(nlohmann::json{{"node", name}, {"state_dir", c.given.state_dir}}.dump());

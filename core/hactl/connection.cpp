@@ -91,7 +91,10 @@ call_error error_of(const json& error) {
 }  // namespace
 
 connection::connection(connection&& other) noexcept
-    : fd_(std::exchange(other.fd_, -1)), unread_(std::move(other.unread_)), last_id_(other.last_id_) {}
+    : fd_(std::exchange(other.fd_, -1)),
+      unread_(std::move(other.unread_)),
+      last_id_(other.last_id_),
+      when_silent_(std::move(other.when_silent_)) {}
 
 connection::~connection() {
     if (fd_ >= 0) ::close(fd_);
@@ -139,11 +142,16 @@ tl::expected<json, call_error> connection::receive(std::int64_t deadline_ms) {
         }
         looked = unread_.size();
         if (looked > line_bytes_max) return stop(exit_code::unconfirmed, "mainstayd's answer does not end");
-        int wait = -1;
+        constexpr int silence_ms = 3000;
+        int wait = when_silent_ ? silence_ms : -1;
         if (deadline_ms != 0) wait = static_cast<int>(std::max<std::int64_t>(deadline_ms - monotonic_ms(), 0));
         pollfd one{fd_, POLLIN, 0};
         int ready = ::poll(&one, 1, wait);
         if (ready < 0 && errno == EINTR) continue;
+        if (ready == 0 && deadline_ms == 0) {
+            when_silent_();
+            continue;
+        }
         if (ready == 0) return stop(exit_code::unconfirmed, "mainstayd did not answer in time");
         char buffer[65536];
         auto got = ::recv(fd_, buffer, sizeof buffer, 0);

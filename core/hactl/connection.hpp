@@ -37,6 +37,9 @@ public:
         const std::string& method, const nlohmann::json& params,
         const std::function<void(const nlohmann::json&)>& progress, std::int64_t limit_ms = 0);
 
+    // Called every few seconds in which a call without a limit hears nothing.
+    void when_silent(std::function<void()> handler) { when_silent_ = std::move(handler); }
+
     // After `watch`: the parameters of the next event. An error when the stream ended.
     [[nodiscard]] tl::expected<nlohmann::json, call_error> next_event();
 
@@ -48,6 +51,7 @@ private:
     int fd_;
     std::string unread_;
     std::int64_t last_id_ = 0;
+    std::function<void()> when_silent_;
 };
 
 }  // namespace mainstay::hactl

@@ -11,14 +11,48 @@ namespace {
 
 // Columns on a terminal: characters, not bytes.
 std::size_t width_of(std::string_view text) {
-    return static_cast<std::size_t>(
-        std::count_if(text.begin(), text.end(), [](char c) { return (static_cast<unsigned char>(c) & 0xc0) != 0x80; }));
+    std::size_t width = 0;
+    bool colour = false;
+    for (char c : text) {
+        if (!colour && c != '\033' && (static_cast<unsigned char>(c) & 0xc0) != 0x80) ++width;
+        colour = c == '\033' || (colour && c != 'm');
+    }
+    return width;
 }
 
 std::size_t width_of(const table::cell& cell) {
     std::size_t width = 0;
     for (const auto& part : cell) width += width_of(part.text);
     return width;
+}
+
+std::string fold_line(std::string_view line, std::size_t columns) {
+    const std::string indent(std::min(line.find_first_not_of(' '), columns / 4) + 2, ' ');
+    std::string out;
+    std::size_t used = 0;
+    while (!line.empty()) {
+        auto blanks = std::min(line.find_first_not_of(' '), line.size());
+        // A short field behind three blanks stays in one piece.
+        auto field = line.substr(0, line.find("   ", blanks));
+        auto word = blanks == 3 && width_of(field) < columns / 2 ? field : line.substr(0, line.find(' ', blanks));
+        line.remove_prefix(word.size());
+        if (used > 0 && used + width_of(word) > columns) {
+            out += '\n' + indent;
+            used = indent.size();
+            word.remove_prefix(blanks);
+        }
+        out += word;
+        used += width_of(word);
+    }
+    return out;
+}
+
+// How many columns of a table fit; the first always does.
+std::size_t fitting(const std::vector<std::size_t>& widths, std::size_t columns) {
+    std::size_t used = 0;
+    for (std::size_t count = 0; count < widths.size(); used += widths[count++] + 2)
+        if (columns != 0 && count > 0 && used + widths[count] > columns) return count;
+    return widths.size();
 }
 
 tm local_time(std::int64_t us) {
@@ -35,6 +69,15 @@ std::string formatted(const tm& parts, const char* format) {
 }
 
 }  // namespace
+
+std::string fold_lines(std::string_view text, std::size_t columns) {
+    std::string out;
+    for (auto end = text.find('\n'); end != std::string_view::npos; end = text.find('\n')) {
+        out += fold_line(text.substr(0, end), columns) + '\n';
+        text.remove_prefix(end + 1);
+    }
+    return out + fold_line(text, columns);
+}
 
 std::string console::paint(std::string_view text, tone how) const {
     if (!color || how == tone::plain) return std::string(text);
@@ -57,9 +100,10 @@ std::string table::text(const console& to) const {
         widths.push_back(width);
     }
     std::string out;
+    auto shown = fitting(widths, to.columns);
     auto add_row = [&](const std::vector<cell>& row) {
         std::size_t blanks = 0;
-        for (std::size_t column = 0; column < row.size(); ++column) {
+        for (std::size_t column = 0; column < shown; ++column) {
             auto width = width_of(row[column]);
             if (width != 0) out.append(blanks, ' ');
             if (width != 0) blanks = 0;
@@ -71,7 +115,16 @@ std::string table::text(const console& to) const {
     std::vector<cell> titles;
     for (const auto& title : head_) titles.push_back({{title, tone::dim}});
     add_row(titles);
-    for (const auto& row : rows_) add_row(row);
+    for (const auto& row : rows_) {
+        add_row(row);
+        std::string below;
+        for (auto column = shown; column < row.size(); ++column) {
+            if (row[column].empty() || row[column].front().text == "-") continue;
+            below += "  " + to.paint(head_[column] + ": ", tone::dim);
+            for (const auto& part : row[column]) below += to.paint(part.text, part.how);
+        }
+        if (!below.empty()) out += below + '\n';
+    }
     return out;
 }
 

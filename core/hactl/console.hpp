@@ -15,11 +15,15 @@ struct console {
     std::function<void(std::string_view)> out;
     std::function<void(std::string_view)> err;
     bool color = false;
-    bool json = false;  // --json
+    bool json = false;        // --json
+    std::size_t columns = 0;  // of the terminal; 0 = lines are as long as they are
 
     [[nodiscard]] std::string paint(std::string_view text, tone how) const;
     void line(std::string_view text) const { out(std::string(text) + '\n'); }
 };
+
+// Breaks long lines at blanks, and indents what follows. Colours take no room; a word is never cut.
+[[nodiscard]] std::string fold_lines(std::string_view text, std::size_t columns);
 
 // A cell, or a part of one: parts are printed one after the other.
 struct cell_part {
@@ -34,7 +38,8 @@ public:
     explicit table(std::vector<std::string> head);
     void add(std::vector<cell> row);
     [[nodiscard]] bool empty() const { return rows_.empty(); }
-    // Columns two blanks apart, as wide as their widest cell; no blanks at line ends.
+    // Columns two blanks apart, as wide as their widest cell; no blanks at line ends. Columns that the terminal
+    // has no room for stand below their row.
     [[nodiscard]] std::string text(const console& to) const;
 
 private:

@@ -12,6 +12,7 @@ enum class exit_code : int {
     no_leader = 4,    // no quorum, no leader, no cluster: nothing was changed
     unconfirmed = 5,  // the outcome is unknown
     denied = 6,       // not allowed
+    changed = 7,      // done, and something was changed; only with --exit-code
 };
 
 }  // namespace mainstay::hactl

@@ -28,7 +28,8 @@ constexpr std::array exit_codes{code_help{0, "done"},
                                 code_help{3, "no mainstayd on this node"},
                                 code_help{4, "no leader: no quorum, or no cluster yet"},
                                 code_help{5, "the outcome is unknown: see hactl history"},
-                                code_help{6, "only root may do this"}};
+                                code_help{6, "only root may do this"},
+                                code_help{7, "with --exit-code: done, and something was changed"}};
 
 // The first line begins behind what is there already.
 std::string folded(std::string_view text, std::size_t indent, std::size_t used) {
@@ -69,10 +70,24 @@ std::string options_text(const command& item) {
     return out;
 }
 
-std::string codes_text() {
+// The codes that one command may end with, or all.
+std::string codes_text(const command* only = nullptr) {
+    auto takes = [only](std::string_view option) {
+        return only == nullptr || only->options.find(option) != std::string_view::npos;
+    };
+    bool offline =
+        only != nullptr && (only->name == "arbitrator format" || only->name == "key new" || only->name == "node reset");
     std::string out;
-    for (const auto& item : exit_codes) out += row(std::to_string(item.code), item.text, 5);
+    for (const auto& item : exit_codes) {
+        auto code = static_cast<exit_code>(item.code);
+        if ((offline && code > exit_code::usage) || (code == exit_code::changed && !takes("exit-code"))) continue;
+        out += row(std::to_string(item.code), item.text, 5);
+    }
     return out;
+}
+
+std::string example_of(const command& item) {
+    return fmt::format("hactl {}{}{}", item.name, item.example.empty() ? "" : " ", item.example);
 }
 
 // All that begin with these words: one that is named in full stands alone.
@@ -113,7 +128,8 @@ std::string help_text(const std::vector<std::string>& words) {
     if (list.size() == 1) {
         const auto& item = *list.front();
         return "usage: hactl " + folded(called(item) + (item.options.empty() ? "" : " [options]"), 13, 13) + "\n\n  " +
-               folded(item.help, 2, 2) + "\n\n" + options_text(item);
+               folded(item.help, 2, 2) + "\n\n" + options_text(item) + "\nExample:\n  " + example_of(item) +
+               "\n\nExit codes:\n" + codes_text(&item);
     }
     std::string out = "usage: hactl COMMAND\n\n";
     for (const auto* item : list) out += row(called(*item), item->help, 32);
@@ -130,6 +146,7 @@ std::string manual_page() {
         "or on none. A command that takes time shows each step and ends with the result.\n.SH COMMANDS\n";
     for (const auto& item : commands()) {
         out += ".TP\n.B " + in_roff(called(item)) + '\n' + in_roff(item.help) + ".\n";
+        if (!item.example.empty()) out += ".br\nExample: " + in_roff(example_of(item)) + "\n.br\n";
         if (item.options.empty()) continue;
         out += "Options:";
         std::istringstream names{std::string(item.options)};

@@ -1,12 +1,15 @@
 // hactl: what an administrator types. cli.cpp does the work.
 #include <signal.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <array>
 #include <climits>
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <string>
+#include <vector>
 
 #include "hactl/cli.hpp"
 #include "hactl/help.hpp"
@@ -34,15 +37,49 @@ std::string host_name() {
     return text.substr(0, text.find('.'));
 }
 
+// A pipe gets whole lines, which grep needs, unless COLUMNS is set.
+std::size_t terminal_columns() {
+    constexpr std::size_t usual = 80;
+    if (auto told = std::strtoul(from_environment("COLUMNS", "0").c_str(), nullptr, 10); told > 0) return told;
+    winsize size{};
+    if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0) return 0;
+    return size.ws_col > 0 ? size.ws_col : usual;
+}
+
+std::string ask_at_terminal(const std::string& question, bool hidden) {
+    if (hidden) {
+        const char* typed = ::getpass(question.c_str());
+        return typed == nullptr ? "" : typed;
+    }
+    write_to(stderr, question);
+    std::string typed;
+    for (int c = std::getchar(); c != EOF && c != '\n'; c = std::getchar()) typed += static_cast<char>(c);
+    typed.erase(typed.find_last_not_of(' ') + 1);
+    return typed.erase(0, typed.find_first_not_of(' '));
+}
+
+// Every user of the machine can read a command line, so the token is wiped from it at once.
+std::vector<std::string> take_arguments(int argc, char** argv) {
+    std::vector<std::string> out;
+    for (int i = 1; i < argc; ++i) {
+        bool follows = !out.empty() && out.back() == "--token";
+        if (out.emplace_back(argv[i]).starts_with("--token=") || follows) std::memset(argv[i], 'x', out.back().size());
+    }
+    return out;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
+    auto arguments = take_arguments(argc, argv);
     // `hactl history | head` ends quietly.
     ::signal(SIGPIPE, SIG_DFL);
     mainstay::hactl::surroundings around;
     around.to.out = [](std::string_view text) { write_to(stdout, text); };
     around.to.err = [](std::string_view text) { write_to(stderr, text); };
     around.to.color = ::isatty(STDOUT_FILENO) != 0 && std::getenv("NO_COLOR") == nullptr;
+    around.to.columns = terminal_columns();
+    if (::isatty(STDIN_FILENO) != 0) around.ask = ask_at_terminal;
     around.connect = mainstay::hactl::connection::open;
     around.default_socket = from_environment("MAINSTAY_SOCKET", "/run/mainstay/admin.sock");
     around.node = host_name();
@@ -53,8 +90,7 @@ int main(int argc, char** argv) {
     for (char** item = environ; *item != nullptr; ++item) around.environment.emplace_back(*item);
     std::string name = argc > 0 ? argv[0] : "hactl";
     name = name.substr(name.rfind('/') + 1);
-    if (mainstay::hactl::is_script_command(name))
-        return mainstay::hactl::run_script_command(name, {argv + 1, argv + argc}, around);
+    if (mainstay::hactl::is_script_command(name)) return mainstay::hactl::run_script_command(name, arguments, around);
     // For the package, and for shells.
     std::string_view first = argc > 1 ? argv[1] : "";
     if (first == "manual-page") return write_to(stdout, mainstay::hactl::manual_page()), 0;
@@ -63,5 +99,5 @@ int main(int argc, char** argv) {
             write_to(stdout, word + '\n');
         return 0;
     }
-    return static_cast<int>(mainstay::hactl::run({argv + 1, argv + argc}, around));
+    return static_cast<int>(mainstay::hactl::run(arguments, around));
 }

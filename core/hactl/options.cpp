@@ -45,6 +45,16 @@ void describe_partial_starts(invocation& out, po::options_description& all) {
     add("partial", po::bool_switch(&out.partial), "package halt: what was started partly");
 }
 
+void describe_new_nodes(invocation& out, po::options_description& all) {
+    auto add = all.add_options();
+    add("bmc", po::value(&out.bmc), "the address of the machine's BMC (IPMI), which switches it off when it is lost");
+    add("bmc-user", po::value(&out.bmc_user), "the user on the BMCs of all nodes");
+    add("bmc-password-file", po::value(&out.bmc_password_file), "a file with the password of that user");
+    add("fence", po::value(&out.fence),
+        "instead of a BMC: a command that switches a node. %n becomes its name, %a becomes off, on or status");
+    add("token", po::value(&out.token), "the one that hactl cluster invite shows; - reads it from standard input");
+}
+
 po::options_description describe(invocation& out, raw_values& raw) {
     po::options_description all;
     auto add = all.add_options();
@@ -60,7 +70,7 @@ po::options_description describe(invocation& out, raw_values& raw) {
     add("file", po::value(&out.file),
         "the key file (/etc/mainstay/key; of an arbitrator: /etc/mainstay/arbitrator.key)");
     add("force", po::bool_switch(&out.force), "format what looks used");
-    add("port", po::value(&out.port), "UDP port of mainstay-arbitrator (5406)");
+    add("port", po::value(&out.port), "the port of an arbitrator (UDP 5406), or of an invitation (TCP 5405)");
     add("wait", po::value(&raw.wait), "look so long for a leader that takes the request (30s)");
     add("offline", po::bool_switch(&out.offline), "check without asking mainstayd");
     add("certify-down", po::value(&out.certify_down), "nodes that are off for sure, comma between: go on without them");
@@ -70,15 +80,15 @@ po::options_description describe(invocation& out, raw_values& raw) {
     add("abandon", po::bool_switch(&out.abandon), "certify more than half of the voters; their stores are wiped first");
     add("state-dir", po::value(&out.state_dir), "where mainstayd keeps its store (/var/lib/mainstay)");
     add("yes", po::bool_switch(&out.yes), "do not ask");
-    add("fence", po::value(&out.fence),
-        "cluster init: a command that switches a machine off and on, as stonith-exec has it: '/usr/local/sbin/power %n "
-        "%a'");
     add("write", po::bool_switch(&out.write), "cluster get: make the files in /etc/mainstay what is in force");
-    add("token", po::value(&out.token), "cluster join: the one that hactl cluster invite shows");
+    add("exit-code", po::bool_switch(&out.tell_change), "end with 7 if something was changed, and with 0 if not");
+    add("check", po::bool_switch(&out.check),
+        "one line for Nagios or Icinga, with their exit codes: 0 ok, 1 warning, 2 critical, 3 unknown");
     add("plugin-dir", po::value(&out.plugin_dir), "plugins for a check without mainstayd");
     add("plan", po::bool_switch(&out.plan), "only show what would come of it, and the plan's id");
     add("plan-id", po::value(&out.plan_id), "only if things are still as they were for that plan");
     describe_partial_starts(out, all);
+    describe_new_nodes(out, all);
     for (const auto& [name, text] : things_to_happen) {
         auto* value = several();
         if (std::string_view(name) == "apply") value->multitoken();

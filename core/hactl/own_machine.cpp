@@ -12,10 +12,16 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <optional>
+#include <set>
+#include <sstream>
 #include <string_view>
+
+#include "model/address.hpp"
+#include "runtime/own_files.hpp"
 
 namespace mainstay::hactl {
 
@@ -71,7 +77,71 @@ std::optional<own_network> network_of(const ifaddrs& item) {
     return out;
 }
 
+bool runs_well(std::vector<const char*> argv) {
+    argv.push_back(nullptr);
+    pid_t pid = 0;
+    int status = 0;
+    bool ran = ::posix_spawnp(&pid, argv[0], nullptr, nullptr, const_cast<char* const*>(argv.data()), environ) == 0 &&
+               ::waitpid(pid, &status, 0) == pid;
+    return ran && WIFEXITED(status) && WEXITSTATUS(status) == 0;
+}
+
+std::string ask_own_bmc() {
+    const std::unique_ptr<FILE, int (*)(FILE*)> out(::popen("timeout 10 ipmitool lan print 2>/dev/null", "re"),
+                                                    ::pclose);
+    std::string text(8192, '\0');
+    text.resize(out ? std::fread(text.data(), 1, text.size(), out.get()) : 0);
+    return bmc_address_in(text);
+}
+
+// The kernel lists ports that have no chip (type 0). The console's port is taken.
+std::string free_serial_port(const std::string& root) {
+    auto consoles = runtime::read_text(root + "/proc/consoles").text;
+    std::set<std::string> ports;
+    std::error_code none;
+    for (const auto& entry : std::filesystem::directory_iterator(root + "/sys/class/tty", none)) {
+        auto name = entry.path().filename().string();
+        bool real = name.starts_with("ttyUSB") ||
+                    (name.starts_with("ttyS") && runtime::read_text(entry.path() / "type").text != "0\n");
+        auto device = "/dev/" + name;
+        if (real && consoles.find(name + ' ') == std::string::npos && is_there(root + device)) ports.insert(device);
+    }
+    return ports.empty() ? "" : *ports.begin();
+}
+
+std::string first_ups(const std::string& root) {
+    std::istringstream lines(runtime::read_text(root + "/etc/nut/ups.conf").text);
+    for (std::string line; std::getline(lines >> std::ws, line);)
+        if (line.starts_with('[')) return line.substr(1, line.find(']') - 1);
+    return {};
+}
+
 }  // namespace
+
+bool is_there(const std::string& path) {
+    struct stat info {};
+    return ::lstat(path.c_str(), &info) == 0;
+}
+
+std::string bmc_address_in(const std::string& lan_print) {
+    std::istringstream lines(lan_print);
+    for (std::string line; std::getline(lines, line);) {
+        auto address = parse_address(line.substr(line.rfind(' ') + 1));
+        if (line.starts_with("IP Address") && address && !is_special(*address)) return to_string(*address);
+    }
+    return {};
+}
+
+own_devices find_devices(const std::string& root) {
+    return {is_there(root + "/dev/ipmi0") ? ask_own_bmc() : "", is_there(root + "/dev/watchdog") ? "/dev/watchdog" : "",
+            free_serial_port(root), first_ups(root)};
+}
+
+result<void> run_editor(const std::string& path) {
+    constexpr const char* script = R"(eval "${VISUAL:-${EDITOR:-$(command -v editor || echo vi)}}" '"$1"')";
+    if (runs_well({"/bin/sh", "-c", script, "sh", path.c_str()})) return {};
+    return fail("the editor failed, so nothing was changed. The variable EDITOR names the one to use");
+}
 
 std::vector<own_network> own_networks() {
     ifaddrs* raw = nullptr;
@@ -90,14 +160,8 @@ std::vector<own_network> own_networks() {
 }
 
 result<void> start_service() {
-    struct stat info {};
-    if (::stat("/run/systemd/system", &info) != 0) return fail("this machine has no systemd: start mainstay-guard");
-    std::array<const char*, 6> argv{"systemctl", "--quiet", "enable", "--now", "mainstay.service", nullptr};
-    pid_t pid = 0;
-    int status = 0;
-    bool ran = ::posix_spawnp(&pid, argv[0], nullptr, nullptr, const_cast<char* const*>(argv.data()), environ) == 0 &&
-               ::waitpid(pid, &status, 0) == pid;
-    if (ran && WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
+    if (!is_there("/run/systemd/system")) return fail("this machine has no systemd: start mainstay-guard");
+    if (runs_well({"systemctl", "--quiet", "enable", "--now", "mainstay.service"})) return {};
     return fail("the service did not start: systemctl status mainstay");
 }
 

@@ -1,4 +1,4 @@
-// What a configuration has to say of this machine: its networks. And its service.
+// This machine: its networks, its devices, and the programs that hactl starts on it.
 #pragma once
 
 #include <string>
@@ -18,6 +18,24 @@ struct own_network {
 // Addresses on interfaces that lead to other machines, those of IPv4 first: not of those that containers, guests and
 // tunnels have.
 [[nodiscard]] std::vector<own_network> own_networks();
+
+// The first of each kind; empty if none was found.
+struct own_devices {
+    std::string bmc;  // its address
+    std::string watchdog;
+    std::string serial_port;
+    std::string ups;  // its name in NUT
+};
+// `root`: the directory that holds dev, etc, proc and sys.
+[[nodiscard]] own_devices find_devices(const std::string& root = "");
+
+// The address in what `ipmitool lan print` says, or empty.
+[[nodiscard]] std::string bmc_address_in(const std::string& lan_print);
+
+[[nodiscard]] bool is_there(const std::string& path);
+
+// $VISUAL, $EDITOR, or the machine's usual one.
+[[nodiscard]] result<void> run_editor(const std::string& path);
 
 // `systemctl enable --now mainstay`. An error where there is no systemd, or it fails.
 [[nodiscard]] result<void> start_service();

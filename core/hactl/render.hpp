@@ -11,6 +11,17 @@
 namespace mainstay::hactl {
 
 [[nodiscard]] std::string render_status(const nlohmann::json& status, const console& to);
+// Which single faults the cluster survives, and which not; a part of the status.
+[[nodiscard]] std::string protection_note(const nlohmann::json& status, const console& to);
+
+struct health {
+    enum { ok, warning, critical, unknown } level;  // the exit codes of Nagios and Icinga
+    std::string text;
+};
+[[nodiscard]] health health_of(const nlohmann::json& status);
+// For somebody whose command takes long: what the cluster is busy with, and how long that took last time.
+[[nodiscard]] std::vector<std::string> things_under_way(const nlohmann::json& status);
+
 [[nodiscard]] std::string render_explain(const nlohmann::json& explained, std::int64_t now_us);
 [[nodiscard]] std::string render_history(const nlohmann::json& history, const console& to);
 // One line of history or watch.

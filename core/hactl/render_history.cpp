@@ -120,7 +120,17 @@ std::string render_plugin(const json& plugin, const console& to) {
 
 std::string render_problems(const json& problems, const console& to) {
     std::string out;
-    for (const auto& item : problems) {
+    auto same = [](const json& a, const json& b) {
+        return member(a, "message") == member(b, "message") && member(a, "keyword") == member(b, "keyword") &&
+               member(a, "expected") == member(b, "expected") && member(a, "severity") == member(b, "severity");
+    };
+    for (auto at = problems.begin(); at != problems.end(); ++at) {
+        const auto& item = *at;
+        if (std::any_of(problems.begin(), at, [&](const json& other) { return same(item, other); })) continue;
+        std::string also;
+        for (auto other = std::next(at); other != problems.end(); ++other)
+            if (same(item, *other) && item != *other)
+                also += fmt::format(" {}:{}", text_of(*other, "file"), number_of(*other, "line").value_or(0));
         problem shown;
         bool warning = text_of(item, "severity") == "warning";
         shown.severity = warning ? problem::level::warning : problem::level::error;
@@ -130,6 +140,7 @@ std::string render_problems(const json& problems, const console& to) {
         shown.expected = text_of(item, "expected");
         shown.nearest = text_of(item, "nearest");
         out += to.paint(to_text(shown), warning ? tone::warn : tone::bad) + '\n';
+        if (!also.empty()) out += "  the same in" + also + '\n';
     }
     return out;
 }

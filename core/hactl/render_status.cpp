@@ -1,4 +1,4 @@
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
@@ -216,30 +216,6 @@ std::string survived_text(const json& faults) {
     return out;
 }
 
-// What one more fault may be, and what not.
-std::string protection_note(const json& status, const console& to) {
-    const auto& faults = member(member(status, "protection"), "faults");
-    if (!faults.is_array() || faults.empty() || !is_set(member(status, "quorum"), "have")) return {};
-    constexpr std::size_t shown = 3;
-    std::size_t open = 0;
-    std::string without;
-    for (const auto& item : faults) {
-        if (is_set(item, "survived")) continue;
-        if (++open > shown) continue;
-        without += fmt::format("{}{} {} ({})", without.empty() ? "" : ", ", text_of(item, "kind"),
-                               text_of(item, "name"), text_of(item, "why", "-"));
-    }
-    if (open > shown) without += fmt::format(", and {} more (hactl status --json)", open - shown);
-    auto survived = survived_text(faults);
-    // "node node3", not "2 nodes" or "node node3, 2 heartbeat links".
-    bool one = survived.find(',') == std::string::npos && survived.find_first_of("0123456789") != 0;
-    auto out = survived.empty()
-                   ? std::string("Protection: ")
-                   : std::string("Protection: survives the loss of ") + (one ? "" : "any one of ") + survived;
-    if (!without.empty()) out += (survived.empty() ? "" : "; ") + to.paint("not of " + without, tone::warn);
-    return out + '\n';
-}
-
 std::string hints_of(const json& status) {
     std::string out;
     for (const auto& hint : member(status, "hints"))
@@ -272,7 +248,48 @@ std::string freshness_note(const json& status) {
     return fmt::format("{} heard the leader {} ago.\n", node, age_text(heard * 1000));
 }
 
+// Only what the cluster lacks in its equipment. A part that is broken has its alarm.
+std::string more_protection(const json& status) {
+    const auto& nodes = member(status, "nodes");
+    if (nodes.size() == 1) return "For more: a second node (hactl cluster invite)\n";
+    std::vector<std::string_view> missing;
+    if (std::all_of(nodes.begin(), nodes.end(), [](const json& node) { return member(node, "links").size() == 1; }))
+        missing.emplace_back("a second heartbeat link (hactl edit)");
+    if (text_of(member(status, "fencing"), "state") == "answers")
+        missing.emplace_back("a test of the fencing (hactl node fence NODE)");
+    if (std::any_of(nodes.begin(), nodes.end(), [](const json& node) {
+            return member(node, "stonith").size() == 1 && !member(node, "watchdog").is_object();
+        }))
+        missing.emplace_back("a second fencing device (hactl stonith add)");
+    return missing.empty() ? "" : fmt::format("For more: {}\n", fmt::join(missing, ", "));
+}
+
 }  // namespace
+
+std::string protection_note(const json& status, const console& to) {
+    const auto& faults = member(member(status, "protection"), "faults");
+    if (!faults.is_array() || faults.empty() || !is_set(member(status, "quorum"), "have")) return {};
+    constexpr std::size_t shown = 3;
+    std::size_t open = 0;
+    std::string without;
+    for (const auto& item : faults) {
+        if (is_set(item, "survived")) continue;
+        if (++open > shown) continue;
+        without += fmt::format("{}{} {} ({})", without.empty() ? "" : ", ", text_of(item, "kind"),
+                               text_of(item, "name"), text_of(item, "why", "-"));
+    }
+    if (open > shown) without += fmt::format(", and {} more (hactl status --json)", open - shown);
+    auto survived = survived_text(faults);
+    // "node node3", not "2 nodes" or "node node3, 2 heartbeat links".
+    bool one = survived.find(',') == std::string::npos && survived.find_first_of("0123456789") != 0;
+    auto out = survived.empty()
+                   ? std::string("Protection: ")
+                   : std::string("Protection: survives the loss of ") + (one ? "" : "any one of ") + survived;
+    if (!without.empty())
+        out += (survived.empty() ? "" : "; ") +
+               to.paint((survived.empty() ? "does not survive the loss of " : "not of ") + without, tone::warn);
+    return out + '\n' + more_protection(status);
+}
 
 std::string render_status(const json& status, const console& to) {
     if (!is_set(status, "formed", true)) return unformed(status);

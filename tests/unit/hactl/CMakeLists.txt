@@ -2,6 +2,8 @@ add_executable(test_hactl
   cli_test.cpp
   configuration_test.cpp
   connection_test.cpp
+  first_file_test.cpp
+  output_test.cpp
   help_test.cpp
   invitation_test.cpp
   moment_test.cpp

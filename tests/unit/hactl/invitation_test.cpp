@@ -1,11 +1,13 @@
 // What a new machine and one of the cluster say to each other, and what somebody without the token gets.
 #include "hactl/invitation.hpp"
+#include "hactl/letting_in.hpp"
 
 #include <sodium.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <catch2/catch.hpp>
+#include <nlohmann/json.hpp>
 #include <thread>
 
 using namespace mainstay;
@@ -56,4 +58,11 @@ TEST_CASE("a token is read as people write it") {
         CHECK_FALSE(key_of_token(wrong));
     CHECK(new_token().size() == 19);
     CHECK(new_token() != new_token());
+}
+
+TEST_CASE("a machine whose clock is years off is not let in") {
+    const mainstay::hactl::invocation given;
+    const mainstay::hactl::surroundings around;
+    auto answer = mainstay::hactl::let_in({given, around, around.to}, {{"name", "n2"}, {"facts", "clock 86400\n"}});
+    CHECK_THAT(answer.value("error", ""), Catch::Contains("behind") && Catch::Contains("timedatectl"));
 }

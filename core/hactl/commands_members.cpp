@@ -1,0 +1,122 @@
+// node add, node remove, stonith add: the machines of the cluster and the devices that switch them.
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "hactl/one_change.hpp"
+#include "hactl/render.hpp"
+#include "model/address.hpp"
+#include "model/node_changes.hpp"
+#include "model/value.hpp"
+
+namespace mainstay::hactl {
+
+namespace {
+
+// NAME [INTERFACE=]ADDRESS...
+result<new_node> node_of_words(const invocation& given) {
+    new_node out{given.words.front(), {}, given.bmc};
+    if (!is_valid_name(out.name)) return fail(out.name + " is no name of a node: the machine's host name was expected");
+    for (const auto& word : std::span(given.words).subspan(1)) {
+        auto equals = word.find('=');
+        auto written = word.substr(equals == std::string::npos ? 0 : equals + 1);
+        auto address = parse_address(written.substr(0, written.find('/')));
+        if (!address) return fail(word + " is no address: 10.77.0.3 or eth0=10.77.0.3 was expected");
+        out.addresses.push_back({equals == std::string::npos ? "" : word.substr(0, equals), to_string(*address)});
+    }
+    return out;
+}
+
+// NAME PLUGIN [NODE:]PARAMETER=VALUE...
+result<stonith_device> device_of_words(const invocation& given) {
+    stonith_device out;
+    out.name = given.words[0];
+    out.plugin = given.words[1];
+    out.nodes = names_in(given.node);
+    for (const auto& word : given.words)
+        if (word.find('\n') != std::string::npos) return fail("a name or a value can't have several lines");
+    for (const auto& word : std::span(given.words).subspan(2)) {
+        auto equals = word.find('=');
+        if (equals == std::string::npos)
+            return fail(
+                fmt::format("{} is no parameter: NAME=VALUE or NODE:NAME=VALUE was expected. "
+                            "hactl plugin info {} lists the names",
+                            word, out.plugin));
+        auto name = word.substr(0, equals);
+        auto colon = name.find(':');
+        auto& list = colon == std::string::npos ? out.params : out.node_params[name.substr(0, colon)];
+        list.push_back({name.substr(colon == std::string::npos ? 0 : colon + 1), word.substr(equals + 1), {}});
+    }
+    return out;
+}
+
+exit_code finish_with_protection(const context& c, const one_change& change, const std::string& done) {
+    auto code = finish_change(c, change, done);
+    if (c.given.plan || c.to.json || (code != exit_code::done && code != exit_code::changed)) return code;
+    if (auto status = ask_daemon(c, "status", nlohmann::json::object())) c.to.out(protection_note(*status, c.to));
+    return code;
+}
+
+}  // namespace
+
+exit_code node_add(context& c) {
+    auto added = node_of_words(c.given);
+    if (!added) return report(c, {exit_code::usage, added.error().message, {}});
+    auto change = begin_change(c);
+    if (!change) return report(c, change.error());
+    if (const auto* known = node_named(change->before.cluster, added->name)) {
+        if (has_addresses_of(*added, *known)) return say_done(c, added->name + " is a node already", false);
+        return refuse(c, "there is a node " + added->name + " already, with other addresses: hactl edit changes them");
+    }
+    if (added->bmc.empty() && wants_bmc(change->before.cluster))
+        return refuse(c, "this cluster switches its nodes by their BMCs: add --bmc ADDRESS");
+    auto wanted = with_node(change->before, *added);
+    if (!wanted) return refuse(c, wanted.error().message);
+    change->wanted = std::move(*wanted);
+    return finish_with_protection(
+        c, *change,
+        fmt::format("{} is in the configuration. It gets a vote when it has come in: hactl cluster invite, or copy {} "
+                    "there and start its service",
+                    added->name, c.around.config_dir));
+}
+
+exit_code node_remove(context& c) {
+    const auto& name = c.given.words.front();
+    auto change = begin_change(c);
+    if (!change) return report(c, change.error());
+    if (node_named(change->before.cluster, name) == nullptr)
+        return say_done(c, "there is no node " + name + ", so nothing was changed", false);
+    if (name == c.around.node)
+        return refuse(c, "a node can't remove itself: systemctl stop mainstay here, then this command on another node");
+    auto wanted = without_node(change->before, name);
+    if (!wanted) return refuse(c, wanted.error().message);
+    change->wanted = std::move(*wanted);
+    change->remove = {name};
+    return finish_with_protection(
+        c, *change,
+        name +
+            " is removed. On that machine: systemctl disable mainstay; hactl node reset. It still has the key of "
+            "the cluster, until hactl cluster key new");
+}
+
+exit_code stonith_add(context& c) {
+    auto device = device_of_words(c.given);
+    if (!device) return report(c, {exit_code::usage, device.error().message, {}});
+    auto change = begin_change(c);
+    if (!change) return report(c, change.error());
+    for (const auto& known : change->before.cluster.stonith) {
+        if (known.name != device->name) continue;
+        if (same_values(known, *device) && known.nodes == device->nodes)
+            return say_done(c, "fencing device " + known.name + " was added before", false);
+        return refuse(c, "there is another fencing device " + known.name + " already: hactl edit changes it");
+    }
+    change->wanted.cluster.stonith.push_back(*device);
+    bool unused = change->before.cluster.fencing == cluster_config::fencing_mode::none;
+    return finish_change(c, *change,
+                         "fencing device " + device->name + " is added. " +
+                             (unused ? "It is not used while the cluster has `fencing none`: hactl edit"
+                                     : "It has not switched anything yet: hactl node fence NODE tries it"));
+}
+
+}  // namespace mainstay::hactl

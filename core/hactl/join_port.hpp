@@ -1,0 +1,29 @@
+// The TCP port over which a machine joins. Anybody can connect to it, so nobody without the token may hold it up.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "hactl/invitation.hpp"
+#include "runtime/own_files.hpp"
+
+namespace mainstay::hactl {
+
+// Over IPv6 and IPv4, or over IPv4 where there is no other.
+[[nodiscard]] result<runtime::unique_fd> listen_for_joins(std::uint16_t port);
+
+struct join_handlers {
+    // Called for one question at a time, and only if its sender has the token.
+    std::function<std::string(const std::string& question)> answer;
+    std::function<void(const std::string& address, const std::string& why)> turned_away;
+    std::function<bool()> is_over;  // asked about once a second
+};
+
+void serve_joins(int listener, const secret::key& token, const join_handlers& handlers);
+
+// One question and its answer. The error names the remedy.
+[[nodiscard]] result<std::string> ask_inviter(const std::string& host, std::uint16_t port, const secret::key& token,
+                                              const std::string& question);
+
+}  // namespace mainstay::hactl

@@ -1,0 +1,75 @@
+#include "hactl/one_change.hpp"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "hactl/fields.hpp"
+#include "runtime/own_files.hpp"
+
+namespace mainstay::hactl {
+
+using json = nlohmann::json;
+
+namespace {
+
+// A new package goes where `cluster apply` would find its file, so that a later apply has nothing to reorder.
+std::vector<named_text> texts_to_apply(const context& c, const one_change& change) {
+    auto all = as_written(change.wanted, runtime::read_own_files(c.around.config_dir), c.around.config_dir);
+    for (const auto& own : change.given) {
+        if (std::any_of(all.begin(), all.end(), [&own](const auto& item) { return item.name == own.name; })) continue;
+        auto file = c.around.config_dir + "/packages/" + own.name + ".conf";
+        auto next = std::find_if(all.begin() + 1, all.end(), [&file](const auto& item) { return item.file > file; });
+        all.insert(next, {own.name, file, {}});
+    }
+    std::vector<named_text> out;
+    for (const auto& item : all) {
+        auto before = out.size();
+        std::size_t lines_above = 0;  // keeps the line numbers of a file with several packages
+        for (const auto& own : change.given) {
+            if (own.name == item.name) out.push_back({own.file, std::string(lines_above, '\n') + own.text});
+            lines_above += static_cast<std::size_t>(std::count(own.text.begin(), own.text.end(), '\n'));
+        }
+        if (out.size() == before) out.push_back({item.file, item.text});
+    }
+    return out;
+}
+
+}  // namespace
+
+reply<one_change> begin_change(const context& c) {
+    auto got = ask_daemon(c, "cluster.get", json::object());
+    if (!got) return tl::make_unexpected(got.error());
+    auto parsed = parse_configuration(std::vector<named_text>{{"in force", text_of(*got, "text")}});
+    if (!parsed.ok()) return refusal("this hactl can't read the configuration in force: " + to_text(parsed.found[0]));
+    return one_change{parsed.config, text_of(*got, "id"), parsed.config};
+}
+
+json request_of(const context& c, const one_change& change) {
+    return {{"files", files_json(texts_to_apply(c, change))}, {"since", change.since}, {"remove", change.remove}};
+}
+
+reply<json> apply_change(const context& c, const one_change& change) {
+    // The daemon would write the same files at the same time, without the administrator's comments.
+    auto lock = runtime::lock_own_files(run_dir(c), true);
+    if (!lock) return refusal(lock.error().message);
+    auto applied = perform(c, "cluster.apply", request_of(c, change));
+    if (!applied) return applied;
+    auto after = parse_files(texts_to_apply(c, change)).config;
+    const auto& dir = c.around.config_dir;
+    for (const auto& item : follow_change(runtime::read_own_files(dir), change.before, after, dir, change.given)) {
+        auto written = runtime::change_file(item);
+        if (!written) c.to.err("hactl: the change is in force, but " + written.error().message + '\n');
+        if (written && item.unapplied)
+            c.to.err("hactl: an edit that was not applied is kept as " + item.file + ".unapplied\n");
+    }
+    return applied;
+}
+
+exit_code finish_change(const context& c, const one_change& change, const std::string& done) {
+    if (c.given.plan) return act(c, "cluster.apply", request_of(c, change));
+    auto applied = apply_change(c, change);
+    if (applied && is_set(*applied, "changed", true)) (*applied)["text"] = done;
+    return show_result(c, applied);
+}
+
+}  // namespace mainstay::hactl

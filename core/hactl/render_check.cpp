@@ -1,0 +1,66 @@
+// The status in few words: for a monitoring system, and for somebody who waits for a command.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "hactl/fields.hpp"
+#include "hactl/render.hpp"
+
+namespace mainstay::hactl {
+
+using json = nlohmann::json;
+
+health health_of(const json& status) {
+    if (!is_set(status, "formed", true)) return {health::critical, "this node is in no cluster"};
+    std::vector<std::string> critical;
+    std::vector<std::string> warnings;
+    if (!is_set(member(status, "quorum"), "have")) critical.emplace_back("no quorum");
+    std::size_t running = 0;
+    for (const auto& package : member(status, "packages")) {
+        auto state = text_of(package, "state", "unknown");
+        auto name = "package " + text_of(package, "name");
+        bool on_demand = text_of(member(package, "switching_by"), "reason") == "auto_run no";
+        bool bad = state == "failed" || state == "lost" || state == "waiting" || state == "unknown";
+        running += state == "running" ? 1 : 0;
+        if (state == "running" && !is_set(package, "switching") && !on_demand)
+            warnings.push_back(name + " has its switching off");
+        if (state == "running" && !member(package, "disabled_on").empty())
+            warnings.push_back(name + " is switched off on " + joined(member(package, "disabled_on"), ", "));
+        if (state == "running" || (state == "halted" && on_demand)) continue;
+        (bad ? critical : warnings).push_back(fmt::format("{} is {}", name, state));
+    }
+    for (const auto& node : member(status, "nodes"))
+        if (auto state = text_of(node, "state", "unknown"); state != "running")
+            warnings.push_back(fmt::format("node {}: {}", text_of(node, "name"), state));
+    for (const auto& alarm : member(status, "alarms"))
+        (text_of(alarm, "severity") == "critical" ? critical : warnings).push_back(text_of(alarm, "text"));
+    auto level = !critical.empty() ? health::critical : !warnings.empty() ? health::warning : health::ok;
+    if (level == health::ok)
+        return {level, fmt::format("nodes up: {}, packages running: {}", member(status, "nodes").size(), running)};
+    critical.insert(critical.end(), warnings.begin(), warnings.end());
+    auto text = fmt::format("{}", fmt::join(critical, "; "));
+    std::replace_if(
+        text.begin(), text.end(), [](char c) { return c == '\n' || c == '|'; }, ' ');
+    return {level, text};
+}
+
+std::vector<std::string> things_under_way(const json& status) {
+    std::vector<std::string> out;
+    if (auto waiting = text_of(status, "waiting"); !waiting.empty()) out.push_back("waits for: " + waiting);
+    for (const auto& package : member(status, "packages")) {
+        auto state = text_of(package, "state");
+        if (state != "starting" && state != "halting") continue;
+        auto name = text_of(package, "name");
+        auto took = number_of(package, state == "starting" ? "start_took_us" : "halt_took_us");
+        out.push_back(
+            fmt::format("{} is still {} on {}{}", name, state, text_of(package, "node", "-"),
+                        took ? fmt::format("; last time that took {:.2f} s", static_cast<double>(*took) / 1e6) : ""));
+        for (const auto& alarm : member(status, "alarms"))
+            if (auto text = text_of(alarm, "text"); text.find("package " + name + ' ') != std::string::npos)
+                out.push_back(text);
+    }
+    return out;
+}
+
+}  // namespace mainstay::hactl

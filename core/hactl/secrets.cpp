@@ -1,0 +1,100 @@
+#include "hactl/secrets.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <sstream>
+#include <string_view>
+#include <vector>
+
+namespace mainstay::hactl {
+
+namespace {
+
+constexpr std::string_view hidden = "(hidden)";
+constexpr auto nowhere = std::string_view::npos;
+
+std::string in_lower_case(std::string_view text) {
+    std::string out(text);
+    for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    return out;
+}
+
+bool sounds_secret(std::string_view written) {
+    auto name = in_lower_case(written);
+    if (name.ends_with("file") || name.ends_with("script")) return false;
+    for (const char* part : {"pass", "_pw", "secret", "token", "community", "apikey", "api_key", "api-key"})
+        if (name.find(part) != nowhere) return true;
+    return false;
+}
+
+// The first word of `text`, or all that its quotes hold.
+std::string_view first_value(std::string_view text) {
+    text.remove_prefix(std::min(text.find_first_not_of(" \t\\"), text.size()));
+    if (text.starts_with('"') || text.starts_with('\'')) return text.substr(1, text.find(text[0], 1) - 1);
+    return text.substr(0, text.find_first_of(" \t\"'"));
+}
+
+struct secret_place {
+    std::string_view value;  // a part of the line
+    bool sure = true;        // false: it is hidden only here, because it may be a port or a path
+};
+
+// Looks at the word with which `rest` begins. `in_parameter`: the line has a keyword like stonith_param before it.
+secret_place secret_at(std::string_view rest, bool in_parameter, const std::set<std::string>& parameters) {
+    auto word = rest.substr(0, rest.find_first_of(" \t"));
+    auto behind = rest.substr(std::min(rest.find_first_not_of(" \t", word.size()), rest.size()));
+    auto lower = in_lower_case(word);
+    for (auto equals = word.find('='); equals != nowhere; equals = word.find('=', equals + 1))
+        if (sounds_secret(word.substr(0, equals))) return {first_value(rest.substr(equals + 1))};
+    if (auto scheme = word.find("://"); scheme != nowhere) {
+        auto colon = word.find(':', scheme + 3);
+        auto at = word.rfind('@');
+        return {at != nowhere && colon < at ? word.substr(colon + 1, at - colon - 1) : ""};
+    }
+    if (lower.starts_with("pev_") && word.find('=') == nowhere) return {behind, sounds_secret(word)};
+    if (in_parameter && (parameters.contains(lower) || sounds_secret(word))) return {behind};
+    if ((word.starts_with('-') && sounds_secret(word)) || lower == "bearer") return {first_value(behind)};
+    if (lower.starts_with("-p")) return {first_value(rest.substr(2)), false};
+    if ((word == "-u" || word == "--user") && first_value(behind).find(':') != nowhere) return {first_value(behind)};
+    return {};
+}
+
+std::string line_without_secrets(std::string_view line, const std::set<std::string>& parameters,
+                                 std::set<std::string>& values) {
+    std::string out;
+    int words_to_name = 0;  // of a parameter
+    while (!line.empty()) {
+        auto blanks = std::min(line.find_first_not_of(" \t#"), line.size());
+        out += line.substr(0, blanks);
+        line.remove_prefix(blanks);
+        auto found = secret_at(line, --words_to_name == 0, parameters);
+        auto kept = line.substr(0, found.value.empty() ? line.find_first_of(" \t")
+                                                       : static_cast<std::size_t>(found.value.data() - line.data()));
+        if (auto word = in_lower_case(kept); word.ends_with("_param"))
+            words_to_name = word.ends_with("_node_param") ? 2 : 1;
+        out.append(kept).append(found.value.empty() ? "" : hidden);
+        if (found.sure) values.insert({std::string(found.value), std::string(first_value(found.value))});
+        line.remove_prefix(kept.size() + found.value.size());
+    }
+    return out;
+}
+
+}  // namespace
+
+std::string without_secrets(const std::string& text, const std::set<std::string>& secret_parameters,
+                            std::set<std::string> values) {
+    constexpr std::size_t shortest = 4;  // a shorter one is part of too many other words
+    std::string out;
+    std::istringstream lines(text);
+    for (std::string line; std::getline(lines, line);)
+        out += line_without_secrets(line, secret_parameters, values) + '\n';
+    // Backwards, so that a value comes before those that it begins with.
+    for (auto value = values.rbegin(); value != values.rend(); ++value) {
+        if (value->size() < shortest) continue;
+        for (auto at = out.find(*value); at != nowhere; at = out.find(*value, at + hidden.size()))
+            out.replace(at, value->size(), hidden);
+    }
+    return out;
+}
+
+}  // namespace mainstay::hactl

@@ -1,0 +1,41 @@
+// The steps that `cluster init` and `cluster join` share: both make a bare machine a node.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "hactl/command.hpp"
+
+namespace mainstay::hactl {
+
+// Why this machine can't become a node (its name, its disks), with the remedy; or empty.
+[[nodiscard]] std::string against_this_machine(const context& c);
+
+// Says how a machine leaves the cluster that it has.
+[[nodiscard]] std::string how_to_leave(const context& c);
+
+// The value of an option; else the administrator's answer; else `found`, which is also the answer that Enter gives.
+[[nodiscard]] std::string option_or_answer(const context& c, const std::string& option, const std::string& question,
+                                           const std::string& found);
+[[nodiscard]] bool may_ask(const context& c);
+
+// Starts the service, also for the next boot, and waits until the daemon answers.
+[[nodiscard]] result<void> start_daemon(const context& c);
+
+// Files that are removed again unless the command gets as far as keep(). A file that is there already stays as it is.
+class new_files {
+public:
+    new_files() = default;
+    new_files(const new_files&) = delete;
+    new_files& operator=(const new_files&) = delete;
+    ~new_files();
+
+    [[nodiscard]] result<void> add(const std::string& path, std::string_view text);
+    void keep() { paths_.clear(); }
+
+private:
+    std::vector<std::string> paths_;
+};
+
+}  // namespace mainstay::hactl

@@ -1,0 +1,105 @@
+"""One thing at a time, from any node: the files on all nodes follow, and the package that runs is not disturbed."""
+import os
+
+from mainstay_case import MainstayCase
+from cluster import PROGRAMS, program
+
+MAIL = "# Ask Bob.\npackage_name mail\npev_PASSWORD s3cr3t\nservice_name mail_s\n  service_cmd /bin/sleep 1000\n"
+PACKAGES = "/etc/mainstay/packages"
+
+
+class OneChange(MainstayCase):
+    smoke = True
+
+    def hactl(self, node, *words, code=0, variables=()):
+        done = self.lab.run(node, "env", *variables, program("hactl"), *words, check=False, limit_s=60)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def text(self, node, path):
+        if not os.path.exists(self.lab.path(node, path)):
+            return ""
+        with open(self.lab.path(node, path)) as file:
+            return file.read()
+
+    def files_follow(self, *nodes):
+        for node in nodes or self.lab.names:
+            def same():
+                done = self.lab.hactl(node, "cluster", "check", check=False)
+                return done.returncode == 0 and "would change" not in done.stdout and not done.stderr.count("without")
+            self.lab.wait(f"the files of {node} are in force", same)
+
+    def add_and_change(self):
+        self.lab.write("node1", "/var/mail.conf", MAIL)
+        self.assertIn("mail runs on node1", self.hactl("node1", "package", "add", "/var/mail.conf"))
+        self.hactl("node1", "package", "add", "/var/mail.conf", "--exit-code")
+        self.files_follow()
+        self.assertEqual(self.text("node1", f"{PACKAGES}/mail.conf"), MAIL)
+        self.hactl("node3", "cluster", "apply", "--exit-code")
+        # An edit that lies around is neither applied along with another change, nor lost.
+        draft = self.text("node2", f"{PACKAGES}/web.conf") + "priority 3\n"
+        self.lab.write("node2", f"{PACKAGES}/web.conf", draft)
+        self.lab.write("node2", "/var/mail.conf", MAIL.replace("# Ask Bob.\n", "") + "priority 9\n")
+        self.assertNotIn("web", self.hactl("node2", "package", "change", "/var/mail.conf", "--exit-code", code=7))
+        self.files_follow("node1")
+        self.assertIn("# Ask Bob.", self.text("node1", f"{PACKAGES}/mail.conf"))
+        self.hactl("node1", "edit", "web", "--yes", variables=["EDITOR=echo priority 4 >>"])
+        self.files_follow()
+        self.assertEqual(self.text("node2", f"{PACKAGES}/web.conf.unapplied"), draft)
+
+    def refused_edits(self):
+        said = self.hactl("node1", "edit", "--yes", code=1, variables=["EDITOR=echo member_timout 2s >>"])
+        self.assertIn("did you mean member_timeout", said)
+        faster = f"EDITOR={program('hactl')} package change /var/mail.conf; echo log_level 1 >>"
+        said = self.hactl("node1", "edit", "web", "--yes", code=1, variables=[faster])
+        self.assertIn("somebody else", said)
+        self.assertIn("your text is kept in", said)
+
+    def report(self):
+        self.lab.write("node3", "/var/log/mainstay/own.log", "old\n" * 20000 + f"last words s3cr3t {self.lab.key()}")
+        self.hactl("node1", "report", "/var/report")
+        text = self.text("node1", "/var/report")
+        for part in ("node2: mainstayd.log", "last words (hidden) (hidden)", "version ", "package_name"):
+            self.assertIn(part, text)
+        self.assertNotIn("s3cr3t", text)
+        with self.lab.admin("node1") as admin:
+            self.assertEqual(admin.call("node.report", node="node3", log="../mainstay/own.log")["text"], "")
+
+    def output(self):
+        self.assertIn("MAINSTAY OK", self.hactl("node2", "status", "--check"))
+        for words in ("status", "history", "timing", "explain web", "plugin list", "simulate --fail-node node1"):
+            said = self.hactl("node1", *words.split(), variables=["COLUMNS=80"])
+            self.assertEqual([line for line in said.splitlines() if len(line) > 80], [])
+        self.hactl("node1", "package", "remove", "mail", code=1)
+        self.hactl("node1", "package", "halt", "mail")
+        for words in ("package halt mail", "package start web", "package move web node1", "node run node2"):
+            self.assertIn("already", self.hactl("node2", *words.split()))
+        self.hactl("node2", "package", "start", "web", "node2", code=1)
+        self.assertIn("mail is halted", self.hactl("node2", "status", "--check", code=1))
+
+    def changes_while_a_node_is_off(self):
+        self.hactl("node1", "node", "halt", "node3")
+        self.lab.power_off("node3")
+        self.hactl("node2", "package", "remove", "mail")
+        self.hactl("node1", "stonith", "add", "spare", "stonith-exec", f"command={PROGRAMS}/power %n %a")
+        self.lab.power_on("node3")
+        self.lab.wait("node3 has the device", lambda: "spare" in self.text("node3", "/etc/mainstay/cluster.conf"))
+        self.files_follow()
+
+    def nodes_come_and_go(self):
+        self.assertIn("10.78.0.0/24", self.hactl("node1", "node", "add", "node4", "10.77.0.4", code=1))
+        self.assertIn("Protection:", self.hactl("node1", "node", "add", "node4", "10.77.0.4", "10.78.0.4"))
+        self.files_follow()
+        self.assertIn("stop the service", self.hactl("node1", "node", "remove", "node2", code=1))
+        self.hactl("node2", "node", "remove", "node4")
+        self.files_follow()
+
+    def test_a_day_of_changes(self):
+        self.add_and_change()
+        self.refused_edits()
+        self.report()
+        self.output()
+        self.changes_while_a_node_is_off()
+        self.nodes_come_and_go()
+        self.assertEqual(self.lab.package("web")["generation"], 1)
+        self.check_safety()

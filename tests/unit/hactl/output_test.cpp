@@ -1,0 +1,48 @@
+// Output fits a terminal and a monitoring system, and a report has no passwords.
+#include <catch2/catch.hpp>
+#include <nlohmann/json.hpp>
+
+#include "hactl/render.hpp"
+#include "hactl/secrets.hpp"
+
+using namespace mainstay::hactl;
+using Catch::Matchers::Contains;
+
+TEST_CASE("long lines and wide tables are folded") {
+    CHECK(fold_lines("one two three\nfour\n", 8) == "one two\n  three\nfour\n");
+    CHECK(fold_lines("\033[32mone two\033[0m\n", 8) == "\033[32mone two\033[0m\n");
+    CHECK(fold_lines("/a/very/long/path", 8) == "/a/very/long/path");
+    table wide({"NODE", "STATE", "PACKAGES"});
+    wide.add({{{"n1"}}, {{"up"}}, {{"web mail"}}});
+    wide.add({{{"n2"}}, {{"up"}}, {{"-"}}});
+    CHECK(wide.text({.columns = 20}) == "NODE  STATE\nn1    up\n  PACKAGES: web mail\nn2    up\n");
+}
+
+TEST_CASE("the same error is told once, with its other places") {
+    auto list =
+        nlohmann::json::parse(R"([{"file":"a","line":1,"message":"bad"},{"file":"b","line":2,"message":"bad"}])");
+    CHECK(render_problems(list, {}) == "a:1: error: bad\n  the same in b:2\n");
+}
+
+TEST_CASE("the health of a cluster, and what it is busy with") {
+    auto status = nlohmann::json::parse(R"({"quorum":{"have":true},"nodes":[{"name":"n1","state":"running"}],
+        "packages":[{"name":"web","node":"n1","state":"running","switching":true,"start_took_us":4100000}]})");
+    CHECK(health_of(status).level == health::ok);
+    status["packages"][0]["state"] = "starting";
+    CHECK(health_of(status).level == health::warning);
+    CHECK(things_under_way(status).at(0) == "web is still starting on n1; last time that took 4.10 s");
+    status["packages"][0]["state"] = "waiting";
+    CHECK(health_of(status).level == health::critical);
+}
+
+TEST_CASE("passwords are hidden") {
+    for (const char* line :
+         {"  event_param password \"x s3cr3t\"", "stonith_node_param n1 pin s3cr3t", "#stonith_param passwd s3cr3t",
+          "pev_DB s3cr3t", "service_cmd PGPASSWORD='x s3cr3t' psql", "fence -p s3cr3t -o off", "mysql -ps3cr3t",
+          "fence --password s3cr3t", "fence --password=s3cr3t", "curl https://me:s3cr3t@host/", "curl -u me:s3cr3t",
+          "curl 'http://h/?a=1&token=s3cr3t'", "it said s3cr3t\nevent_param password s3cr3t"})
+        CHECK_THAT(without_secrets(line, {"pin"}, {}), Contains("(hidden)") && !Contains("s3cr3t"));
+    CHECK(without_secrets("key 4f0e7a19\n", {}, {"4f0e7a19"}) == "key (hidden)\n");
+    const std::string harmless = "  stonith_param password_file /etc/k\nthe time has passed now\n\n";
+    CHECK(without_secrets(harmless, {}, {}) == harmless);
+}
