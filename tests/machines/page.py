@@ -1,6 +1,9 @@
 """Runs the commands of a page of documentation word for word: the lines that begin with `nodeN# `."""
+import os
 import pathlib
 import re
+import select
+import subprocess
 
 from machines import ROOT
 
@@ -30,9 +33,30 @@ class Page:
         """Returns the output of the command, which must succeed. Only a token is replaced, by the last one printed."""
         if self._token:
             command = TOKEN.sub(self._token, command)
-        output = machines.run(node, "bash", "-c", "exec 2>&1\n" + command, limit_s=120).stdout
+        if command.startswith("hactl cluster"):
+            output = self._at_a_terminal(machines.inside(node, "bash", "-c", command))
+        else:
+            output = machines.run(node, "bash", "-c", "exec 2>&1\n" + command, limit_s=120).stdout
         if printed := TOKEN.search(output):
             self._token = printed.group()
+        return output
+
+    def _at_a_terminal(self, command):
+        """A question gets the answer that stands behind it on the page."""
+        keyboard, terminal = os.openpty()
+        output = ""
+        with subprocess.Popen(command, stdin=terminal, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              start_new_session=True) as process:
+            while select.select([process.stdout], [], [], 120)[0] and (more := os.read(process.stdout.fileno(), 4096)):
+                output += more.decode()
+                question = re.escape(output.split("\n")[-1])
+                if output.endswith(": ") and (answer := re.search(f"(?m)^ *{question}(.*\n)", self.text)):
+                    os.write(keyboard, answer[1].encode())
+                    output += "\n"
+            os.close(keyboard)
+            os.close(terminal)
+        if process.returncode != 0:
+            raise AssertionError(f"exit code {process.returncode}: {command[-1]}\n{output}")
         return output
 
     def run(self, machines):

@@ -1,0 +1,77 @@
+"""A cluster is formed, grown and shrunk as the pages say, and with the mistakes that people make."""
+import re
+
+from case import INSTALL, MachinesCase
+from page import Page
+
+INIT = "hactl cluster init portal --yes --bmc 10.77.0.11 --bmc-user admin --bmc-password-file password --exit-code"
+
+
+class Forming(MachinesCase):
+    def test_your_first_cluster_then_a_third_machine(self):
+        self.boot(3, networks=2)
+        said = "".join(Page("docs/first-cluster.md").run(self.machines))
+        self.assertEqual(said.count("<title>Welcome to nginx"), 2)
+        self.assertIn("package web on node2: running", self.on("node2", "hactl history --limit 100"))
+        self.runs_on("node1")
+        for _ in range(2):
+            with self.no_outage():
+                Page("docs/manual.md", "Adding a machine").run(self.machines)
+                self.until("node3", "hactl status --check", "OK: nodes up: 3")
+                self.until("node2", "cat /etc/mainstay/cluster.conf", "10.77.1.3")
+                Page("docs/manual.md", "Removing a machine").run(self.machines)
+                self.until("node2", "hactl status --check", "OK: nodes up: 2")
+
+    def leaves_nothing(self, node, line, *words):
+        said = self.refused(node, line)
+        for part in words:
+            self.assertIn(part, said)
+        self.assertEqual(self.on(node, "find /etc /var/lib -path '*/mainstay/*' -type f"), "")
+
+    def join_line(self, command="hactl cluster invite"):
+        return re.search("hactl cluster join .*", self.on("node1", command))[0]
+
+    def test_each_mistake_is_named_and_leaves_what_was_there(self):
+        self.boot(3)
+        for node in self.machines.names:
+            self.on(node, INSTALL)
+        join = self.mistakes_of_init()
+        self.mistakes_of_join(join)
+        # Strangers that connect and say nothing hold nobody up.
+        idlers = "for i in $(seq 100); do exec {fd}<>/dev/tcp/10.77.0.1/5405; done"
+        self.on("node2", f"{idlers}; {join} --bmc 10.77.0.12")
+        self.assertIn("already", self.on("node2", f"{join} --exit-code"))
+        self.leaves_nothing("node3", f"{join} --bmc 10.77.0.13", "a machine has used it", "hactl cluster invite")
+        self.without_a_leader()
+        self.assertIn("no fencing device", self.on("node3", "hactl cluster init other"))
+        self.assertIn("belongs to cluster other", self.refused("node3", join))
+
+    def mistakes_of_init(self):
+        self.leaves_nothing("node1", INIT, "password can't be read")
+        self.on("node1", "echo secret >password")
+        self.leaves_nothing("node1", "hactl cluster init portal --fence '/no/such/program %n %a'", "/no/such/program")
+        join = self.join_line(f"{INIT} || test $? = 7")
+        self.assertEqual(self.join_line(INIT), join)
+        self.assertIn("belongs to cluster portal", self.refused("node1", "hactl cluster init other"))
+        self.assertIn("hactl edit", self.refused("node1", INIT.replace("0.11", "0.19")))
+        newer = self.join_line()
+        self.leaves_nothing("node2", join, "Is this the token")
+        return newer
+
+    def mistakes_of_join(self, join):
+        before = self.on("node1", "hactl cluster get")
+        self.leaves_nothing("node2", join, "--bmc ADDRESS")
+        self.leaves_nothing("node2", f"{join} --bmc 10.77.0.11", "10.77.0.11")
+        self.leaves_nothing("node2", f"unshare -u sh -c 'hostname node1; {join}'", "node node1", "hostnamectl")
+        self.machines.write("node2", "/root/id", self.on("node1", "cat /etc/machine-id"))
+        self.leaves_nothing("node2", f"unshare -m sh -c 'mount --bind id /etc/machine-id; {join}'", "a clone")
+        self.leaves_nothing("node2", f"unshare -m sh -c 'mount -t tmpfs -o size=1m full /var; {join}'", "make room")
+        self.assertEqual(self.on("node1", "hactl cluster get"), before)
+
+    def without_a_leader(self):
+        self.until("node1", "hactl status", "quorum 2")
+        join = self.join_line()
+        self.on("node1", "echo wrong >/etc/mainstay/ipmi.key")
+        self.machines.cut_power("node2")
+        self.until("node1", "hactl status", "NO QUORUM")
+        self.leaves_nothing("node3", f"{join} --bmc 10.77.0.13", "no leader", "same token")
