@@ -343,10 +343,11 @@ std::string stray_text(const cluster_event& body) {
         return head + (well ? " has what package " + body.source + " needs"
                             : " could not run package " + body.source + ": " + said);
     if (well) return head + " has nothing of package " + body.source + " by itself any more";
-    return head + " has a part of package " + body.source + " by itself, and the package does not run there: " + said +
+    head += " has a part of package " + body.source + " by itself, and the package does not run there: " + said;
+    if (said.starts_with("resource ")) return head + ". Stop it there, and switch off its start at boot";
+    return head +
            ". Take it out of the machine's own settings (network, /etc/fstab): two that have it disturb each other, "
-           "and "
-           "the package can't start there";
+           "and the package can't start there";
 }
 
 // On a lost node it may run on, and serve: nothing is known of it.

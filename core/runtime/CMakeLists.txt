@@ -36,6 +36,7 @@ mainstay_library(runtime
   standing.cpp
   standstill.cpp
   stray_parts.cpp
+  stray_servers.cpp
   status_json.cpp
   store.cpp
   store_mark.cpp

@@ -40,6 +40,7 @@
 #include "runtime/standstill.hpp"
 #include "runtime/store.hpp"
 #include "runtime/stray_parts.hpp"
+#include "runtime/stray_servers.hpp"
 #include "runtime/subnet_watch.hpp"
 
 namespace mainstay::runtime {
@@ -207,7 +208,10 @@ private:
         catalog_ = std::make_unique<plugin_catalog>(*questions_, options_.plugin_host, options_.plugin_dir);
         hosts_ = std::make_unique<plugin_hosts>(
             loop_, host_setup{options_.node, options_.plugin_dir, options_.plugin_host, options_.log_dir}, *guard_,
-            new_request, [this](node::plugin_answer item) { feed(std::move(item)); },
+            new_request,
+            [this](node::plugin_answer item) {
+                if (!stray_servers_.answered(item)) feed(std::move(item));
+            },
             [this](node::plugin_event item) { take_event(std::move(item)); }, log_line);
     }
 
@@ -290,14 +294,27 @@ private:
         log_line("warning", admin_socket() + " was gone, and is there again");
     }
 
+    // A package that is detached, or not yet taken over from the former daemon, has no runner.
+    [[nodiscard]] std::set<std::string> packages_begun() const {
+        std::set<std::string> begun;
+        for (const auto& [name, item] : node_->runners()) begun.insert(cluster::package_of(name));
+        auto self = node_->state().find_node(options_.node);
+        for (const auto& [name, item] : node_->state().packages)
+            if (item.active() && item.owner == self) begun.insert(cluster::package_of(name));
+        return begun;
+    }
+
     // Twice in a row: what comes or goes with a package is nobody's mistake.
     void look_for_strays() {
-        std::set<std::string> begun;
-        for (const auto& [name, item] : node_->runners()) begun.insert(name);
+        auto begun = packages_begun();
         auto now = stray_parts(node_->state().config, begun);
         auto both = now;
         std::erase_if(both, [this](const auto& item) { return !strays_.contains(item.first); });
         strays_ = std::move(now);
+        auto new_request = [this] { return new_host_request(); };
+        for (auto& call : stray_servers_.look(node_->state().config, options_.node, begun, new_request))
+            hosts_->call_apart(std::move(call));
+        both.merge(stray_servers_.found());
         tell_strays({std::move(both), strays_told_.missing});
         constexpr std::uint64_t programs_every = 120;  // 1 min, and soon after the start
         if (looks_ % programs_every != strays_every) return;
@@ -602,6 +619,7 @@ private:
     std::uint64_t looks_ = 0;
     std::map<std::string, std::string> strays_;  // as the last look found them
     node::strays_seen strays_told_;
+    stray_servers stray_servers_;
     static constexpr std::uint64_t strays_every = 10;  // 5 s
     beside beside_{loop_};
     file_follower files_{loop_, options_, log_line};

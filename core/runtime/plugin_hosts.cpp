@@ -54,6 +54,8 @@ std::optional<plugin::verb> verb_of(const std::string& word) {
 // a configuration has a blank.
 std::string probe_of(const std::string& device) { return device + " probe"; }
 
+constexpr const char* apart = " apart";
+
 }  // namespace
 
 struct plugin_hosts::host {
@@ -117,7 +119,10 @@ void plugin_hosts::configure(const configuration& config) {
             auto from = filesystem_instance(package, item);
             add(from, instance + "/" + from.name);
         }
-        for (const auto& item : package.resources) add(item, instance + "/" + item.name);
+        for (const auto& item : package.resources) {
+            add(item, instance + "/" + item.name);
+            add(item, instance + "/" + item.name + apart);
+        }
         for (const auto& item : package.addresses)
             add(address_instance(item), package.name + std::string(plugin::address_part) + item.address);
     }
@@ -180,7 +185,8 @@ void plugin_hosts::call(const node::call_plugin& item) {
         probe.instance = probe_of(item.instance);
         return call(probe);
     }
-    if (item.verb == "off") end_probe(item.instance);
+    if (item.verb == "off") end_look(probe_of(item.instance));
+    end_look(item.instance + apart);
     take_script_address(item);
     auto wanted = instances_.find(item.instance);
     auto verb = verb_of(item.verb);
@@ -211,9 +217,15 @@ void plugin_hosts::call(const node::call_plugin& item) {
     pump(*slot);
 }
 
-// What looks at the device now may be in the way: many serve one at a time.
-void plugin_hosts::end_probe(const std::string& device) {
-    auto found = hosts_.find(probe_of(device));
+void plugin_hosts::call_apart(node::call_plugin item) {
+    item.instance += apart;
+    call(item);
+    if (auto found = hosts_.find(item.instance); found != hosts_.end()) found->second->outdated = true;
+}
+
+// A status call may be in the way: many devices and scripts serve one caller at a time.
+void plugin_hosts::end_look(const std::string& instance) {
+    auto found = hosts_.find(instance);
     if (found == hosts_.end() || !found->second->process || found->second->client.idle()) return;
     guard_.kill_host(found->second->process);
 }
@@ -346,6 +358,7 @@ void plugin_hosts::pump(host& item) {
         if (const auto* answer = std::get_if<plugin::answer>(&*message)) {
             answered_({request_id{answer->id}, translate(answer->outcome), answer->text});
         } else if (const auto* event = std::get_if<plugin::event>(&*message)) {
+            if (item.config.instance.ends_with(apart)) continue;
             node::string_pairs details(event->args.begin(), event->args.end());
             event_({item.config.instance, event->name, std::string(to_string(event->severity)), std::move(details)});
         } else if (const auto* line = std::get_if<plugin::log_line>(&*message)) {

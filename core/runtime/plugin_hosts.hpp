@@ -33,6 +33,9 @@ public:
     // Instances follow the configuration: gone or changed ones end, with a call under way after its answer.
     void configure(const configuration& config);
     void call(const node::call_plugin& item);
+    // For a resource whose package does not run here. The call has a process of its own, which ends after the answer
+    // or as soon as the package calls that resource. So a start never waits for it.
+    void call_apart(node::call_plugin item);
     // Exactly these run, as long as the configuration has them.
     void run_event_sources(std::set<std::string> instances);
     void host_started(request_id request, guard::unique_fd socket);
@@ -43,7 +46,7 @@ private:
     struct host;
     host* find(request_id process);
     void go_on(const std::string& name);
-    void end_probe(const std::string& device);
+    void end_look(const std::string& instance);
     void take_script_address(const node::call_plugin& item);
     static void revive(host& item);
     void start(host& item);

@@ -10,6 +10,7 @@ add_executable(test_runtime
   seal_test.cpp
   standstill_test.cpp
   stray_parts_test.cpp
+  stray_servers_test.cpp
   store_test.cpp
   store_wipe_test.cpp
   subnet_watch_test.cpp)

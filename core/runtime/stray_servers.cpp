@@ -1,0 +1,85 @@
+#include "runtime/stray_servers.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace mainstay::runtime {
+
+namespace {
+
+constexpr int seen_enough = 2;
+constexpr duration stray_patience{30'000'000};
+
+// "nginx" for /etc/init.d/nginx and for nginx.service. Empty for other plugins: their status may change something, or
+// say the same on every node.
+std::string server_of(const plugin_instance& resource, const std::string& node) {
+    if (resource.plugin != "init-script" && resource.plugin != "systemd-unit") return {};
+    std::string name;
+    auto take = [&name](const auto& params) {
+        for (const auto& item : params)
+            if (item.name == "script" || item.name == "unit") name = item.value;
+    };
+    take(resource.params);
+    if (auto own = resource.node_params.find(node); own != resource.node_params.end()) take(own->second);
+    if (name.ends_with(".service")) name.erase(name.rfind('.'));
+    return name.substr(name.rfind('/') + 1);
+}
+
+bool may_run_on(const package_config& package, const std::string& node) {
+    return package.nodes.empty() || std::find(package.nodes.begin(), package.nodes.end(), node) != package.nodes.end();
+}
+
+}  // namespace
+
+std::vector<node::call_plugin> stray_servers::look(const configuration& config, const std::string& own_node,
+                                                   const std::set<std::string>& begun,
+                                                   const std::function<request_id()>& new_request) {
+    // Two packages may name the same server. It is no stray while one of them runs here.
+    std::set<std::string> wanted;
+    for (const auto& package : config.packages)
+        for (const auto& resource : package.resources)
+            if (begun.contains(package.name)) wanted.insert(server_of(resource, own_node));
+    std::vector<node::call_plugin> calls;
+    auto former = std::exchange(servers_, {});
+    for (const auto& package : config.packages) {
+        if (package.everywhere() || !may_run_on(package, own_node)) continue;
+        for (const auto& resource : package.resources) {
+            auto name = server_of(resource, own_node);
+            if (name.empty() || wanted.contains(name)) continue;
+            auto instance = package.name + "/" + resource.name;
+            auto& item = servers_[instance] = former[instance];
+            item.package = package.name;
+            item.words = "resource " + resource.name + " (" + resource.plugin + " " + name + ") is running";
+            if (item.call || --item.looks_left > 0) continue;
+            item.call = new_request();
+            calls.push_back({item.call, instance, "status", {}, stray_patience});
+        }
+    }
+    return calls;
+}
+
+bool stray_servers::answered(const node::plugin_answer& item) {
+    for (auto& [instance, each] : servers_) {
+        if (each.call != item.request) continue;
+        each.call = {};
+        bool runs = item.outcome == node::call_outcome::ok;
+        // A status that can't tell raises no alarm, and ends none.
+        if (runs) {
+            each.seen = std::min(each.seen + 1, seen_enough);
+        } else if (item.outcome == node::call_outcome::not_running || each.seen < seen_enough) {
+            each.seen = 0;
+        }
+        each.looks_left = runs ? 1 : looks_between;
+        return true;
+    }
+    return false;
+}
+
+std::map<std::string, std::string> stray_servers::found() const {
+    std::map<std::string, std::string> all;
+    for (const auto& [instance, item] : servers_)
+        if (item.seen == seen_enough) all.emplace(item.package, item.words);
+    return all;
+}
+
+}  // namespace mainstay::runtime

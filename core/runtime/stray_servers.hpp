@@ -1,0 +1,41 @@
+// Servers of packages that this machine runs by itself, for example since its boot. This class says which plugin
+// resources are asked for their status, and which answers are believed. It has no clock: the daemon calls look().
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "model/config.hpp"
+#include "node/io.hpp"
+
+namespace mainstay::runtime {
+
+class stray_servers {
+public:
+    // A resource that was not running is asked again at every sixth look.
+    static constexpr int looks_between = 6;
+
+    // The calls to make now. `begun` are the packages that start, run or halt on `own_node`.
+    [[nodiscard]] std::vector<node::call_plugin> look(const configuration& config, const std::string& own_node,
+                                                      const std::set<std::string>& begun,
+                                                      const std::function<request_id()>& new_request);
+    // True when it is the answer to one of these calls.
+    bool answered(const node::plugin_answer& item);
+    // By package, in words. A server has to be seen twice in a row.
+    [[nodiscard]] std::map<std::string, std::string> found() const;
+
+private:
+    struct server {
+        std::string package;
+        std::string words;
+        request_id call;  // 0 = none is under way
+        int looks_left = 0;
+        int seen = 0;  // times in a row
+    };
+    std::map<std::string, server> servers_;  // by plugin instance
+};
+
+}  // namespace mainstay::runtime

@@ -1,0 +1,66 @@
+// Which resources are asked on a node where their package does not run, and which answers raise an alarm.
+#include "runtime/stray_servers.hpp"
+
+#include <catch2/catch.hpp>
+
+using namespace mainstay;
+
+namespace {
+
+struct stray_lab {
+    stray_lab() { add("web", "init-script", "script", "/etc/init.d/nginx"); }
+    void add(const char* name, const char* plugin, const char* key, const char* value) {
+        auto& package = config.packages.emplace_back();
+        package.name = name;
+        auto& resource = package.resources.emplace_back();
+        resource.name = "r";
+        resource.plugin = plugin;
+        resource.params.push_back({key, value, {}});
+    }
+    std::size_t look(const std::set<std::string>& begun = {}) {
+        return servers.look(config, "n1", begun, [this] { return request_id{++last}; }).size();
+    }
+    // Answers the next call. True: the alarm stands.
+    bool says(node::call_outcome outcome) {
+        for (int i = 1; look() == 0; ++i) REQUIRE(i < runtime::stray_servers::looks_between);
+        REQUIRE(servers.answered({request_id{last}, outcome, ""}));
+        return servers.found().contains("web");
+    }
+    configuration config;
+    runtime::stray_servers servers;
+    std::uint64_t last = 0;
+};
+
+}  // namespace
+
+TEST_CASE("a stray server is seen twice in a row, and stays until it is seen to be down") {
+    using node::call_outcome;
+    stray_lab lab;
+    CHECK_FALSE(lab.says(call_outcome::ok));
+    CHECK_FALSE(lab.says(call_outcome::unknown));
+    CHECK_FALSE(lab.says(call_outcome::ok));
+    CHECK(lab.says(call_outcome::ok));
+    CHECK(lab.says(call_outcome::unknown));
+    CHECK_FALSE(lab.says(call_outcome::not_running));
+    CHECK(lab.look() == 0);
+}
+
+TEST_CASE("an answer does not count when the package has come meanwhile") {
+    stray_lab lab;
+    lab.says(node::call_outcome::ok);
+    CHECK(lab.look() == 1);
+    CHECK(lab.look() == 0);
+    CHECK(lab.look({"web"}) == 0);
+    CHECK_FALSE(lab.servers.answered({request_id{lab.last}, node::call_outcome::ok, ""}));
+    CHECK_FALSE(lab.says(node::call_outcome::ok));
+}
+
+TEST_CASE("servers that may rightly run here are not asked, nor are other plugins") {
+    stray_lab lab;
+    lab.add("same", "systemd-unit", "unit", "nginx.service");
+    lab.add("cloud", "their-own", "script", "x");
+    lab.add("elsewhere", "init-script", "script", "exim");
+    lab.config.packages.back().nodes = {"n2"};
+    CHECK(lab.look({"same"}) == 0);
+    CHECK(lab.look() == 2);
+}
