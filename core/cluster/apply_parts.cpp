@@ -4,6 +4,7 @@
 #include <set>
 
 #include "cluster/fold.hpp"
+#include "cluster/service_warnings.hpp"
 
 namespace mainstay::cluster {
 
@@ -72,6 +73,12 @@ std::string waits_for_address(const state& current, const std::string& instance)
     auto alarm = current.alarms.lower_bound(part_alarm(instance) + "address ");
     bool about = alarm != current.alarms.end() && alarm->first.starts_with(part_alarm(instance) + "address ");
     return about ? alarm->second.text : std::string();
+}
+
+std::string service_warning(const state& current, const std::string& instance, const std::string& service) {
+    auto subject = part_alarm(instance) + answers_part(service);
+    auto found = service.empty() ? current.alarms.lower_bound(subject) : current.alarms.find(subject);
+    return found != current.alarms.end() && found->first.starts_with(subject) ? found->second.text : std::string();
 }
 
 void fold::forget_parts(const std::string& package) {

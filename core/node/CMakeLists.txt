@@ -26,6 +26,7 @@ mainstay_library(node
   posted.cpp
   programs.cpp
   runner.cpp
+  runner_answers.cpp
   runner_change.cpp
   runner_change_scripts.cpp
   runner_change_storage.cpp
@@ -37,6 +38,7 @@ mainstay_library(node
   runner_storage.cpp
   runner_wait.cpp
   scripts.cpp
+  service_watch.cpp
   snapshots.cpp
   submissions.cpp
   survey.cpp

@@ -92,6 +92,7 @@ void node::tell_conditions() {
         const auto& maintained = found->second.maintained;
         item.maintained(maintained.has_value());
         if (maintained && maintained->awaits_look() && settled()) item.look_for(maintained->look);
+        item.ask_services(at_.now, out_);
         item.lacks(state_.lacks(item.config(), self_), at_.now, out_);
     }
 }

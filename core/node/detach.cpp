@@ -50,7 +50,7 @@ void node::say_of_detachment(log_index which, bool attached) {
 bool node::let_go() {
     bool all = true;
     for (auto next = runners_.begin(); next != runners_.end();) {
-        const auto& [name, item] = *next;
+        auto& [name, item] = *next;
         auto known = state_.packages.find(name);
         auto record = local_.packages.find(name);
         bool runs = item.phase() == runner_phase::running && known != state_.packages.end() &&
@@ -64,6 +64,7 @@ bool node::let_go() {
             ++next;
             continue;
         }
+        item.stop_asking(out_);
         for (auto& process : item.living()) living_.push_back(std::move(process));
         recovered_.insert_or_assign(name, record->second);
         next = runners_.erase(next);

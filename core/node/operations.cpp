@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "cluster/service_warnings.hpp"
 #include "policy/decide.hpp"
 #include "policy/explain.hpp"
 
@@ -138,6 +139,7 @@ public:
 
     [[nodiscard]] std::string why_it_waits(const std::string& name, const cluster::package_state& item) const {
         if (auto why = cluster::waits_for_address(state_, name); !why.empty()) return why;
+        if (auto why = cluster::service_warning(state_, name); !why.empty()) return why;
         const auto* package = state_.find_package(name);
         auto missing = package == nullptr ? std::vector<cluster::lacking>() : state_.lacks(*package, item.owner);
         return missing.empty() ? "" : missing.front().text;

@@ -43,6 +43,7 @@ void node::reconcile() {
         if (settled()) {
             bool newest = found != state_.packages.end() && found->second.generation == runner.generation();
             if (newest && runner.is_behind()) runner.restarts_counted(found->second.restarts);
+            runner.resume_asking(state_);
             runner.caught_up(at_.now, out_);
         }
         bool over = found == state_.packages.end() || found->second.generation != runner.generation() ||
@@ -219,7 +220,7 @@ void node::adopt_recovered() {
         bool counted = known != state_.packages.end() && known->second.generation == recorded.generation;
         if (counted) item.restarts_counted(known->second.restarts);
         item.maintained(known != state_.packages.end() && known->second.maintained);
-        item.adopt(living_, recorded.phase, out_);
+        item.adopt(living_, recorded.phase, out_, !over);
         runners_.insert_or_assign(next->first, std::move(item));
         next = recovered_.erase(next);
     }
@@ -237,7 +238,8 @@ void node::runner_says(const std::string& name, runner& item) {
         }
         if (!news.event.empty()) {
             bool well = news.event == "package_changed" || news.event == "resource_seen_again" ||
-                        news.event == "step_over" || news.event == "service_replaced";
+                        news.event == "step_over" || news.event == "service_replaced" ||
+                        news.event == "service_warning_over";
             // Nothing fails now, and the next start would.
             bool grave = news.event == "storage_not_added" || news.event == "script_not_started" ||
                          news.event == "address_not_added";

@@ -112,7 +112,8 @@ void runner::next_start(effects& out) {
             case step::kind_type::services:
                 for (std::size_t i = 0; i < services_.size(); ++i)
                     if (!config_.services[i].by_script()) start_service(i, out);
-                continue;
+                if (services_ready()) continue;
+                return;
             case step::kind_type::script_parts:
                 continue;
             case step::kind_type::conditions:
@@ -143,6 +144,7 @@ void runner::start_step_ended(bool ok, cluster::report how, const std::string& d
 
 // `nothing_begun`: the step left nothing, neither to undo nor to reset a node for.
 void runner::failed(cluster::report how, std::string detail, bool nothing_begun, effects& out) {
+    stop_asking(out);
     // A plugin says what it did and undoes it: a typo must not reset one node after the other. When undoing fails, the
     // halt has failed.
     bool by_plugin = how == report::start_exit_2 && begun_ > 0 && !runs_script();
@@ -219,7 +221,7 @@ void runner::script(const step& item, bool start, effects& out) {
 
 time_point runner::deadline() const {
     auto due = never;
-    for (const auto& item : services_) due = std::min({due, item.restart_at, item.steady_at});
+    for (const auto& item : services_) due = std::min({due, item.restart_at, item.steady_at, item.watch.deadline()});
     due = std::min({due, look_at_, change_again_, step_slow_at_, probe_again_});
     return awaits_ ? std::min(due, awaits_until_) : due;
 }
@@ -262,6 +264,7 @@ void runner::halt(effects& out, const std::string& why) {
         kept_.clear();
     }
     halt_asked_ = true;
+    stop_asking(out);
     log_frame("halting package " + config_.name + (why.empty() ? "" : " (" + why + ")"), out);
     if (phase_ == runner_phase::starting && waiting_) {
         // The step under way ends first: a script is told to, a plugin call has its limit.
@@ -344,6 +347,7 @@ bool runner::process_ended(const process_exited& item, time_point now, effects& 
         service_ended(i, item, now, out);
         return true;
     }
+    if (answer_came(item, now, out)) return true;
     if (orphans_.erase(item.request) > 0) {
         if (orphans_.empty() && phase_ == runner_phase::halting && !waiting_) next_undo(out);
         next_change(out);
@@ -428,7 +432,7 @@ std::size_t runner::begun_with(const std::vector<living_process>& living) const 
     return list.size();
 }
 
-void runner::adopt(const std::vector<living_process>& living, runner_phase recorded, effects& out) {
+void runner::adopt(const std::vector<living_process>& living, runner_phase recorded, effects& out, bool wanted) {
     adopted_ = true;
     begun_ = steps().size();
     phase_ = runner_phase::running;
@@ -441,11 +445,12 @@ void runner::adopt(const std::vector<living_process>& living, runner_phase recor
             known = true;
         }
         if (known) continue;
-        orphans_.insert(item.request);
+        // Ready and check commands change nothing, so no step waits for their end.
+        if (!item.label.starts_with("ready:") && !item.label.starts_with("check:")) orphans_.insert(item.request);
         // Begun by a change of which nothing is on record yet; what is wanted is begun after it.
         auto grace = duration{1'000'000};
-        for (const auto& wanted : wanted_services_)
-            if (item.label == "service:" + wanted.name) grace = wanted.halt_timeout;
+        for (const auto& each : wanted_services_)
+            if (item.label == "service:" + each.name) grace = each.halt_timeout;
         out.add(kill_process{item.request, grace});
     }
     if (recorded == runner_phase::over) {
@@ -455,7 +460,8 @@ void runner::adopt(const std::vector<living_process>& living, runner_phase recor
         halt_failure_ = report::halt_exit_1;
         return report(*halt_failure_, "the halt had failed before the daemon restarted");
     }
-    if (recorded != runner_phase::running) {
+    bool resumed = recorded == runner_phase::starting && wanted && resume_start();
+    if (recorded != runner_phase::running && !resumed) {
         halt_asked_ = true;  // or the log's wish to halt would start the next step beside this one
         // How far the start got, and how far it was undone, is unknown: each script is told to stop what it left. But
         // for a script that is still at its start: nothing after it has begun.
@@ -469,7 +475,7 @@ void runner::adopt(const std::vector<living_process>& living, runner_phase recor
         return;
     }
     for (std::size_t i = 0; i < services_.size(); ++i) {
-        if (services_[i].process || phase_ != runner_phase::running) continue;
+        if (services_[i].process) continue;
         const auto& config = config_.services[i];
         if (config.by_script() && !parts_.services.contains(config.name)) continue;
         if (own_.services[i].leaving) continue;

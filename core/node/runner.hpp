@@ -17,6 +17,7 @@
 #include "model/package_steps.hpp"
 #include "node/effects.hpp"
 #include "node/own_parts.hpp"
+#include "node/service_watch.hpp"
 
 namespace mainstay::node {
 
@@ -85,7 +86,8 @@ public:
     // `recall` first: what its script had begun, and what of its configuration; without that it is taken for all of
     // the configuration.
     void recall(script_parts parts, const std::optional<own_parts>& own);
-    void adopt(const std::vector<living_process>& living, runner_phase recorded, effects& out);
+    // `wanted`: the generation may go on here. Then a start that only waits for its services is not undone.
+    void adopt(const std::vector<living_process>& living, runner_phase recorded, effects& out, bool wanted = false);
     // After a daemon restart, before adopt() and when the log has been caught up with: how often its services have been
     // restarted, as the cluster has counted it.
     void restarts_counted(const std::map<std::string, std::uint32_t>& counts);
@@ -124,6 +126,12 @@ public:
     bool plugin_answered(const plugin_answer& item, effects& out);
     // What its scripts had left when all was down; only then it is over.
     bool cleared(const package_cleared& item, effects& out);
+
+    // The ready and check commands of its services, in runner_answers.cpp.
+    void ask_services(time_point now, effects& out);
+    void stop_asking(effects& out);
+    // After a daemon restart, before caught_up(): the warnings in `known` say which services were not ready.
+    void resume_asking(const cluster::state& known);
 
     // Parts of it come or go just now.
     [[nodiscard]] bool is_changing() const {
@@ -250,6 +258,7 @@ private:
         bool leaving = false;                // told to end: it is not in the configuration any more
         bool unjudged = false;               // ended, and the log does not say yet what it is or was
         time_point steady_at = never;        // it was told that it dies again and again; then it is well
+        service_watch watch;
         static void fields(auto& self, auto&& visit) {
             visit("process", self.process);
             visit("restarts", self.restarts);
@@ -261,6 +270,7 @@ private:
             visit("leaving", self.leaving);
             visit("unjudged", self.unjudged);
             visit("steady_at", self.steady_at);
+            visit("watch", self.watch);
         }
     };
 
@@ -340,6 +350,15 @@ private:
     [[nodiscard]] cluster::report halt_verdict(const process_exited& item) const;
     [[nodiscard]] bool fails_fast(cluster::report how) const;
     void start_service(std::size_t index, effects& out);
+    [[nodiscard]] run_process service_process(std::size_t index, const char* kind, const std::string& command,
+                                              effects& out) const;
+    [[nodiscard]] service_watch::terms terms_of(std::size_t index) const;
+    [[nodiscard]] bool awaits_services() const;
+    [[nodiscard]] bool services_ready() const;
+    bool answer_came(const process_exited& item, time_point now, effects& out);
+    void act_on(std::size_t index, service_watch::verdict what, time_point now, effects& out);
+    void tell_watch(std::size_t index);
+    bool resume_start();
     void service_ended(std::size_t index, const process_exited& item, time_point now, effects& out);
     void ended_in_maintenance(std::size_t index, const std::string& how);
     void restart_later(std::size_t index, time_point now, effects& out);

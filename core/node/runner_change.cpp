@@ -162,7 +162,9 @@ void runner::stored(std::uint64_t count, effects& out) {
 void runner::caught_up(time_point now, effects& out) {
     if (!std::exchange(behind_, false)) return;
     for (std::size_t i = 0; i < services_.size(); ++i) {
-        bool ended = std::exchange(services_[i].unjudged, false) && phase_ == runner_phase::running;
+        bool ended =
+            std::exchange(services_[i].unjudged, false) && (phase_ == runner_phase::running || awaits_services());
+        if (!services_[i].process || own_.services[i].leaving) services_[i].watch.stop(out);
         if (ended && wanted_service(own_.services[i]) != nullptr) ended_meanwhile(i, now, out);
     }
     next_change(out);
@@ -185,6 +187,7 @@ bool runner::end_leaving(effects& out) {
         }
         if (leaves && !std::exchange(item.leaving, true)) {
             services_[i].restart_at = never;
+            services_[i].watch.stop(out);
             wants_record_ = true;
             bool comes_back = std::any_of(wanted_services_.begin(), wanted_services_.end(),
                                           [&item](const auto& wanted) { return wanted.name == item.name; });
@@ -206,6 +209,8 @@ bool runner::end_leaving(effects& out) {
 void runner::forget_service(std::size_t index) {
     auto at = static_cast<std::ptrdiff_t>(index);
     changed_.push_back("service " + own_.services[index].name + " halted");
+    services_[index].watch.take_back_warning("is halted");
+    tell_watch(index);
     services_.erase(services_.begin() + at);
     own_.services.erase(own_.services.begin() + at);
     lay_over();

@@ -28,23 +28,31 @@ std::string for_shell(const std::string& command) {
 
 }  // namespace
 
-void runner::start_service(std::size_t index, effects& out) {
-    auto& now = services_[index];
-    now.process = out.new_request();
+run_process runner::service_process(std::size_t index, const char* kind, const std::string& command,
+                                    effects& out) const {
+    const auto& now = services_[index];
     run_process item;
-    item.request = now.process;
+    item.request = out.new_request();
     item.package = config_.name;
-    item.label = "service:" + config_.services[index].name;
-    const auto& config = config_.services[index];
-    item.argv = {"/bin/sh", "-c",
-                 for_shell(config.by_script() ? parts_.services[config.name].command : config.command)};
+    item.label = kind + config_.services[index].name;
+    item.argv = {"/bin/sh", "-c", for_shell(command)};
     item.environment = environment_;
     // SG 4.5: so that the service can see that it is a restart.
     item.environment.emplace_back("service_restart", std::to_string(now.restarts));
     item.environment.emplace_back("SERVICE_RESTART_COUNT", std::to_string(now.restarts));
     item.environment.emplace_back("MAINSTAY_SERVICE", config_.services[index].name);
     item.log_file = config_.script_log_file;
+    return item;
+}
+
+void runner::start_service(std::size_t index, effects& out) {
+    auto& now = services_[index];
+    const auto& config = config_.services[index];
+    auto item = service_process(
+        index, "service:", config.by_script() ? parts_.services[config.name].command : config.command, out);
     item.service = true;
+    now.process = item.request;
+    now.watch.begin(terms_of(index));
     log_step("service " + config.name + ": started" +
                  (now.restarts > 0 ? ", restart " + std::to_string(now.restarts) : std::string()),
              out);
@@ -123,12 +131,14 @@ void runner::tick(time_point now, effects& out) {
         maintained_ ? ended_in_maintenance(i, "was about to be restarted") : start_service(i, out);
     }
     change_later(now, out);
+    ask_services(now, out);
     probe_again(now, out);
     look(now, out);
     watch_step(now);
 }
 
 void runner::ended_in_maintenance(std::size_t index, const std::string& how) {
+    services_[index].watch.take_back_warning("has ended");
     runner_news ended;
     ended.service = config_.services[index].name;
     ended.detail = how;
@@ -140,6 +150,7 @@ void runner::service_ended(std::size_t index, const process_exited& item, time_p
     auto& now = services_[index];
     const auto& config = config_.services[index];
     now.process = request_id{};
+    now.watch.stop(out);
     bool halted = !now.halters.empty();
     if (halted) halted_by_script(index, out);
     if (phase_ == runner_phase::undoing || phase_ == runner_phase::halting) {
@@ -160,6 +171,7 @@ void runner::service_ended(std::size_t index, const process_exited& item, time_p
     auto text = how_it_ended(item);
     if (item.code == 0 && !item.timed_out && !config.by_script())
         text += ": a service has to stay in the foreground, its end is a failure";
+    if (!now.watch.failure().empty()) text = now.watch.failure();
     log_step("service " + config.name + ": " + text, out);
     if (maintained_) return ended_in_maintenance(index, text);
     if (at < unsteady_until_) {
@@ -170,7 +182,7 @@ void runner::service_ended(std::size_t index, const process_exited& item, time_p
         return;
     }
     bool healed = config.restart_heal && now.started != time_point::min() && at - now.started >= *config.restart_heal;
-    if (healed) now.restarts = 0;
+    if (healed && now.watch.was_ready()) now.restarts = 0;
     auto limit = restart_max(index);
     if (!limit || now.restarts < *limit) {
         ++now.restarts;
@@ -195,6 +207,8 @@ void runner::service_ended(std::size_t index, const process_exited& item, time_p
 void runner::service_dead(std::size_t index, const std::string& how, effects& out) {
     const auto& config = config_.services[index];
     hurried_ = true;
+    if (awaits_services() && !config.fail_fast)
+        return failed(report::start_exit_2, "service " + config.name + " ended during the start: " + how, false, out);
     runner_news dead;
     dead.report = report::service_failed;
     dead.detail = "service " + config.name + " " + how;
@@ -221,7 +235,8 @@ bool runner::services_gone(bool by_script) const {
 duration runner::time_to_end(std::size_t index) const {
     if (mutated(mutation::no_time_to_end)) return duration{0};
     auto wanted = config_.services[index].halt_timeout;
-    return hurried_ ? std::min(wanted, halt_after_failure_max) : wanted;
+    bool has_failed = hurried_ || !services_[index].watch.failure().empty();
+    return has_failed ? std::min(wanted, halt_after_failure_max) : wanted;
 }
 
 // True when none of them is left.

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "cluster/service_warnings.hpp"
 #include "model/value.hpp"
 #include "policy/decide.hpp"
 #include "policy/next_nodes.hpp"
@@ -192,6 +193,7 @@ std::string headline(const cluster::state& state, const plan& made, const std::s
                 (silent ? ", and not heard" : ": nobody watches it, hactl node attach " + owner + " brings it back");
     if (lost) told += "; that node is lost and not yet proven dead";
     if (auto why = cluster::waits_for_address(state, package); !why.empty() && !past) told += "; " + why;
+    if (auto why = cluster::service_warning(state, package); !why.empty() && !past) told += "; " + why;
     return told;
 }
 

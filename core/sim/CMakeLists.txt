@@ -1,5 +1,6 @@
 mainstay_library(sim
   actors.cpp
+  answers.cpp
   certifier.cpp
   changes.cpp
   checks.cpp

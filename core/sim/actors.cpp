@@ -204,6 +204,7 @@ void world::act(machine& where, node::run_process item) {
         }
         return;
     }
+    if (service_answers(where, item)) return;
     script_talks(where, item);
     std::int32_t code = 0;
     bool hangs = false;
@@ -264,6 +265,7 @@ void world::act(machine& where, const node::clear_package& item) {
     after(wait, [this, &where, life = where.life, daemon_life = where.daemon_life, left, item] {
         if (where.life != life) return;
         if (item.part.empty()) where.leavings.erase(item.package);
+        if (item.part.empty()) answers_end(where, item.package);
         node::package_cleared answer{item.request, {}, {}};
         if (left) answer.ended.emplace_back("1 left");
         if (where.daemon_life == daemon_life) deliver(where, std::move(answer));

@@ -60,6 +60,7 @@ public:
         dice sites(plan.seed * 4'021'927'611ULL + 5);
         drawn_ = draw_configuration(random_, names, beside() ? &conditions : nullptr, sited() ? &sites : nullptr);
         if (repairs_servers()) let_repair(drawn_.text);
+        if (asks_services()) let_ask(drawn_.text);
         world_ = std::make_unique<world>(plan.seed, names, drawn_.text);
         world_->trace = trace;
         if (trace) trace(drawn_.text);
@@ -171,6 +172,21 @@ private:
     [[nodiscard]] bool repairs_servers() const {
         constexpr std::array<std::uint64_t, 4> some{11, 35, 51, 59};
         return std::count(some.begin(), some.end(), plan_.seed % 64) > 0;
+    }
+
+    // In five of 19, but not in the kept seeds, in those of the mutations, or with older versions.
+    [[nodiscard]] bool asks_services() const {
+        constexpr std::uint64_t of_mutations = 150;
+        constexpr std::array<std::uint64_t, 5> some{5, 10, 12, 15, 16};
+        return plan_.seed > of_mutations && !mixed() && std::count(some.begin(), some.end(), plan_.seed % 19) > 0;
+    }
+
+    static void let_ask(std::string& text) {
+        const std::string command = " service_cmd /p/serve\n";
+        for (auto at = text.find(command); at != std::string::npos; at = text.find(command, at + 1))
+            text.insert(at + command.size(),
+                        " service_ready_cmd /p/ready\n service_check_cmd /p/check\n"
+                        " service_check_interval 2\n service_check_timeout 1\n service_check_tries 2\n");
     }
 
     static void let_repair(std::string& text) {
@@ -638,6 +654,7 @@ const std::set<std::string>& expected_counts() {
                                              "fault_links_down",
                                              "fault_subnet_down",
                                              "fault_resource_down",
+                                             "fault_service_answer",
                                              "fault_maintenance",
                                              "fault_partial_start",
                                              "fault_restarts_reset",

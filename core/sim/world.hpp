@@ -228,6 +228,8 @@ private:
     [[nodiscard]] static bool servers_end(machine& where, const node::clear_package& item);
     [[nodiscard]] static node::call_outcome status_of(machine& where, const std::string& instance);
     void watchdog_stays(machine& where);
+    bool service_answers(machine& where, const node::run_process& item);
+    static void answers_end(machine& where, const std::string& package);
     void script_talks(machine& where, const node::run_process& item);
     void script_says(machine& where, node::script_call asked);
     void script_told(const node::admin_done& item);

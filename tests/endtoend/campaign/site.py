@@ -1,15 +1,14 @@
 """The cluster that an administrator has for some weeks: three packages, and a client of each that asks all the time."""
 import os
-import shutil
 import signal
 import subprocess
 
 from cluster import Cluster, echo_package
+from database import POSTGRES, as_postgres, make_database
 from demo import install_nginx
-from lab import HERE, LabError, wait
+from lab import HERE, wait
 from watchers import AddressWatch, Prober
 
-POSTGRES = "/usr/lib/postgresql/15/bin"
 ADDRESSES = {"web": "10.77.0.100", "db": "10.77.0.101", "pages": "10.77.0.102"}
 
 PAGES = """package_name pages
@@ -41,16 +40,6 @@ exec setpriv --reuid postgres --regid postgres --init-groups {postgres}/postgres
 """
 
 
-def as_postgres(*command, text=None):
-    """One of PostgreSQL's own programs, here and not in a node; its output."""
-    run = subprocess.run(["setpriv", "--reuid", "postgres", "--regid", "postgres", "--init-groups",
-                          f"{POSTGRES}/{command[0]}", *command[1:]],
-                         input=text, capture_output=True, text=True, cwd="/")
-    if run.returncode:
-        raise LabError(f"{' '.join(command)}: exit code {run.returncode} {run.stderr}")
-    return run.stdout
-
-
 class Site(Cluster):
     def __init__(self, nodes, member_timeout):
         names = [f"node{i}" for i in range(1, nodes + 1)]
@@ -70,14 +59,6 @@ class Site(Cluster):
         install_nginx(disk)
         self.write(name, "/etc/mainstay/db-server", DATABASE_SERVER.format(data=self.data, postgres=POSTGRES), 0o755)
 
-    def make_database(self):
-        os.makedirs(self.data)
-        shutil.chown(self.data, "postgres", "postgres")
-        as_postgres("initdb", "--no-sync", "--auth=trust", "-D", self.data)
-        with open(f"{self.data}/pg_hba.conf", "a") as f:
-            f.write("host all all 10.77.0.0/24 trust\n")
-        self.ask_database("create table kept (n bigint primary key)")
-
     def ask_database(self, question):
         """By a server of its own: only while the cluster runs none."""
         return as_postgres("postgres", "--single", "-D", self.data, "postgres", text=question + "\n")
@@ -85,7 +66,7 @@ class Site(Cluster):
     def begin(self):
         """Forms the cluster; returns when every client has had its first answer."""
         self.up()
-        self.make_database()
+        make_database(self.data)
         self.form()
         self.watches = [AddressWatch(self, address) for address in ADDRESSES.values()]
         self.clients = {"web": Prober(self, "udp", ADDRESSES["web"], 7777, 10, 1000),

@@ -55,6 +55,7 @@ TEST_CASE("the examples load without a complaint") {
     };
     for (const auto& item : {example{"examples/three-node/cluster.conf", {"examples/web/web.conf"}},
                              example{"examples/three-node/cluster.conf", {"examples/legacy/pkg1.conf"}},
+                             example{"examples/three-node/cluster.conf", {"examples/postgresql/db.conf"}},
                              example{"examples/two-node/cluster.conf", {}},
                              example{"examples/portal/cluster.conf", {"examples/portal/portal.conf"}}}) {
         std::vector<named_text> files{{item.cluster, page(source / item.cluster)}};

@@ -9,6 +9,7 @@ add_executable(test_node
   local_record_test.cpp
   operations_test.cpp
   past_test.cpp
+  runner_answers_test.cpp
   runner_change_scripts_test.cpp
   runner_change_storage_test.cpp
   runner_change_test.cpp

@@ -1,0 +1,100 @@
+// Does one service answer? This class says when its ready command and its check command run, and judges their ends.
+// A slow or busy service gets a warning. Only a service that fails its checks several times in a row is dead.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "model/config_package.hpp"
+#include "node/effects.hpp"
+
+namespace mainstay::node {
+
+class service_watch {
+public:
+    // The state of the package just now.
+    struct terms {
+        const service_probes& probes;
+        std::optional<duration> ready_within;
+        bool starting = false;  // the start of the package waits for the service
+        bool judged = true;     // false: no check runs and no time limit counts
+    };
+    enum class verdict : std::uint8_t { nothing, run_command, late, dead, does_not_end };
+    // An event for the cluster. The text follows "service NAME ".
+    struct word {
+        std::string event;
+        std::string text;
+        static void fields(auto& self, auto&& visit) {
+            visit("event", self.event);
+            visit("text", self.text);
+        }
+    };
+
+    // A process of the service has started.
+    void begin(const terms& now);
+    // The service was taken over from a former daemon. `warning` is the text that stands for it in the status.
+    void resume(const terms& now, const std::string& warning);
+    // No command runs until the next begin().
+    void stop(effects& out);
+    void take_back_warning(std::string text);
+
+    // After run_command the caller starts the command and calls command_runs().
+    [[nodiscard]] verdict tick(const terms& now, time_point at, effects& out);
+    void command_runs(request_id process, const terms& now, time_point at);
+    [[nodiscard]] verdict command_ended(const process_exited& item, const terms& now, time_point at);
+    // After `late` or `dead`: the service was told to end, and gets SIGKILL at `killed_at`.
+    void service_ends(time_point killed_at, effects& out);
+
+    [[nodiscard]] bool is_awaited() const { return stage_ == stage::awaited; }
+    [[nodiscard]] bool was_ready() const { return was_ready_; }
+    [[nodiscard]] request_id command() const { return command_; }
+    // Why the service has failed, in the command's own words. Empty if it has not.
+    [[nodiscard]] const std::string& failure() const { return failure_; }
+    [[nodiscard]] time_point deadline() const;
+    [[nodiscard]] std::optional<word> take_word();
+
+    static void fields(auto& self, auto&& visit) {
+        visit("stage", self.stage_);
+        visit("was_ready", self.was_ready_);
+        visit("command", self.command_);
+        visit("asked_at", self.asked_at_);
+        visit("due", self.due_);
+        visit("awaited_since", self.awaited_since_);
+        visit("late_at", self.late_at_);
+        visit("tell_at", self.tell_at_);
+        visit("failed", self.failed_);
+        visit("said", self.said_);
+        visit("failure", self.failure_);
+        visit("standing", self.standing_);
+        visit("untold", self.untold_);
+    }
+
+private:
+    enum class stage : std::uint8_t { idle, awaited, ready, ending, count_ };
+
+    verdict await(const terms& now, time_point at);
+    verdict check(const terms& now, time_point at, effects& out);
+    verdict ready_ended(const process_exited& item, const terms& now, time_point at);
+    verdict check_ended(const process_exited& item, const terms& now, time_point at);
+    verdict check_failed(const std::string& how, const terms& now);
+    void become_ready(std::string text);
+    void end_command(effects& out);
+    void warn(const char* event, std::string text);
+
+    stage stage_ = stage::idle;
+    bool was_ready_ = true;  // since the last begin()
+    request_id command_;     // 0 = none runs
+    time_point asked_at_ = never;
+    time_point due_ = never;  // the next command starts, or a process that got SIGKILL has to be gone
+    time_point awaited_since_ = never;
+    time_point late_at_ = never;
+    time_point tell_at_ = never;  // the status learns what the ready command says
+    std::uint32_t failed_ = 0;    // commands in a row
+    std::string said_;            // by the last ready command
+    std::string failure_;
+    word standing_;  // the warning in the status; no event = none
+    bool untold_ = false;
+};
+
+}  // namespace mainstay::node

@@ -1,0 +1,207 @@
+// A service runs when it answers: its ready command and its checks.
+#include "runner_lab.hpp"
+
+using namespace mainstay;
+using namespace mainstay::node;
+using Catch::Contains;
+
+namespace {
+
+package_config db_package(std::uint32_t restarts = 0) {
+    package_config db;
+    db.name = "db";
+    db.run_script_timeout = 600'000 * ms;
+    db.services.push_back({.name = "s", .command = "/serve", .restart_max = restarts, .probes = {"/ready", "/check"}});
+    return db;
+}
+
+struct answers_lab : runner_lab {
+    explicit answers_lab(package_config config = db_package()) : runner_lab(std::move(config)) {}
+    words pass(std::int64_t seconds) {
+        now = now + seconds * 1'000 * ms;
+        item.tick(now, out);
+        REQUIRE(item.deadline() > now);
+        return asked();
+    }
+    void begin() {
+        item.start(out);
+        REQUIRE(pass(0) == words{"run service:s", "run ready:s"});
+    }
+    void serve() {
+        begin();
+        ends("run ready:s", 0);
+        REQUIRE(news() == words{"running"});
+        pass(0);
+    }
+    words check(std::int32_t code, std::int64_t takes = 0) {
+        REQUIRE(pass(10) == words{"run check:s"});
+        pass(takes);
+        return ends("run check:s", code, takes >= 30, "its words");
+    }
+    words take_over(runner_phase recorded, const std::string& warning = "") {
+        cluster::state known;
+        if (!warning.empty()) known.alarms["part db/answers of s"].text = warning;
+        item.adopt({{request_id{7}, "db", "service:s"}, {request_id{8}, "db", "ready:s"}}, recorded, out, true);
+        CHECK(pass(20).empty());
+        CHECK(graces.contains(request_id{8}));
+        item.resume_asking(known);
+        item.caught_up(now, out);
+        return pass(0);
+    }
+};
+
+}  // namespace
+
+TEST_CASE("a start waits for the ready command, and says so") {
+    answers_lab lab;
+    lab.begin();
+    CHECK(lab.processes.at("run ready:s").timeout == 30'000 * ms);
+    CHECK(lab.ends("run ready:s", 1, false, "recovering").empty());
+    CHECK(lab.told().empty());
+    CHECK(lab.pass(100) == words{"run ready:s"});
+    CHECK(lab.told() == "service_not_ready: service s does not answer yet: service_ready_cmd exit 1, said: recovering");
+    SECTION("until it succeeds") {
+        lab.ends("run ready:s", 0);
+        CHECK(lab.told() == "service_warning_over: service s is readyrunning: ");
+    }
+    SECTION("for run_script_timeout at most") {
+        CHECK(lab.pass(500) == words{"kill ready:s", "kill service:s"});
+        lab.ends("run service:s", 0);
+        CHECK_THAT(lab.told(), Contains("start_timeout: service s was not ready") && Contains("recovering"));
+    }
+    SECTION("without a limit in maintenance") {
+        lab.item.maintained(true);
+        CHECK(lab.pass(5'000).empty());
+        CHECK(lab.item.phase() == runner_phase::starting);
+    }
+    SECTION("until the service dies") {
+        CHECK(lab.ends("run service:s", 1, false, "no data") == words{"kill ready:s"});
+        CHECK(lab.told() == "start_exit_2: service s ended during the start: exit 1, said: no data");
+    }
+    SECTION("until it is halted") {
+        lab.item.halt(lab.out);
+        CHECK(lab.asked() == words{"kill ready:s", "kill service:s"});
+        lab.ends("run service:s", 0);
+        CHECK(lab.news() == words{"halted"});
+    }
+    SECTION("but not for a command that is missing") {
+        for (int i = 0; i < 3; ++i) {
+            lab.ends("run ready:s", 127);
+            lab.pass(1);
+        }
+        lab.ends("run service:s", 0);
+        CHECK_THAT(lab.told(), Contains("start_exit_2: service s can't be asked"));
+    }
+}
+
+TEST_CASE("a restart during the start gets no more time, and no answer of the former process") {
+    answers_lab lab(db_package(1));
+    lab.begin();
+    lab.pass(400);
+    CHECK(lab.ends("run service:s", 1) == words{"kill ready:s", "run service:s"});
+    CHECK_FALSE(lab.item.process_ended({lab.open.at("run ready:s"), 0, false, ""}, lab.now, lab.out));
+    CHECK(lab.pass(0) == words{"run ready:s"});
+    CHECK(lab.pass(200) == words{"kill ready:s", "kill service:s"});
+}
+
+TEST_CASE("a slow or busy service, or one that can't be checked, is one warning and no failure") {
+    struct row {
+        std::int32_t code;
+        std::int64_t takes;
+        const char* event;
+    };
+    for (auto each : {row{0, 16, "service_slow"}, row{75, 0, "service_busy"}, row{127, 0, "service_in_doubt"}}) {
+        answers_lab lab;
+        lab.serve();
+        for (int i = 0; i < 5; ++i) CHECK(lab.check(each.code, each.takes).empty());
+        auto news = lab.item.take_news();
+        REQUIRE(news.size() == 1);
+        CHECK(news[0].event == each.event);
+        lab.check(0);
+        CHECK(lab.told() == "service_warning_over: service s answers again");
+    }
+}
+
+TEST_CASE("failed checks in a row end a service: a restart first, then the package fails") {
+    answers_lab lab(db_package(1));
+    lab.serve();
+    for (int code : {1, 1, 0, 1, 1, 75, 1}) CHECK(lab.check(code).empty());
+    CHECK(lab.check(0, 30).empty());
+    CHECK_THAT(lab.told(), Contains("failed check 2 of 3: did not end in time"));
+    CHECK(lab.check(2) == words{"kill service:s"});
+    CHECK(lab.graces.at(lab.open.at("run service:s")) == 10'000 * ms);
+    CHECK(lab.ends("run service:s", 0) == words{"run service:s"});
+    CHECK(lab.pass(0) == words{"run ready:s"});
+    CHECK_THAT(lab.told(), Contains("service_not_ready"));
+    CHECK(lab.pass(100).empty());
+    SECTION("by checks again") {
+        lab.ends("run ready:s", 0);
+        for (int i = 0; i < 3; ++i) lab.check(1);
+        lab.ends("run service:s", 0);
+        CHECK_THAT(lab.told(), Contains("service_failed: service s failed check 3 of 3: exit 1, said: its words"));
+    }
+    SECTION("because it does not become ready") {
+        CHECK(lab.pass(500) == words{"kill ready:s", "kill service:s"});
+        lab.ends("run service:s", 0);
+        CHECK_THAT(lab.told(), Contains("service_failed: service s was not ready"));
+    }
+}
+
+TEST_CASE("a check and a service that survive SIGKILL still fail") {
+    auto config = db_package(5);
+    config.services[0].fail_fast = true;
+    answers_lab lab(config);
+    lab.serve();
+    CHECK(lab.pass(10) == words{"run check:s"});
+    for (int i = 0; i < 2; ++i) CHECK(lab.pass(40).empty());
+    CHECK(lab.pass(40) == words{"kill check:s", "kill service:s"});
+    lab.pass(20);
+    CHECK(lab.news().back() == "service_failed");
+    CHECK(lab.fail_fast);
+}
+
+TEST_CASE("no check runs in maintenance, and afterwards the count begins anew") {
+    answers_lab lab;
+    lab.serve();
+    for (int i = 0; i < 2; ++i) lab.check(1);
+    lab.pass(10);
+    lab.item.maintained(true);
+    CHECK(lab.pass(0) == words{"kill check:s"});
+    CHECK(lab.pass(1'000).empty());
+    lab.item.maintained(false);
+    lab.pass(0);
+    CHECK(lab.check(1).empty());
+}
+
+TEST_CASE("a service that is added online is awaited, and its warning leaves with it") {
+    auto without = db_package();
+    without.services.clear();
+    answers_lab lab(without);
+    lab.run();
+    lab.item.take_config(db_package(), {}, lab.out);
+    CHECK(lab.pass(0) == words{"run service:s", "run ready:s"});
+    CHECK_THAT(lab.told(), Contains("service_not_ready"));
+    lab.item.take_config(without, {}, lab.out);
+    lab.item.record_is(1);
+    lab.item.stored(1, lab.out);
+    CHECK(lab.asked() == words{"kill ready:s", "kill service:s"});
+    lab.ends("run service:s", 0);
+    CHECK_THAT(lab.told(), Contains("service_warning_over"));
+}
+
+TEST_CASE("a new daemon goes on asking where the former one was") {
+    answers_lab lab;
+    SECTION("in the start") {
+        CHECK(lab.take_over(runner_phase::starting) == words{"run ready:s"});
+        lab.ends("run ready:s", 0);
+        CHECK(lab.news() == words{"running"});
+    }
+    SECTION("after a restart in place") {
+        CHECK(lab.take_over(runner_phase::running, "package db on n1: service not ready: ") == words{"run ready:s"});
+    }
+    SECTION("at the checks") {
+        CHECK(lab.take_over(runner_phase::running, "package db on n1: service busy: ").empty());
+        lab.check(0);
+        CHECK_THAT(lab.told(), Contains("service_warning_over"));
+    }
+}
