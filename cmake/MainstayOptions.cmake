@@ -37,6 +37,8 @@ if(MAINSTAY_SANITIZE)
   endif()
 endif()
 
+add_link_options(-Wl,--gc-sections,--as-needed,-z,relro,-z,now)
+
 find_program(MAINSTAY_CCACHE ccache)
 if(MAINSTAY_CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${MAINSTAY_CCACHE})

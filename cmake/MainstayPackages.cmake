@@ -13,16 +13,17 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_DEBUGINFO_PACKAGE ON)  # the names of lines and functions in a package of their own
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
-set(CPACK_DEBIAN_COMPRESSION_TYPE zstd)  # xz is too slow for the debug symbols
+set(CPACK_DEBIAN_COMPRESSION_TYPE zstd)  # the fastest; repack.cmake packs them again
 
 set(debian ${CMAKE_CURRENT_LIST_DIR}/debian)
 foreach(part node arbitrator)
   string(TOUPPER ${part} upper)
   set(CPACK_DEBIAN_${upper}_PACKAGE_CONTROL_EXTRA
-    ${debian}/${part}/postinst ${debian}/${part}/prerm ${debian}/${part}/postrm)
+    ${debian}/${part}/postinst ${debian}/${part}/prerm ${debian}/${part}/postrm ${debian}/${part}/conffiles)
 endforeach()
-list(APPEND CPACK_DEBIAN_NODE_PACKAGE_CONTROL_EXTRA ${debian}/node/conffiles)
+list(APPEND CPACK_DEBIAN_NODE_PACKAGE_CONTROL_EXTRA ${debian}/node/preinst)
 set(CPACK_PRE_BUILD_SCRIPTS ${debian}/finish.cmake)
+set(CPACK_POST_BUILD_SCRIPTS ${debian}/repack.cmake)
 
 set(CPACK_DEBIAN_NODE_PACKAGE_NAME mainstay)
 set(CPACK_DEBIAN_NODE_PACKAGE_SECTION admin)

@@ -6,6 +6,8 @@ function(mainstay_library name)
   add_library(mainstay_${name} STATIC ${arg_UNPARSED_ARGUMENTS})
   target_include_directories(mainstay_${name} PUBLIC ${PROJECT_SOURCE_DIR}/core)
   target_link_libraries(mainstay_${name} PUBLIC ${arg_LINK})
+  # Lets the linker leave out the functions that a program never calls.
+  target_compile_options(mainstay_${name} PRIVATE -ffunction-sections -fdata-sections)
 endfunction()
 
 # mainstay_plugin(NAME SOURCES... [LINK targets...]): a shared library that sees core/sdk alone.
@@ -16,7 +18,7 @@ function(mainstay_plugin name)
   set_target_properties(${name} PROPERTIES PREFIX ""
     CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON
     LIBRARY_OUTPUT_DIRECTORY ${MAINSTAY_PLUGIN_OUTPUT_DIR})
-  target_link_options(${name} PRIVATE -Wl,-z,defs)
+  target_link_options(${name} PRIVATE -Wl,-z,defs -Wl,--version-script=${PROJECT_SOURCE_DIR}/cmake/plugin-exports.map)
   install(TARGETS ${name} LIBRARY DESTINATION lib/mainstay/plugins)  # see usual_plugin_dir()
   set_property(GLOBAL APPEND PROPERTY MAINSTAY_PLUGINS ${name})
 endfunction()
@@ -39,4 +41,12 @@ function(mainstay_unit name component)
     set(sbin ${CMAKE_INSTALL_SBINDIR})
     set(scratch \"${PROJECT_BINARY_DIR}\")
     include(\"${PROJECT_SOURCE_DIR}/cmake/install-unit.cmake\")" COMPONENT ${component})
+endfunction()
+
+# mainstay_manual(NAME COMPONENT [OTHER_NAMES...]): the manual page cmake/man/NAME.8.
+function(mainstay_manual name component)
+  foreach(title ${name} ${ARGN})
+    install(FILES ${PROJECT_SOURCE_DIR}/cmake/man/${name}.8 RENAME ${title}.8
+      DESTINATION ${CMAKE_INSTALL_MANDIR}/man8 COMPONENT ${component})
+  endforeach()
 endfunction()

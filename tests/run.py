@@ -8,6 +8,7 @@ import os
 import re
 import subprocess
 import sys
+import threading
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
@@ -116,6 +117,7 @@ def suites(level):
         yield "end to end, smoke", lambda: counted(["tests/endtoend/run.py", "--smoke"], 400)
         return
     yield "end to end", lambda: counted(["tests/endtoend/run.py"], 1200)
+    yield "Debian packages on machines that boot", lambda: counted(["./dev", "test", "--machines"], 900)
     yield "campaign", campaign
     yield "address and undefined-behaviour sanitizers", with_sanitizers
     yield "every deliberate breakage is found", mutations
@@ -145,6 +147,9 @@ def main(arguments):
             failures.append(f"==> not well: {name}\n{tally.tail(text, 40)}")
         return result
 
+    if level == "full":
+        # Beside the build, because it waits for the mirror. If it fails, the machines' suite tries again and says why.
+        threading.Thread(target=tally.run, args=([sys.executable, "tests/machines/base.py"], 900)).start()
     if report("build", lambda: build(BUILD)).failed:
         print(total)
         return 1

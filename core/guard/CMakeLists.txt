@@ -17,6 +17,8 @@ mainstay_library(guard
   process_tree.cpp
   record.cpp
   reset.cpp
+  service.cpp
+  service_manager.cpp
   timely_reader.cpp
   watchdog.cpp
   LINK mainstay_model)

@@ -71,6 +71,7 @@ int guard::run() {
     log("guard started on " + options_.node);
     while (exit_code_ < 0) {
         turn();
+        tell_status();
         if (exit_code_ < 0) wait_for_something();
     }
     let_go_of_watchdog();
@@ -78,7 +79,7 @@ int guard::run() {
     if (exit_code_ == 0 && !detached_) forget_record(options_.run_dir);
     groups_.tidy();
     log("guard ends");
-    return exit_code_;
+    return start_failed_ ? 1 : exit_code_;
 }
 
 bool guard::prepare() {
@@ -97,7 +98,8 @@ bool guard::prepare() {
     }
     sigset_t wanted;
     sigemptyset(&wanted);
-    for (int number : {SIGTERM, SIGINT, SIGQUIT, SIGCHLD, SIGHUP, SIGUSR1, SIGUSR2}) sigaddset(&wanted, number);
+    for (int number : {SIGTERM, SIGINT, SIGQUIT, SIGCHLD, SIGHUP, SIGUSR1, SIGUSR2, SIGRTMIN})
+        sigaddset(&wanted, number);
     ::sigprocmask(SIG_BLOCK, &wanted, nullptr);
     ::signal(SIGPIPE, SIG_IGN);
     signals_.reset(::signalfd(-1, &wanted, SFD_NONBLOCK | SFD_CLOEXEC));
@@ -232,7 +234,7 @@ void guard::watch_daemon() {
     bool over = news == process::news::exited;
     read_messages(over ? std::numeric_limits<std::size_t>::max() : messages_per_turn);
     if (news == process::news::start_failed) {
-        log("mainstayd can't be started: " + daemon_.running->failure());
+        daemon_failed("mainstayd can't be started: " + daemon_.running->failure());
         daemon_died();
     } else if (news == process::news::exited) {
         auto result = daemon_.running->result();
@@ -240,6 +242,10 @@ void guard::watch_daemon() {
             (result.signal != 0 ? "by signal " + std::to_string(result.signal)
                                 : "with exit code " + std::to_string(result.exit_code)) +
             (shutting_down_ ? "" : ", " + std::to_string(processes_.size()) + " processes go on"));
+        if (result.signal != 0)
+            daemon_failed("mainstayd failed: signal " + std::to_string(result.signal));
+        else if (result.exit_code != 0)
+            daemon_failed("mainstayd failed: " + last_words(result.tail));
         daemon_died();
     } else if (daemon_.channel && daemon_.channel->closed()) {
         // Dying, which takes its time with a core dump, or alive but deaf: then it has to go.
@@ -258,7 +264,7 @@ void guard::daemon_died() {
     daemon_.running.reset();
     daemon_.channel.reset();
     starts_waiting_.clear();
-    daemon_.said_hello = false;
+    daemon_.said_hello = daemon_.ready = daemon_.is_replaced = false;
     if (now_us_ - daemon_.started_us >= healthy_after_us) daemon_.back_off_us = 0;
     auto wait = daemon_.back_off_us == 0 ? 0 : daemon_.back_off_us;
     daemon_.start_again_us = std::max(now_us_, daemon_.started_us + wait);
@@ -387,6 +393,7 @@ void guard::handle(const reset_node& message) { end_node("mainstayd asked: " + m
 
 void guard::handle(const shut_down& message) {
     (void)message;
+    if (daemon_.is_replaced) return;
     shutting_down_ = true;
     shutdown_kill_us_ = never_us;
 }
@@ -467,6 +474,8 @@ void guard::read_signals() {
             // To end one's supervisor is a habit of scripts; here that is the node.
             log("a process of package " + sender->what().package + " (" + sender->what().label + ") has sent signal " +
                 std::to_string(info.ssi_signo) + ": ignored");
+        } else if (static_cast<int>(info.ssi_signo) == SIGRTMIN) {
+            replace_daemon();
         } else if (info.ssi_signo == SIGTERM || info.ssi_signo == SIGINT || info.ssi_signo == SIGQUIT) {
             log("told to end by signal " + std::to_string(info.ssi_signo));
             // A halt script that is killed loses data: who asks twice for an end does not ask for that.

@@ -14,6 +14,7 @@
 #include "guard/package_groups.hpp"
 #include "guard/process.hpp"
 #include "guard/reset.hpp"
+#include "guard/service_manager.hpp"
 #include "guard/watchdog.hpp"
 
 namespace mainstay::guard {
@@ -35,7 +36,7 @@ class guard {
 public:
     explicit guard(guard_options options);
 
-    // Until it was told to shut down (0) or the node cannot be reset (1).
+    // Until it was told to shut down (0) or the node cannot be reset or started (1).
     [[nodiscard]] int run();
 
 private:
@@ -44,6 +45,9 @@ private:
         std::unique_ptr<process> running;
         std::unique_ptr<daemon_channel> channel;
         bool said_hello = false;
+        bool ready = false;        // it answers hactl
+        bool is_replaced = false;  // the guard goes on when this daemon leaves
+        std::string trouble;       // why the last one failed, until another is ready
         std::uint32_t starts = 0;
         std::int64_t started_us = 0;
         std::int64_t kill_us = 0;  // when it closed its socket: then, if it still lives
@@ -74,7 +78,7 @@ private:
     void handle(const arm_watchdog& message);
     void handle(const clear_package& message);
     void handle(const write_log& message);
-    void handle(const are_you_there&) { tell(here{}); }
+    void handle(const are_you_there& message);
     void tell(const from_guard& message, unique_fd attached = {});
 
     void step_processes();
@@ -98,6 +102,11 @@ private:
     // True when something was still alive.
     bool kill_packages();
     void step_shutdown();
+
+    // service.cpp
+    void tell_status();
+    void daemon_failed(const std::string& why);
+    void replace_daemon();
 
     // detached.cpp: packages that outlive this guard (SG 7.4)
     [[nodiscard]] bool take_over_former();
@@ -143,6 +152,8 @@ private:
     std::int64_t collect_us_;
     std::int64_t shutdown_kill_us_ = 0;
     bool shutting_down_ = false;
+    service_manager systemd_;
+    bool start_failed_ = false;
     int exit_code_ = -1;
 };
 

@@ -63,6 +63,7 @@ public:
         }
         for (const auto& path : package.external_scripts) script(path, "external_script", "external_script " + path);
         for (const auto& item : package.resources) {
+            if (item.plugin == "systemd-unit") unit(item);
             if (item.plugin != "init-script") continue;
             auto where = item.where;
             auto path = init_script_of(item, where);
@@ -109,6 +110,16 @@ private:
         auto where = position(item.lines, "fs_directory", item.where);
         bool is_new = item.directory.starts_with("/") && seen_.insert(item.directory).second;
         if (is_new) out_.push_back({item.directory, package_->name, "fs_directory", where, nodes_, false, false, true});
+    }
+
+    void unit(const plugin_instance& item) {
+        for (const auto& param : item.params) {
+            if (param.name != "unit") continue;
+            auto path = std::string(unit_prefix) + param.value;
+            if (path.find('.') == std::string::npos) path += ".service";
+            if (seen_.insert(path).second)
+                out_.push_back({path, package_->name, "resource_param", param.where, nodes_});
+        }
     }
 
     void tool(const std::string& path, source_position where) {
@@ -187,7 +198,37 @@ void judge_address(const named_program& item, const program_looks& looks, proble
     checking::add_warning(found, item.where, item.keyword, std::move(text));
 }
 
+void judge_unit(const named_program& item, const program_looks& looks, problems& found) {
+    std::vector<std::string> missing;
+    std::map<std::string, std::vector<std::string>> enabled;  // nodes, by the unit to disable
+    for (const auto& node : item.nodes) {
+        auto look = looks.find(node);
+        if (look == looks.end() || !look->second.seen.contains(item.path)) continue;
+        const auto& seen = look->second.seen.at(item.path);
+        if (seen.what != program_seen::kind::good) missing.push_back(node);
+        if (seen.at_boot) enabled[seen.writer].push_back(node);
+    }
+    auto unit = item.path.substr(unit_prefix.size());
+    // Only a warning: a script of the package may bring the unit.
+    if (!missing.empty())
+        checking::add_warning(found, item.where, item.keyword,
+                              unit + " is missing or masked on " + listed(missing) + "; install or unmask it there");
+    for (const auto& [starter, nodes] : enabled) {
+        auto text = unit + " starts at boot on " + listed(nodes);
+        // With --now the command would also stop a package that the cluster runs already.
+        text.append(", so it could run on two nodes at once; run there: systemctl disable ")
+            .append(item.required ? "--now " : "")
+            .append(starter);
+        if (item.required) {
+            checking::add_error(found, item.where, item.keyword, std::move(text));
+        } else {
+            checking::add_warning(found, item.where, item.keyword, std::move(text));
+        }
+    }
+}
+
 void judge(const named_program& program, const program_looks& looks, problems& found) {
+    if (program.path.starts_with(unit_prefix)) return judge_unit(program, looks, found);
     if (program.keyword == heartbeat_address) return judge_address(program, looks, found);
     std::map<std::pair<program_seen::kind, std::int32_t>, std::vector<std::string>> wrong;
     std::vector<std::pair<bytes, std::vector<std::string>>> versions;  // in the order of the nodes

@@ -29,8 +29,9 @@ struct program_seen {
     std::int32_t error = 0;  // of unreadable: errno
     bool script = false;     // of good: begins with #!
     bytes digest;            // of good: SHA-256 of the contents; empty = too large to be compared
-    bool at_boot = false;    // an init script that the machine starts by itself
-    std::string writer;      // who but root may change it or its place: "uid 1001", "gid 1001", "anybody"
+    bool at_boot = false;    // an init script or a unit that the machine starts by itself
+    // For a unit that starts at boot, `writer` is the enabled unit that starts it.
+    std::string writer;  // who but root may change it or its place: "uid 1001", "gid 1001", "anybody"
     static void fields(auto& self, auto&& visit) {
         visit("what", self.what);
         visit("error", self.error);
@@ -61,8 +62,10 @@ struct validation_seen {
     }
 };
 
+inline constexpr std::string_view unit_prefix = "unit:";
+
 struct named_program {
-    std::string path;  // absolute; or an address
+    std::string path;  // absolute; or an address; or unit_prefix and a unit of systemd
     std::string package;
     std::string keyword;  // where it is named
     source_position where;

@@ -501,13 +501,21 @@ void node::handle(const plugin_answer& item) {
 }
 
 void node::handle(const plugin_events& item) {
-    for (const auto& each : item.list) posted_.post(each, at_.now);
+    for (const auto& each : item.list) take_event(each);
     write_events();
 }
 
 void node::handle(const plugin_event& item) {
-    posted_.post(item, at_.now);
+    take_event(item);
     write_events();
+}
+
+// The end of a resource is news for its runner alone. The instance of a resource is PACKAGE/NAME.
+void node::take_event(const plugin_event& item) {
+    auto slash = item.instance.find('/');
+    if (item.event != "resource_ended" || slash == std::string::npos) return posted_.post(item, at_.now);
+    auto found = runners_.find(item.instance.substr(0, slash));
+    if (found != runners_.end()) found->second.resource_ended(item.instance.substr(slash + 1), at_.now);
 }
 
 void node::write_events() {

@@ -303,6 +303,7 @@ private:
     void handle(const plugin_answer& item);
     void handle(const plugin_event& item);
     void handle(const plugin_events& item);
+    void take_event(const plugin_event& item);
     void write_events();
     void handle(const admin_call& item);
     void handle(const guard_hello& item);

@@ -158,6 +158,8 @@ public:
     // Look at all parts at once, for the entry that asks for it; and that entry, when it has been done and is not told.
     void look_for(log_index asked);
     [[nodiscard]] std::optional<log_index> looked_for();
+    // The plugin of this resource has seen it end.
+    void resource_ended(const std::string& part, time_point now);
     // What the package relies on and lacks here now. As its last step a start waits until nothing of
     // during_package_start is lacking; what lacks later fails the package.
     void lacks(const std::vector<cluster::lacking>& now, time_point at, effects& out);

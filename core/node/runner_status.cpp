@@ -57,6 +57,16 @@ void runner::look_for(log_index asked) {
     look_at_ = look_at_all_ = time_point::min();
 }
 
+// The event counts as the first of the two looks that a failure takes. The second one follows at once.
+void runner::resource_ended(const std::string& part, time_point now) {
+    if (look_at_ == never || !may_look(part)) {
+        look_soon_ = true;
+        return;
+    }
+    seen_[part].gone = true;
+    look_at_ = std::min(look_at_, now);
+}
+
 std::optional<log_index> runner::looked_for() {
     bool under_way = look_at_ == time_point::min() || !looks_.empty();
     if (look_told_ || under_way) return {};

@@ -162,7 +162,7 @@ private:
         if (!admin) return tl::make_unexpected(admin.error());
         admin_ = std::move(*admin);
         watch_signals();
-        look_after_parts();
+        look_after_parts();  // last: its first question tells the guard that this daemon is ready
         return {};
     }
 

@@ -15,6 +15,7 @@
 
 #include "guard/unique_fd.hpp"
 #include "runtime/host_addresses.hpp"
+#include "runtime/unit_files.hpp"
 
 namespace mainstay::runtime {
 
@@ -99,6 +100,7 @@ std::string writer_on_the_way(const std::string& path) {
 }  // namespace
 
 program_seen look_at_program(const std::string& path) {
+    if (path.starts_with(unit_prefix)) return look_at_unit(path.substr(unit_prefix.size()));
     if (auto address = parse_address(path)) {
         auto here = host_addresses();
         bool there = std::any_of(here.begin(), here.end(), [&](const auto& item) { return item.address == *address; });

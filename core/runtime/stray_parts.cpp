@@ -64,7 +64,8 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
     std::map<std::string, std::vector<named_program>> by_package;
     for (auto& item : programs_of(config)) {
         bool here = std::find(item.nodes.begin(), item.nodes.end(), node) != item.nodes.end();
-        if (!here || !item.required) continue;
+        // A unit that is enabled at boot does not keep its package from starting.
+        if (!here || !item.required || item.path.starts_with(unit_prefix)) continue;
         item.nodes = {node};
         by_package[item.package].push_back(std::move(item));
     }

@@ -1,1 +1,2 @@
-mainstay_plugin(systemd-unit systemd_unit.cpp unit_manager.cpp LINK mainstay_plugin_kit PkgConfig::SYSTEMD)
+mainstay_plugin(systemd-unit systemd_unit.cpp unit_manager.cpp unit_watch.cpp
+  LINK Threads::Threads mainstay_plugin_kit PkgConfig::SYSTEMD)

@@ -2,9 +2,11 @@
 #include <mainstay/plugin.hpp>
 
 #include <chrono>
+#include <optional>
 #include <string>
 
 #include "unit_manager.hpp"
+#include "unit_watch.hpp"
 
 namespace {
 
@@ -50,14 +52,15 @@ public:
         if (before.file == "enabled")
             host_.log(sdk::severity::warning, unit_ + " is started at boot as well: systemctl disable " + unit_);
         systemd.let_cluster_stop(unit_);
-        if (before.active == "active") return {sdk::outcome::ok, unit_ + " was already running"};
+        if (before.active == "active") return running(unit_ + " was already running");
         auto end = systemd.start(unit_, limit("start_timeout"));
-        if (end == "done") return {sdk::outcome::ok, {}};
+        if (end == "done") return running();
         return {sdk::outcome::failed,
                 unit_ + " did not start: " + why(end) + "; journalctl -u " + unit_ + " says more"};
     }
 
     sdk::answer stop() {
+        watch_.reset();
         auto end = unit_manager().stop(unit_, limit("stop_timeout"));
         if (end == "done") return {sdk::outcome::ok, {}};
         return {sdk::outcome::failed, unit_ + " did not stop: " + why(end)};
@@ -65,7 +68,8 @@ public:
 
     sdk::answer status() {
         auto now = unit_manager().look_at(unit_);
-        if (now.active == "active" || now.active == "reloading") return {sdk::outcome::ok, {}};
+        if (now.active == "active" || now.active == "reloading") return running();
+        if (now.active.empty()) return {sdk::outcome::unknown, "systemd did not tell the state of " + unit_};
         if (now.active == "activating" || now.active == "deactivating")
             return {sdk::outcome::unknown, unit_ + " is " + now.active};
         return {sdk::outcome::not_running,
@@ -73,6 +77,11 @@ public:
     }
 
 private:
+    // A unit that was seen running is watched from then on.
+    sdk::answer running(std::string text = {}) {
+        if (!watch_ || watch_->is_over()) watch_.emplace(unit_, host_);
+        return {sdk::outcome::ok, std::move(text)};
+    }
     [[nodiscard]] milliseconds limit(const char* name) const {
         auto given = params_.duration(name);
         return given == 0ms ? no_limit : given;
@@ -87,6 +96,7 @@ private:
     sdk::values params_;
     sdk::host host_;
     std::string unit_;
+    std::optional<mainstay::systemd_unit::unit_watch> watch_;
 };
 
 }  // namespace

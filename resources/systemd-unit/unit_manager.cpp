@@ -1,5 +1,8 @@
 #include "unit_manager.hpp"
 
+#include <poll.h>
+
+#include <array>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
@@ -15,6 +18,7 @@ using clock = std::chrono::steady_clock;
 constexpr const char* service = "org.freedesktop.systemd1";
 constexpr const char* root = "/org/freedesktop/systemd1";
 constexpr const char* manager = "org.freedesktop.systemd1.Manager";
+constexpr const char* any = "org.freedesktop.systemd1.Unit";
 
 struct error_holder {
     sd_bus_error value = SD_BUS_ERROR_NULL;
@@ -117,7 +121,7 @@ std::string unit_manager::property(const std::string& path, const char* interfac
     return code < 0 || text == nullptr ? std::string() : std::string(text);
 }
 
-unit_state unit_manager::look_at(const std::string& unit) {
+std::string unit_manager::path_of(const std::string& unit) {
     error_holder error;
     sd_bus_message* raw = nullptr;
     int code =
@@ -126,9 +130,46 @@ unit_state unit_manager::look_at(const std::string& unit) {
     check(code, unit, &error.value);
     const char* path = nullptr;
     check(sd_bus_message_read(answer.get(), "o", &path), unit);
-    constexpr const char* any = "org.freedesktop.systemd1.Unit";
+    return path;
+}
+
+unit_state unit_manager::look_at(const std::string& unit) {
+    auto path = path_of(unit);
     return {property(path, any, "LoadState"), property(path, any, "ActiveState"),
             property(path, "org.freedesktop.systemd1.Service", "Result"), property(path, any, "UnitFileState")};
+}
+
+// In the middle of a restart a unit is inactive too, but it has a job.
+bool unit_manager::has_ended(const std::string& path) {
+    auto is_down = [&] {
+        auto state = property(path, any, "ActiveState");
+        return state == "inactive" || state == "failed";
+    };
+    if (!is_down()) return false;
+    sd_bus_message* raw = nullptr;
+    check(sd_bus_get_property(bus_.get(), service, path.c_str(), any, "Job", nullptr, &raw, "(uo)"), path);
+    const message answer(raw, sd_bus_message_unref);
+    std::uint32_t id = 0;
+    const char* job_path = nullptr;
+    check(sd_bus_message_read(answer.get(), "(uo)", &id, &job_path), path);
+    return id == 0 && is_down();
+}
+
+bool unit_manager::wait_for_end(const std::string& unit, int cancel) {
+    auto path = path_of(unit);
+    auto* bus = bus_.get();
+    check(sd_bus_match_signal(bus, nullptr, service, path.c_str(), nullptr, "PropertiesChanged", nullptr, nullptr),
+          unit);
+    check(sd_bus_match_signal(bus, nullptr, service, root, manager, "JobRemoved", nullptr, nullptr), unit);
+    while (!has_ended(path)) {
+        // A signal that came while we asked is in the queue already, and poll would not see it.
+        int handled = sd_bus_process(bus, nullptr);
+        check(handled, unit);
+        std::array<pollfd, 2> wanted{{{cancel, POLLIN, 0}, {sd_bus_get_fd(bus), POLLIN, 0}}};
+        (void)::poll(wanted.data(), wanted.size(), handled > 0 ? 0 : -1);
+        if (wanted[0].revents != 0) return false;
+    }
+    return true;
 }
 
 }  // namespace mainstay::systemd_unit

@@ -28,8 +28,12 @@ public:
     // Ends when systemd's job has: "done", or what became of it. Empty when that takes longer than `limit`.
     [[nodiscard]] std::string start(const std::string& unit, std::chrono::milliseconds limit);
     [[nodiscard]] std::string stop(const std::string& unit, std::chrono::milliseconds limit);
+    // True when the unit is down and systemd is not about to start it again. False when `cancel` becomes readable.
+    [[nodiscard]] bool wait_for_end(const std::string& unit, int cancel);
 
 private:
+    [[nodiscard]] std::string path_of(const std::string& unit);
+    [[nodiscard]] bool has_ended(const std::string& path);
     struct job {
         std::string path;
         std::string result;

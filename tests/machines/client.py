@@ -9,7 +9,7 @@ print("asks", flush=True)
 while True:
     begin = time.monotonic()
     try:
-        with socket.create_connection((address, 80), timeout=0.5) as connection:
+        with socket.create_connection((address, 80), timeout=2) as connection:
             connection.sendall(b"GET / HTTP/1.0\r\n\r\n")
             good = connection.recv(100).startswith(b"HTTP/1.1 200")
     except OSError:

@@ -1,106 +1,87 @@
-"""The Debian package on machines that boot: a cluster of two, upgraded, rebooted and left without power."""
+"""The Debian packages: what is in them, and their life on machines that boot."""
 import glob
 import re
-import subprocess
-import sys
 import unittest
 
-from machines import HERE, Machines
-
-WEB = """package_name web
-node_name node1
-node_name node2
-ip_subnet 10.77.0.0/24
-  ip_address 10.77.0.100
-resource_name nginx
-  resource_plugin systemd-unit
-  resource_param unit nginx
-"""
+from case import INSTALL, MachinesCase
+from machines import PACKAGES, sh
 
 
-class Package(unittest.TestCase):
-    def setUp(self):
-        self.machines = Machines()
-        self.addCleanup(self.machines.close)
-        self.machines.up()
+class Contents(unittest.TestCase):
+    def test_lintian_has_nothing_to_say(self):
+        packages = glob.glob(f"{PACKAGES}/*.deb")
+        self.assertEqual(len(packages), 3)
+        self.assertEqual(sh("nice", "lintian", *packages, limit_s=300).stdout, "")
 
-    def hactl(self, node, *words, check=True):
-        return self.machines.run(node, "hactl", *words, check=check)
+    def test_a_node_needs_less_than_10_mb(self):
+        [package] = glob.glob(f"{PACKAGES}/mainstay_*.deb")
+        self.assertLess(int(sh("dpkg-deb", "--field", package, "Installed-Size").stdout) * 1024, 10_000_000)
 
-    def status(self, node):
-        return self.hactl(node, "status", check=False).stdout
 
-    def install(self, node):
-        done = self.machines.run(node, "sh", "-c", "apt install --reinstall ./mainstay_*.deb", limit_s=120)
-        return done.stdout + done.stderr
-
-    def form(self):
-        """As the README has it: nothing is copied by hand."""
-        self.assertIn("hactl cluster init", self.install("node1"))
-        made = self.hactl("node1", "cluster", "init", "booted", "--fence", "/usr/local/sbin/power %n %a").stdout
-        join = re.search("hactl (cluster join .*)", made).group(1).split()
-        self.install("node2")
-        wrong = self.hactl("node2", *join[:-1], "0000-0000-0000-0000", check=False)
-        self.assertIn("Is this the token", wrong.stderr)
-        self.assertIn("node2 is a node of booted", self.hactl("node2", *join).stdout)
-        for node in self.machines.names:
-            self.machines.run(node, "systemctl", "disable", "--now", "nginx")
-        self.machines.write("node1", "/root/web.conf", WEB)
-        self.assertIn("web runs on node1", self.hactl("node1", "package", "add", "/root/web.conf").stdout)
-        # In whatever order, and from any node, once its files are what is in force.
-        for name in ("late", "early"):
-            self.machines.write("node1", f"/root/{name}.conf", f"package_name {name}\nservice_name {name}_s\n"
-                                                               "  service_cmd /bin/sleep 1000\n")
-            self.hactl("node1", "package", "add", f"/root/{name}.conf")
-        many = "package_name many\npackage_type multi_node\nservice_name many_s\n  service_cmd /bin/sleep 1000\n"
-        self.machines.write("node2", "/root/many.conf", many)
-        self.assertIn("--write", self.hactl("node2", "package", "add", "/root/many.conf", check=False).stderr)
-        self.hactl("node2", "cluster", "get", "--write")
-        self.hactl("node2", "package", "add", "/root/many.conf")
-        # Another invitation takes the place of the first.
-        again = re.search("hactl (cluster join .*)", self.hactl("node1", "cluster", "get", "--write").stdout +
-                          self.hactl("node1", "cluster", "invite").stdout).group(1)
-        self.assertNotEqual(again.split(), join)
-
-    def runs_on(self, node):
-        def story():
-            return "\n".join(self.hactl(node, *words, check=False).stdout for words in (["status"], ["history"]))
-        self.machines.wait(lambda: f"web runs on {node}\n{story()}",
-                           lambda: f"web runs on {node}" in self.hactl(node, "explain", "web", check=False).stdout)
-
-    def answers_missing(self, client):
-        client.terminate()
-        return client.communicate()[0].count("no answer")
-
-    def client(self):
-        asks = subprocess.Popen(["ip", "netns", "exec", self.machines.hub, sys.executable, "-B", f"{HERE}/client.py",
-                                 "10.77.0.100"], stdout=subprocess.PIPE, text=True)
-        self.assertEqual(asks.stdout.readline(), "asks\n")
-        return asks
-
-    def test_a_cluster_of_two(self):
-        self.form()
-        client = self.client()
-        # Its packages run on while the files are replaced and everything of Mainstay is started anew.
-        self.install("node1")
-        self.assertEqual(self.answers_missing(client), 0)
-        self.runs_on("node1")
-        self.assertNotIn("detached", self.status("node2"))
-        # An orderly reboot.
-        self.machines.run("node1", "systemctl", "reboot", check=False)
-        self.runs_on("node2")
-        self.machines.wait("node1 is back", lambda: "2/2 nodes" in self.status("node2"))
-        self.assertNotIn("fence", self.hactl("node2", "history").stdout)
-        # systemd has left nginx to the cluster: nothing died there.
-        self.assertNotIn("service_failed", self.hactl("node2", "history").stdout)
-        # The power fails; the fencing device switches it on again.
+class Package(MachinesCase):
+    def test_the_readme_then_upgrade_reboot_power_failure_and_removal(self):
+        self.assertIn("hactl cluster init", self.form_as_the_readme_says()[0])
+        self.add_packages_from_any_node()
+        self.upgrade()
+        self.reboot()
         self.machines.cut_power("node2")
         self.runs_on("node1")
-        # Taken away: nothing of it is left but what purge takes.
-        self.machines.run("node1", "dpkg", "--purge", "mainstay", limit_s=120)
-        for place in ("/etc/mainstay", "/var/lib/mainstay", "/usr/sbin/hactl"):
-            self.assertEqual(glob.glob(self.machines.root("node1") + place), [])
+        self.assertIn("nginx", self.on("node1", "curl -sf 10.77.0.100"))
+        self.on("node1", "apt purge -y mainstay")
+        self.assertEqual(self.on("node1", "find /etc /usr /var/lib /var/log -name '*mainstay*' -o -name hactl"), "")
+        self.refused("node1", "pgrep 'mainstay|nginx'")
 
+    def add_packages_from_any_node(self):
+        for name, more in (("late", ""), ("early", ""), ("many", "package_type multi_node\n")):
+            for node in self.machines.names:
+                self.machines.write(node, f"/root/{name}.conf",
+                                    f"package_name {name}\n{more}service_name {name}_s\nservice_cmd /bin/sleep 1000\n")
+        self.on("node1", "hactl package add late.conf; hactl package add early.conf")
+        self.on("node2", "hactl cluster get --write; hactl package add many.conf")
+        environment = self.on("node1", "cat /proc/$(pgrep -nx sleep)/environ")
+        self.assertIn("MAINSTAY_PROCESS", environment)
+        self.assertNotIn("NOTIFY_SOCKET", environment)
 
-if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    def upgrade(self):
+        guard, served = "systemctl show -p MainPID mainstay", "pgrep -x 'nginx|sleep'"
+        before = self.on("node1", guard), self.on("node1", served)
+        with self.no_outage():
+            self.on("node1", INSTALL)
+        self.assertNotEqual(self.on("node1", guard), before[0])
+        self.assertEqual(self.on("node1", served), before[1])
+        self.assertNotIn("detached", self.on("node1", "hactl status", check=False))
+        # The upgrade does not attach a node that an administrator has detached.
+        self.on("node1", f"hactl node detach node1 --reason work; {INSTALL}")
+        self.until("node1", "hactl status", "detached")
+        self.on("node1", "hactl node attach node1")
+
+    def reboot(self):
+        before = self.machines.init("node1")
+        self.on("node1", "systemctl reboot", check=False)
+        self.runs_on("node2")
+        self.machines.wait("node1 boots again", lambda: self.machines.init("node1") not in (None, before))
+        self.until("node1", "hactl status", "2/2 nodes")
+        self.until("node1", "pgrep -lx sleep", "sleep")
+        # systemd has left nginx to the cluster: nothing died there.
+        self.assertNotRegex(self.on("node2", "hactl history"), "fence|service_failed")
+
+    def test_an_installation_by_hand_is_named_with_the_remedy(self):
+        self.boot(1)
+        sh("env", f"DESTDIR={self.machines.root('node1')}", "cmake", "--install", f"{PACKAGES}/..", "--strip",
+           "--prefix", "/usr/local")
+        self.on("node1", "hactl cluster init old")
+        self.assertIn("/usr/local/sbin/mainstayd", self.on("node1", "pgrep -ax mainstayd"))
+        said = self.on("node1", f"! {INSTALL}")
+        self.on("node1", "systemctl is-active mainstay; test ! -e /usr/sbin/hactl")
+        self.on("node1", "\n".join([*re.findall(r"(?m)^    (\S.*)", said), INSTALL, "systemctl is-enabled mainstay"]))
+        self.assertIn(" /usr/sbin/mainstayd", self.on("node1", "pgrep -ax mainstayd"))
+        self.until("node1", "hactl status", "1/1 node")
+
+    def test_the_arbitrator_runs_without_root(self):
+        self.boot(1)
+        self.on("node1", "apt install ./mainstay_*.deb ./mainstay-arbitrator_*.deb\n"
+                         "hactl key new /etc/mainstay-arbitrator/portal.key; systemctl start mainstay-arbitrator")
+        self.until("node1", "ss -uln", ":5406")
+        self.assertNotEqual(int(self.on("node1", "ps -o uid= $(pidof mainstay-arbitrator)")), 0)
+        self.on("node1", "apt purge -y mainstay-arbitrator")
+        self.assertNotIn(":5406", self.on("node1", "ss -uln"))

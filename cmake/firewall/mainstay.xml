@@ -1,0 +1,7 @@
+<?xml version="1.0" encoding="utf-8"?>
+<service>
+  <short>Mainstay cluster node</short>
+  <description>Heartbeats between the nodes (UDP), and a new node that joins (TCP).</description>
+  <port protocol="udp" port="5405"/>
+  <port protocol="tcp" port="5405"/>
+</service>

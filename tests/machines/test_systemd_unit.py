@@ -1,0 +1,54 @@
+"""The resource systemd-unit, with Debian's nginx and PostgreSQL."""
+import re
+
+from case import MachinesCase
+
+DB = """package_name db
+node_name node1
+node_name node2
+resource_name postgres
+  resource_plugin systemd-unit
+  resource_param unit postgresql@15-main
+"""
+QUERY = "env -C / runuser -u postgres -- psql -Atc 'select 6 * 7'"
+
+
+class SystemdUnit(MachinesCase):
+    def test_nginx_and_postgresql(self):
+        self.form_as_the_readme_says()
+        self.a_unit_that_starts_at_boot_is_refused()
+        self.the_end_of_a_unit_is_an_event()
+        # The machine shuts down: no deadlock, and the database is closed in good order.
+        self.on("node1", "systemctl poweroff", check=False)
+        self.runs_on("node2", "db")
+        self.assertEqual(self.on("node2", QUERY), "42\n")
+        self.machines.wait("node1 is off", lambda: not self.machines.has_power("node1"))
+        with open(self.machines.root("node1") + "/var/log/postgresql/postgresql-15-main.log") as log:
+            self.assertIn("database system is shut down", log.readlines()[-1])
+        self.assertNotIn("postgres is gone", self.on("node2", "hactl history"))
+
+    def a_unit_that_starts_at_boot_is_refused(self):
+        self.machines.write("node1", "/root/db.conf", DB)
+        # Debian enables postgresql.service, which starts the instance.
+        for enabled in ("postgresql.service", "postgresql@15-main.service"):
+            self.on("node2", f"systemctl enable {enabled}")
+            said = self.refused("node1", "hactl package add db.conf")
+            self.assertIn("postgresql@15-main.service starts at boot on node2,", said)
+            self.on("node2", re.search(r"systemctl disable --now \S+", said)[0])
+        self.on("node1", "hactl package add db.conf")
+        self.runs_on("node1", "db")
+        self.assertEqual(self.on("node1", QUERY), "42\n")
+        self.refused("node2", QUERY)
+        # A package that is in force does not stand in the way of other changes.
+        self.on("node2", "systemctl enable nginx")
+        self.assertIn("systemctl disable nginx.service", " ".join(self.on("node1", "hactl cluster check").split()))
+        self.on("node2", "systemctl disable nginx")
+
+    def the_end_of_a_unit_is_an_event(self):
+        self.on("node1", "systemctl restart nginx")
+        self.assertNotIn("nginx is gone", self.on("node1", "hactl history"))
+        self.on("node1", "systemctl kill -s KILL nginx")
+        self.until("node1", "hactl history", "nginx is gone")
+        self.assertIn("systemd reports that nginx.service has ended",
+                      self.on("node1", "cat /var/log/mainstay/mainstayd.log"))
+        self.until("node2", "curl -sf -m 1 10.77.0.100", "nginx")
