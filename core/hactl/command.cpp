@@ -63,8 +63,8 @@ std::string run_dir(const context& c) { return std::filesystem::path(c.given.soc
 reply<json> ask_daemon(const context& c, const std::string& method, const json& params) {
     auto connected = c.around.connect(c.given.socket);
     if (!connected) return tl::make_unexpected(connected.error());
-    // The plan of a configuration asks devices and runs scripts on all nodes.
-    return connected->call(method, params, {}, method == "cluster.apply" ? 0 : read_limit_ms);
+    // The check of a configuration asks devices and runs scripts on all nodes.
+    return connected->call(method, params, {}, params.contains("files") ? 0 : read_limit_ms);
 }
 
 exit_code read(const context& c, const std::string& method, const json& params,

@@ -30,6 +30,7 @@ reply<json> ask_once(const context& c, const secret::key& token, const std::stri
     json question{{"name", c.around.node},
                   {"networks", std::move(networks)},
                   {"bmc", bmc},
+                  {"force", c.given.force},
                   {"facts", runtime::report_of_machine("", "", 0)}};
     auto heard = ask_inviter(c.given.words.front(), join_port_of(c.given), token,
                              question.dump(-1, ' ', false, json::error_handler_t::replace));

@@ -9,6 +9,7 @@
 #include "hactl/fields.hpp"
 #include "hactl/one_change.hpp"
 #include "hactl/render.hpp"
+#include "hactl/setting_up.hpp"
 #include "model/node_changes.hpp"
 #include "model/value.hpp"
 #include "runtime/own_files.hpp"
@@ -87,12 +88,14 @@ json welcome(const context& c, const configuration& config, const std::string& n
     return {{"cluster", config.cluster.name}, {"files", std::move(files)}, {"notes", notes}};
 }
 
-json add_and_welcome(const context& c, one_change& change, const new_node& asker) {
+json add_and_welcome(const context& c, one_change& change, const new_node& asker, bool force) {
     if (asker.bmc.empty() && wants_bmc(change.before.cluster))
         return {{"error", "this cluster switches its nodes by their BMCs: add --bmc ADDRESS"}, {"needs_bmc", true}};
     auto wanted = with_node(change.before, asker);
     if (!wanted) return said_no(wanted.error().message);
     change.wanted = std::move(*wanted);
+    auto checked = ask_daemon(c, "cluster.check", request_of(c, change)).value_or(json::object());
+    if (auto wrong = against_fencing(checked); !wrong.empty() && !force) return said_no(wrong);
     auto applied = apply_change(c, change);
     if (!applied)
         return {{"error", fmt::format("{0} did not add this machine: {1}. hactl edit on {0} changes the cluster",
@@ -133,7 +136,7 @@ json let_in(const context& c, const json& question) {
     if (auto wrong = against_name(cluster, *status, asker); !wrong.empty()) return said_no(wrong);
     if (auto wrong = against_clone(c, cluster, question); !wrong.empty()) return said_no(wrong);
     if (node_named(cluster, asker.name) != nullptr) return welcome(c, change->before, asker.name, "");
-    return add_and_welcome(c, *change, asker);
+    return add_and_welcome(c, *change, asker, is_set(question, "force"));
 }
 
 }  // namespace mainstay::hactl

@@ -7,8 +7,8 @@
 
 namespace mainstay::hactl {
 
-// The question has name, networks, bmc and facts (runtime/node_reports.hpp). The answer has cluster, files and notes;
-// or error, and then `needs_bmc` if that is all that is missing.
+// The question has name, networks, bmc, force and facts (runtime/node_reports.hpp). The answer has cluster, files and
+// notes; or error, and then `needs_bmc` if that is all that is missing.
 [[nodiscard]] nlohmann::json let_in(const context& c, const nlohmann::json& question);
 
 // The state that `status` shows for this node; empty if it has no such node.

@@ -69,7 +69,7 @@ po::options_description describe(invocation& out, raw_values& raw) {
     add("limit", po::value(&out.limit), "so many entries (50)");
     add("file", po::value(&out.file),
         "the key file (/etc/mainstay/key; of an arbitrator: /etc/mainstay/arbitrator.key)");
-    add("force", po::bool_switch(&out.force), "format what looks used");
+    add("force", po::bool_switch(&out.force), "go on although a disk looks used, or a fencing device does not answer");
     add("port", po::value(&out.port), "the port of an arbitrator (UDP 5406), or of an invitation (TCP 5405)");
     add("wait", po::value(&raw.wait), "look so long for a leader that takes the request (30s)");
     add("offline", po::bool_switch(&out.offline), "check without asking mainstayd");

@@ -249,15 +249,16 @@ std::string freshness_note(const json& status) {
 }
 
 // Only what the cluster lacks in its equipment. A part that is broken has its alarm.
-std::string more_protection(const json& status) {
+std::string more_protection(const json& status, bool gaps) {
     const auto& nodes = member(status, "nodes");
     if (nodes.size() == 1) return "For more: a second node (hactl cluster invite)\n";
     std::vector<std::string_view> missing;
-    if (std::all_of(nodes.begin(), nodes.end(), [](const json& node) { return member(node, "links").size() == 1; }))
+    if (gaps &&
+        std::all_of(nodes.begin(), nodes.end(), [](const json& node) { return member(node, "links").size() == 1; }))
         missing.emplace_back("a second heartbeat link (hactl edit)");
     if (text_of(member(status, "fencing"), "state") == "answers")
         missing.emplace_back("a test of the fencing (hactl node fence NODE)");
-    if (std::any_of(nodes.begin(), nodes.end(), [](const json& node) {
+    if (gaps && std::any_of(nodes.begin(), nodes.end(), [](const json& node) {
             return member(node, "stonith").size() == 1 && !member(node, "watchdog").is_object();
         }))
         missing.emplace_back("a second fencing device (hactl stonith add)");
@@ -288,7 +289,7 @@ std::string protection_note(const json& status, const console& to) {
     if (!without.empty())
         out += (survived.empty() ? "" : "; ") +
                to.paint((survived.empty() ? "does not survive the loss of " : "not of ") + without, tone::warn);
-    return out + '\n' + more_protection(status);
+    return out + '\n' + more_protection(status, open > 0);
 }
 
 std::string render_status(const json& status, const console& to) {

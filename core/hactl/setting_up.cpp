@@ -4,8 +4,10 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <nlohmann/json.hpp>
 #include <thread>
 
+#include "hactl/fields.hpp"
 #include "hactl/own_machine.hpp"
 #include "model/limits.hpp"
 #include "model/value.hpp"
@@ -34,6 +36,13 @@ std::string against_this_machine(const context& c) {
         return "the host name '" + c.around.node + "' can't name a node: hostnamectl set-hostname NAME";
     auto wrong = against_disk_of(c.around.config_dir, limits::file_bytes);
     return wrong.empty() ? against_disk_of(c.given.state_dir, 3 * limits::store_bytes) : wrong;
+}
+
+std::string against_fencing(const nlohmann::json& checked) {
+    for (const auto& item : member(checked, "problems"))
+        if (text_of(item, "keyword") == "stonith_plugin" && text_of(item, "severity") == "warning")
+            return text_of(item, "message") + ". Nothing was changed. Correct it and try again, or go on with --force";
+    return {};
 }
 
 std::string how_to_leave(const context& c) {

@@ -12,6 +12,10 @@ namespace mainstay::hactl {
 // Why this machine can't become a node (its name, its disks), with the remedy; or empty.
 [[nodiscard]] std::string against_this_machine(const context& c);
 
+// From the result of cluster.check: why a fencing device does not work, with the remedy; or empty. A mistyped address
+// or password is easiest to correct before it is in force.
+[[nodiscard]] std::string against_fencing(const nlohmann::json& checked);
+
 // Says how a machine leaves the cluster that it has.
 [[nodiscard]] std::string how_to_leave(const context& c);
 

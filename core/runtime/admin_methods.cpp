@@ -621,7 +621,10 @@ private:
         host_setup setup{backend_.core().name(), backend_.plugin_dir(), {}, {}};
         auto instances =
             checked.ok() ? instances_to_try(setup, state().config, checked.config) : std::vector<new_instance>();
-        ask_about(names_in("absent"), instances);
+        auto in_doubt = names_in("absent");
+        for (const auto& item : checked.config.cluster.nodes)
+            if (state().formed() && !state().find_node(item.name)) in_doubt.push_back(item.name);
+        ask_about(in_doubt, instances);
         if (instances.empty()) return validate(std::move(checked), std::move(files), looks, apply);
         std::vector<plugin::instance_config> configs;
         configs.reserve(instances.size());

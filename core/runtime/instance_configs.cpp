@@ -151,7 +151,10 @@ problems judge_trials(const std::vector<new_instance>& instances, const std::vec
                              {},
                              {}});
         }
-        if (!trials[i].silent.empty())
+        // Many machines can't reach their own BMC. That does not matter where other nodes ask it.
+        bool only_own = keyword == "stonith_plugin" && config.nodes.size() == 1 &&
+                        config.nodes[0].name == config.own_node && !heard.empty();
+        if (!trials[i].silent.empty() && !only_own)
             found.push_back(
                 {problem::level::warning,
                  where,

@@ -48,6 +48,7 @@ class Forming(MachinesCase):
 
     def mistakes_of_init(self):
         self.leaves_nothing("node1", INIT, "password can't be read")
+        self.leaves_nothing("node1", f"echo wrong >password; {INIT}", "password", "--force")
         self.on("node1", "echo secret >password")
         self.leaves_nothing("node1", "hactl cluster init portal --fence '/no/such/program %n %a'", "/no/such/program")
         join = self.join_line(f"{INIT} || test $? = 7")
@@ -62,6 +63,7 @@ class Forming(MachinesCase):
         before = self.on("node1", "hactl cluster get")
         self.leaves_nothing("node2", join, "--bmc ADDRESS")
         self.leaves_nothing("node2", f"{join} --bmc 10.77.0.11", "10.77.0.11")
+        self.leaves_nothing("node2", f"{join} --bmc 10.77.0.19", "10.77.0.19", "--force")
         self.leaves_nothing("node2", f"unshare -u sh -c 'hostname node1; {join}'", "node node1", "hostnamectl")
         self.machines.write("node2", "/root/id", self.on("node1", "cat /etc/machine-id"))
         self.leaves_nothing("node2", f"unshare -m sh -c 'mount --bind id /etc/machine-id; {join}'", "a clone")

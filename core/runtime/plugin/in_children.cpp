@@ -112,10 +112,10 @@ listed_plugin describe_file(const fs::path& file, std::chrono::milliseconds limi
 // It was made; only its answer is awaited.
 constexpr char made_mark = '+';
 
-// Of the first other node that it serves; the status of a node changes nothing.
+// Asks about the first other node that it serves, or about this node if there is no other. That changes nothing.
 void ask_status(instance& device, const instance_config& config, trial& seen) {
     for (const auto& node : config.nodes) {
-        if (node.name == config.own_node) continue;
+        if (node.name == config.own_node && config.nodes.size() > 1) continue;
         auto told = device.perform({1, verb::status, node.name, {}});
         if (told.outcome == outcome::off) seen.off = node.name;
         if (told.outcome == outcome::on) seen.on = node.name;

@@ -192,7 +192,8 @@ TEST_CASE("a wrong command line is told what would be right") {
     CHECK(complaint({"cmviewcl"}) == "hactl: there is no command cmviewcl; here it is: hactl status\n");
     CHECK(complaint({"package", "lits"}).find("did you mean") == std::string::npos);
     CHECK(complaint({"package"}) ==
-          "hactl: hactl package what? One of add, start, halt, move, enable, disable, maintenance, pin, unpin, "
+          "hactl: hactl package what? One of add, change, remove, start, halt, move, enable, disable, maintenance, "
+          "pin, unpin, "
           "reset-restarts\n");
     CHECK(complaint({"package", "start"}) == "hactl: usage: hactl package start PACKAGE [NODE]\n");
     CHECK(complaint({"status", "now"}) == "hactl: usage: hactl status\n");

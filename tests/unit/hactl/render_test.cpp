@@ -104,7 +104,7 @@ TEST_CASE("what one more fault may be stands in the first lines, as short as it 
               "portal   3/3 nodes   quorum 2   leader node1   fencing verified 2h 0m ago   survives 3 of 4 faults\n"
               "Protection: survives the loss of any one of 2 nodes, heartbeat link ring0; not of stonith strip (the "
               "only one "
-              "of node1)\n\nNODE ") == 0);
+              "of node1)\nFor more: a second fencing device (hactl stonith add)\n\nNODE ") == 0);
     status["protection"]["faults"].erase(3);
     CHECK(render_status(status, plain)
               .find("   survives any one fault\nProtection: survives the loss of any one of 2 "
@@ -113,9 +113,9 @@ TEST_CASE("what one more fault may be stands in the first lines, as short as it 
     for (const auto* name : {"node1", "node2", "node3", "node4"})
         status["protection"]["faults"].push_back(fault("node", name, "no node would be left"));
     CHECK(render_status(status, plain)
-              .find("   survives 0 of 4 faults\nProtection: not of node node1 (no node would be "
+              .find("   survives 0 of 4 faults\nProtection: does not survive the loss of node node1 (no node would be "
                     "left), node node2 (no node would be left), node node3 (no node would be "
-                    "left), and 1 more (hactl status --json)\n\n") != std::string::npos);
+                    "left), and 1 more (hactl status --json)\n") != std::string::npos);
     status["quorum"]["have"] = false;
     CHECK(render_status(status, plain).find("Protection") == std::string::npos);
 }
