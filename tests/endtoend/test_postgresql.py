@@ -29,6 +29,14 @@ def example(name):
         return f.read()
 
 
+def parent_of(pid):
+    try:
+        with open(f"/proc/{pid}/stat") as f:
+            return int(f.read().rpartition(")")[2].split()[1]) or None
+    except OSError:
+        return None
+
+
 class WithDisk(Cluster):
     device = None
 
@@ -91,7 +99,9 @@ class PostgreSQL(MainstayCase):
         return {e["n"] for e in self.client.events() if e["what"] == "row"}
 
     def postmasters(self, node):
-        return [pid for pid, argv in self.lab.processes(node, "postgres") if "-D" in argv]
+        """A new backend has the command line of its postmaster for a moment."""
+        found = [pid for pid, argv in self.lab.processes(node, "postgres") if "-D" in argv]
+        return [pid for pid in found if parent_of(pid) not in (None, *found)]
 
     def others(self):
         return [name for name in self.lab.names if name != self.owner]
