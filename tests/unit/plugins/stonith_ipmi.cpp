@@ -120,3 +120,35 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: two nodes with one BMC are refused") {
     CHECK_THAT(test::host_process(config({{"host", "FD00:0::A"}})).refusal(), Contains("a and b have the same BMC"));
     CHECK(test::host_process(config({{"host", "fd00::a"}, {"port", "624"}})).refusal().empty());
 }
+
+// Runs only when it is asked for. It gives the figures in docs/measured.md, and needs Debian's fence-agents.
+TEST_CASE_METHOD(bmc_lab, "the time of an off, beside fence_ipmilan", "[.measure]") {
+    test::write_file(
+        dir / "power",
+        "#!/bin/sh\ncd ${0%/*}\nread s < state\ncase $1-$s in off-*) echo off > state ;; status-off) exit 2 ;; esac\n");
+    auto ours = [this](plugin::field_map params) {
+        REQUIRE(test::host_process(config(std::move(params)), &net).call(verb::off, "b").outcome == outcome::off);
+    };
+    const auto agent = "fence_ipmilan -P -a 127.0.0.1 -l admin -S 'cat " + key + "' -o off -C 3";
+    const std::map<std::string, std::function<void()>> ways{
+        {"stonith-ipmi", [&] { ours({}); }},
+        {"stonith-ipmi, cipher 3",
+         [&] {
+             ours({{"cipher", "3"}});
+         }},
+        {"fence_ipmilan -C 3", [&] { net.shell(agent); }},
+        {"fence_ipmilan -C 3 --power-wait 0", [&] { net.shell(agent + " --power-wait 0"); }}};
+    std::map<std::string, std::vector<std::int64_t>> times;
+    for (int round = 0; round < 11; ++round)
+        for (const auto& [name, switch_off] : ways) {
+            test::write_file(dir / "state", "on\n");
+            const auto begin = test::now();
+            switch_off();
+            times[name].push_back((test::now() - begin).count() / 1000);
+            REQUIRE(test::read_file(dir / "state") == "off\n");
+        }
+    for (auto& [name, ms] : times) {
+        std::sort(ms.begin(), ms.end());
+        WARN(name << ": median " << ms[ms.size() / 2] << " ms, " << ms.front() << " to " << ms.back());
+    }
+}
