@@ -17,6 +17,7 @@ namespace {
 using checking::position;
 
 constexpr const char* heartbeat_address = "heartbeat_ip";
+constexpr const char* log_keyword = "script_log_file";
 
 bool lies_below(const std::string& path, const std::string& folder) {
     return !folder.empty() && path.starts_with(folder) &&
@@ -70,6 +71,7 @@ public:
             add(path, "resource_param", where, true);
         }
         for (const auto& item : package.services) service(package, item);
+        add(package.script_log_file, log_keyword, position(package.lines, log_keyword, package.where), false);
     }
 
     std::vector<named_program> take() { return std::move(out_); }
@@ -227,9 +229,27 @@ void judge_unit(const named_program& item, const program_looks& looks, problems&
     }
 }
 
+// A log or a key does not run, so another writer is only a warning. Devices and mount points may be anybody's.
+void judge_writers_of_data(const named_program& item, const program_looks& looks, problems& found) {
+    std::map<std::string, std::vector<std::string>> writers;
+    for (const auto& node : item.nodes) {
+        auto look = looks.find(node);
+        if (look == looks.end()) continue;
+        auto seen = look->second.seen.find(item.path);
+        if (seen == look->second.seen.end() || seen->second.what == program_seen::kind::no_file) continue;
+        if (!seen->second.writer.empty()) writers[seen->second.writer].push_back(node);
+    }
+    for (const auto& [who, nodes] : writers)
+        checking::add_warning(found, item.where, item.keyword,
+                              who + " may change " + item.path + " on " + listed(nodes) +
+                                  "; use a file and directories that only root can write (namei -l shows them)");
+}
+
 void judge(const named_program& program, const program_looks& looks, problems& found) {
     if (program.path.starts_with(unit_prefix)) return judge_unit(program, looks, found);
     if (program.keyword == heartbeat_address) return judge_address(program, looks, found);
+    if (program.keyword == log_keyword) return judge_writers_of_data(program, looks, found);
+    if (program.data && program.package.empty()) judge_writers_of_data(program, looks, found);
     std::map<std::pair<program_seen::kind, std::int32_t>, std::vector<std::string>> wrong;
     std::vector<std::pair<bytes, std::vector<std::string>>> versions;  // in the order of the nodes
     std::vector<std::string> good;

@@ -52,6 +52,21 @@ bool brings_log(const wire_body& body) {
                                std::holds_alternative<consensus::store_went_back>(*said));
 }
 
+bool is_other_node(const cluster::state& state, const std::string& name, node_id sender) {
+    auto named = state.find_node(name);
+    return named && named != sender && state.nodes.contains(sender);
+}
+
+// These names go into the history, so they have to be the sender's own. An actor is NODE or USER@NODE.
+bool speaks_for_another(const cluster::state& state, const envelope& message) {
+    if (const auto* asked = std::get_if<validation_question>(&message.body))
+        return is_other_node(state, asked->asker, message.from);
+    const auto* sent = std::get_if<submit>(&message.body);
+    return sent != nullptr && std::any_of(sent->commands.begin(), sent->commands.end(), [&](const auto& item) {
+               return is_other_node(state, item.actor.substr(item.actor.rfind('@') + 1), message.from);
+           });
+}
+
 }  // namespace
 
 void node::handle(const datagram& item) {
@@ -61,6 +76,10 @@ void node::handle(const datagram& item) {
         return;
     }
     note_cluster(opened->message, item.peer);
+    if (opened->message.cluster == cluster_name() && is_other_node(state_, item.peer, opened->message.from)) {
+        ++dropped_;
+        return;
+    }
     receive(*opened, item.link);
     if (std::holds_alternative<beat>(opened->message.body)) pass_on(opened->message.from, item.data);
 }
@@ -87,7 +106,8 @@ void node::receive(const opened& item, const std::string& link) {
     if (!ours && about_programs(message.body)) return;
     bool unknown = state_.formed() && !state_.nodes.contains(message.from);
     bool fed = unknown && came_later(message.from) && brings_log(message.body);
-    bool stranger = !ours || message.cluster != ours || message.from == self_ || !message.from || (unknown && !fed);
+    bool stranger = !ours || message.cluster != ours || message.from == self_ || !message.from || (unknown && !fed) ||
+                    speaks_for_another(state_, message);
     if (stranger || (!fed && !peers_.heard(message.from, message.boot, link, at_.now, times_.member_timeout))) {
         ++dropped_;
         return;

@@ -627,7 +627,7 @@ void links::worker::take(link& from, const seals::opened& item, time_point now) 
         if (item.kind == frame_kind::beat) peer.beats.count(now);
         if (!data) return control(from, item, now);
     }
-    if (item.first_copy) arrived.push_back({from.config.name, item.body, item.sender});
+    if (data && item.first_copy) arrived.push_back({from.config.name, item.body, item.sender});
 }
 
 void links::worker::control(link& from, const seals::opened& item, time_point now) {
@@ -640,7 +640,7 @@ void links::worker::control(link& from, const seals::opened& item, time_point no
         if (item.first_copy) key_came(item, now);
     } else if (item.kind == frame_kind::pong && body.starts_with(own)) {
         auto sent = time_from(std::string_view(body).substr(session_bytes));
-        if (sent <= now) from.peers[item.sender].round_trip = now - sent;
+        if (sent >= time_point{} && sent <= now) from.peers[item.sender].round_trip = now - sent;
         auto probed = std::string_view(body).substr(std::min(body.size(), session_bytes + node::send_time_size));
         if (since && probed == with_time(time_point{duration{static_cast<std::int64_t>(since.value)}}))
             reached.insert(item.sender);

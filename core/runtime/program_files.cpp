@@ -97,15 +97,7 @@ std::string writer_on_the_way(const std::string& path) {
     return {};
 }
 
-}  // namespace
-
-program_seen look_at_program(const std::string& path) {
-    if (path.starts_with(unit_prefix)) return look_at_unit(path.substr(unit_prefix.size()));
-    if (auto address = parse_address(path)) {
-        auto here = host_addresses();
-        bool there = std::any_of(here.begin(), here.end(), [&](const auto& item) { return item.address == *address; });
-        return {there ? program_seen::kind::good : program_seen::kind::missing, 0, false, {}};
-    }
+program_seen look_at_file(const std::string& path) {
     struct stat info {};
     if (::stat(path.c_str(), &info) != 0) return unreadable(errno);
     if (!S_ISREG(info.st_mode)) return {program_seen::kind::no_file, 0, false, {}};
@@ -117,9 +109,22 @@ program_seen look_at_program(const std::string& path) {
     program_seen out;
     out.what = program_seen::kind::good;
     out.at_boot = starts_at_boot(path);
-    out.writer = writer_on_the_way(path);
     int error = read_contents(fd.get(), static_cast<std::size_t>(info.st_size), out);
     return error == 0 ? out : unreadable(error);
+}
+
+}  // namespace
+
+program_seen look_at_program(const std::string& path) {
+    if (path.starts_with(unit_prefix)) return look_at_unit(path.substr(unit_prefix.size()));
+    if (auto address = parse_address(path)) {
+        auto here = host_addresses();
+        bool there = std::any_of(here.begin(), here.end(), [&](const auto& item) { return item.address == *address; });
+        return {there ? program_seen::kind::good : program_seen::kind::missing, 0, false, {}};
+    }
+    auto seen = look_at_file(path);
+    seen.writer = writer_on_the_way(path);
+    return seen;
 }
 
 bool program_files::look(std::vector<std::string> paths, handler done) {

@@ -39,6 +39,7 @@ result<key> parse_key(std::string_view text) {
 }
 
 result<key> read_key_file(const std::string& path) {
+    leave_no_core();
     auto wrong = [&path](const std::string& why) { return fail(path + ": " + why); };
     int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (file < 0)
@@ -62,6 +63,11 @@ result<key> read_key_file(const std::string& path) {
 void leave_no_core() {
     const rlimit none{0, 0};
     (void)::setrlimit(RLIMIT_CORE, &none);
+    // The kernel ignores that limit when it pipes dumps to a program. This filter leaves the memory out.
+    int filter = ::open("/proc/self/coredump_filter", O_WRONLY | O_CLOEXEC);
+    if (filter < 0) return;
+    (void)!::write(filter, "0", 1);
+    ::close(filter);
 }
 
 result<void> write_key_file(const std::string& path, const key& item) {

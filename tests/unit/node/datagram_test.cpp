@@ -286,3 +286,24 @@ TEST_CASE("a beat that is sent later than it was made says how old its news are 
     REQUIRE(greeted);
     CHECK(std::holds_alternative<form_hello>(greeted->message.body));
 }
+
+TEST_CASE("a node can't put the name of another node into the history") {
+    auto is_dropped = [](wire_body body, const char* sealed_by = "n2") {
+        auto item = fresh_node();
+        item.step(datagram{"ring0", encode(from_n2(std::move(body))), sealed_by},
+                  {time_point{duration{1'010'000}}, wall_time{2}});
+        return item.dropped() == 1;
+    };
+    auto command_of = [](const char* actor) {
+        cluster::command asked;
+        asked.actor = actor;
+        return submit{{asked}, {}};
+    };
+    CHECK_FALSE(is_dropped(command_of("root@n2")));
+    CHECK_FALSE(is_dropped(command_of("n2")));
+    CHECK(is_dropped(command_of("root@n3")));
+    CHECK(is_dropped(command_of("n3")));
+    CHECK(is_dropped(command_of("root@n2"), "n3"));
+    CHECK_FALSE(is_dropped(validation_question{"n2", 1, "web", "/s/check", {}}));
+    CHECK(is_dropped(validation_question{"n3", 1, "web", "/s/check", {}}));
+}

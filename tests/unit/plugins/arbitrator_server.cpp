@@ -98,6 +98,14 @@ TEST_CASE("arbitrator-server: grants once, remembers across its death, refuses t
     CHECK(server.process.wait() == 0);
 }
 
+TEST_CASE("arbitrator-server: one bad key file does not stop the other clusters") {
+    const test::scratch dir;
+    ::mkdir((dir / "keys").c_str(), 0700);
+    test::write_file(dir / "keys/bad.key", "no key\n");
+    real_server server(dir);
+    CHECK(test::host_process(server.asker()).call(verb::told, {}, question("1", "", "0")).outcome == outcome::ok);
+}
+
 TEST_CASE("arbitrator-server: no answer is unknown, and so is a key that is not there") {
     const test::scratch dir;
     real_server server(dir);

@@ -13,7 +13,9 @@ add_executable(test_runtime
   stray_servers_test.cpp
   store_test.cpp
   store_wipe_test.cpp
-  subnet_watch_test.cpp)
+  subnet_watch_test.cpp
+  key_file_test.cpp
+  links_test.cpp)
 target_link_libraries(test_runtime PRIVATE mainstay_runtime mainstay_test_options)
 target_include_directories(test_runtime PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
 target_compile_definitions(test_runtime PRIVATE PLUGIN_DIR="${MAINSTAY_PLUGIN_OUTPUT_DIR}"

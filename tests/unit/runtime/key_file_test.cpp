@@ -1,0 +1,69 @@
+// A key stays root's: in its file, and when a process that has read it crashes.
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <catch2/catch.hpp>
+#include <fstream>
+
+#include "model/parse.hpp"
+#include "runtime/program_files.hpp"
+#include "secret/key.hpp"
+#include "temp_dir.hpp"
+
+using namespace mainstay;
+
+TEST_CASE("a key file that others own or may read is refused") {
+    temp_dir dir;
+    const auto path = dir.path + "/key";
+    auto refusal = [&path] {
+        auto key = secret::read_key_file(path);
+        return key ? std::string() : key.error().message;
+    };
+    REQUIRE(secret::write_key_file(path, {1}));
+    CHECK(refusal().empty());
+    REQUIRE(::chmod(path.c_str(), 0640) == 0);
+    CHECK_THAT(refusal(), Catch::Contains("chmod 600"));
+    REQUIRE(::chown(path.c_str(), 65534, 0) == 0);
+    CHECK_THAT(refusal(), Catch::Contains("chown root"));
+}
+
+TEST_CASE("a process that has read a key leaves no memory in a core dump") {
+    temp_dir dir;
+    std::ofstream("/proc/self/coredump_filter") << "0x33";
+    REQUIRE(secret::write_key_file(dir.path + "/key", {1}));
+    REQUIRE(secret::read_key_file(dir.path + "/key"));
+    rlimit core{};
+    REQUIRE(::getrlimit(RLIMIT_CORE, &core) == 0);
+    CHECK(core.rlim_max == 0);
+    std::string filter;
+    std::ifstream("/proc/self/coredump_filter") >> filter;
+    CHECK(filter == "00000000");
+}
+
+TEST_CASE("a look at a key or at a log that is not there yet tells who may change it") {
+    temp_dir dir;
+    REQUIRE(secret::write_key_file(dir.path + "/key", {1}));
+    CHECK(runtime::look_at_program(dir.path + "/key").writer.empty());
+    REQUIRE(::chown(dir.path.c_str(), 65534, 0) == 0);
+    CHECK(runtime::look_at_program(dir.path + "/key").writer == "uid 65534");
+    CHECK(runtime::look_at_program(dir.path + "/new.log").writer == "uid 65534");
+}
+
+TEST_CASE("the check warns of logs and keys that others may change") {
+    std::vector<named_text> files{
+        {"a.conf", "cluster_name c\nnode_name n1\npackage_name web\nscript_log_file /app/log\n"}};
+    auto config = parse_configuration(files).config;
+    auto named = programs_of(config);
+    named.push_back({.path = "/app/key", .keyword = "arbitrator_param", .nodes = {"n1"}, .data = true});
+    program_looks looks;
+    auto& seen = looks["n1"].seen;
+    seen["/app/log"].what = program_seen::kind::missing;
+    seen["/app/key"].what = program_seen::kind::not_executable;
+    CHECK(judge_programs(config, named, looks).empty());
+    seen["/app/log"].writer = seen["/app/key"].writer = "anybody";
+    auto found = judge_programs(config, named, looks);
+    REQUIRE(found.size() == 2);
+    CHECK(to_text(found[0]).starts_with("a.conf:4: warning: script_log_file: anybody may change /app/log on n1"));
+    CHECK(found[1].message.starts_with("anybody may change /app/key on n1"));
+}
