@@ -121,7 +121,7 @@ def suites(level):
     yield "campaign", campaign
     yield "address and undefined-behaviour sanitizers", with_sanitizers
     yield "every deliberate breakage is found", mutations
-    yield "fuzz", lambda: counted(["tests/fuzz/run.py", "10"], 900)
+    yield "fuzz", lambda: counted(["tests/fuzz/run.py", "4"], 900)
     yield "checks", lambda: counted(["tests/checks/run.py"], 900)
 
 

@@ -37,17 +37,6 @@ std::string read_short(const std::string& path, bool& blind) {
     return {buffer, static_cast<std::size_t>(std::max<ssize_t>(got, 0))};
 }
 
-void read_marks(std::string_view environment, process_info& out) {
-    std::string_view call;
-    while (!environment.empty()) {
-        auto entry = environment.substr(0, environment.find('\0'));
-        if (entry.substr(0, mark_variable.size()) == mark_variable) out.mark = entry.substr(mark_variable.size());
-        if (entry.substr(0, call_variable.size()) == call_variable) call = entry.substr(call_variable.size());
-        environment.remove_prefix(std::min(entry.size() + 1, environment.size()));
-    }
-    if (!call.empty()) out.call = call_mark(out.mark.substr(0, out.mark.find('/')), call);
-}
-
 std::string path_of(const std::string& proc, pid_t pid, const char* file) {
     return proc + '/' + std::to_string(pid) + '/' + file;
 }
@@ -58,6 +47,17 @@ bool read_process(const std::string& proc, pid_t pid, process_info& out, bool& b
 }
 
 }  // namespace
+
+void read_marks(std::string_view environment, process_info& out) {
+    std::string_view call;
+    while (!environment.empty()) {
+        auto entry = environment.substr(0, environment.find('\0'));
+        if (entry.substr(0, mark_variable.size()) == mark_variable) out.mark = entry.substr(mark_variable.size());
+        if (entry.substr(0, call_variable.size()) == call_variable) call = entry.substr(call_variable.size());
+        environment.remove_prefix(std::min(entry.size() + 1, environment.size()));
+    }
+    if (!call.empty()) out.call = call_mark(out.mark.substr(0, out.mark.find('/')), call);
+}
 
 bool parse_status(std::string_view text, process_info& out) {
     auto number = [](std::string_view value) {
@@ -86,7 +86,10 @@ bool parse_status(std::string_view text, process_info& out) {
 std::uint64_t start_of(pid_t pid) {
     constexpr std::size_t line_max = 4096;
     auto told = timely_reader().read({path_of("/proc", pid, "stat")}, line_max);
-    auto line = told ? std::string_view(told->front().text) : std::string_view();
+    return told ? parse_start(told->front().text) : 0;
+}
+
+std::uint64_t parse_start(std::string_view line) {
     // The command in parentheses may hold anything, parentheses and blanks included. Start time is field 22, the
     // one after it is field 3.
     auto close = line.rfind(')');

@@ -43,6 +43,10 @@ private:
 
 // What /proc/PID/status says. False when it is none.
 [[nodiscard]] bool parse_status(std::string_view text, process_info& out);
+// The start time in the text of /proc/PID/stat, or 0.
+[[nodiscard]] std::uint64_t parse_start(std::string_view line);
+// Takes the marks from the text of /proc/PID/environ.
+void read_marks(std::string_view environment, process_info& out);
 
 // Sends through a pidfd after a second look at its session, so that a number that was given away meanwhile is never
 // hit. False when the process is gone.

@@ -1,25 +1,40 @@
-// What the daemon and the guard say to each other: refused, or it says what it says.
-#include <cstdint>
-#include <cstdlib>
-
-#include "guard/protocol.hpp"
+// All that the guard reads: its socket (the daemon's end too), its record, and the files of a process in /proc.
+#include "guard/brand.hpp"
+#include "guard/client.hpp"
+#include "guard/process_table.hpp"
+#include "guard/record.hpp"
+#include "input.hpp"
 
 namespace {
 
+using namespace mainstay;
+
 template <class Message>
-void look(std::string_view text) {
-    auto found = mainstay::decode<Message>(text);
-    if (!found) return;
-    auto once = mainstay::encode(*found);
-    auto again = mainstay::decode<Message>(once);
-    if (!again || mainstay::encode(*again) != once) std::abort();
+void must_read_the_same(const Message& message) {
+    auto once = encode(message);
+    auto again = decode<Message>(once);
+    fuzz::must(again && encode(*again) == once);
+}
+
+template <class Channel>
+void over_the_socket(std::string_view text) {
+    auto ends = fuzz::socket_pair(SOCK_SEQPACKET);
+    Channel reader(std::move(ends[0]));
+    for (const auto& message : fuzz::messages_of(text)) ::send(ends[1].get(), message.data(), message.size(), 0);
+    for (typename Channel::arrived got; reader.receive(got);) must_read_the_same(got.message);
 }
 
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-    std::string_view text(reinterpret_cast<const char*>(data), size);
-    look<mainstay::guard::to_guard>(text);
-    look<mainstay::guard::from_guard>(text);
+    auto text = fuzz::text_of(data, size);
+    over_the_socket<guard::daemon_channel>(text);
+    over_the_socket<guard::client>(text);
+    if (auto record = decode<guard::guard_record>(text)) must_read_the_same(*record);
+    guard::process_info process;
+    static_cast<void>(guard::parse_status(text, process));
+    static_cast<void>(guard::parse_start(text));
+    guard::read_marks(text, process);
+    static_cast<void>(guard::brand_fits(guard::read_brand(text), guard::brand_of(process.mark)));
     return 0;
 }

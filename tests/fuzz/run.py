@@ -1,70 +1,87 @@
 #!/usr/bin/env python3
-"""./dev fuzz [SECONDS] [NAME...]: builds the libFuzzer programs with clang and runs each for so long over its corpus.
-
-An input that makes one fall over is kept as build/sanitized/fuzz/NAME-crash-...: it goes into
-tests/fuzz/corpus/NAME with the fix.
-"""
+"""Builds the libFuzzer programs with clang, and runs each for SECONDS (60) over its corpus."""
+import argparse
+import glob
 import os
 import subprocess
 import sys
+import tempfile
+
+import corpus
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path.insert(0, os.path.join(ROOT, "tests"))
 from runner import sanitized  # noqa: E402
 
-NAMES = ["datagram", "entries", "snapshot", "sectors", "configuration", "sealed", "guard"]
-KEPT = sanitized.path("fuzz")
+NAMES = ["admin", "datagram", "arbitrator", "link", "plugins", "guard", "sealed", "entries", "snapshot", "sectors",
+         "configuration"]
+# The arbitrator syncs each record. That is only fast in memory.
+IN_MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
 
 
-def build(names):
-    wrong = sanitized.build(["fuzz_seeds", *[f"fuzz_{name}" for name in names]])
-    if wrong:
-        print(wrong)
-        return False
-    done = subprocess.run([sanitized.path("bin", "fuzz_seeds"), f"{KEPT}/seeds"], check=False)
-    return done.returncode == 0
-
-
-def examples():
-    folders = [os.path.join(ROOT, "examples", name) for name in sorted(os.listdir(os.path.join(ROOT, "examples")))]
-    return [folder for folder in folders if os.path.isdir(folder)]
-
-
-def fuzz(name, seconds):
-    found = f"{KEPT}/found/{name}"
-    kept = os.path.join(ROOT, "tests", "fuzz", "corpus", name)
+def run(build, name, arguments, limit_s):
+    """Runs a program with all known inputs after its arguments. Returns its output, or None when it has failed."""
+    seeds = glob.glob(f"{ROOT}/examples/*/") if name == "configuration" else [f"{build}/fuzz/seeds/{name}"]
+    found = f"{build}/fuzz/found/{name}"
     os.makedirs(found, exist_ok=True)
-    seeds = examples() if name == "configuration" else [f"{KEPT}/seeds/{name}"]
-    corpus = [folder for folder in [kept, *seeds] if os.path.isdir(folder)]
-    command = [sanitized.path("bin", f"fuzz_{name}"), f"-max_total_time={seconds}", "-max_len=4096",
-               "-rss_limit_mb=3000", "-timeout=20", "-print_final_stats=1", "-verbosity=0",
-               f"-artifact_prefix={KEPT}/{name}-", found, *corpus]
-    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace",
-                          check=False, timeout=seconds + 300)
-    runs = [line.split(":")[-1].strip() for line in done.stdout.splitlines() if "number_of_executed_units" in line]
+    with tempfile.TemporaryDirectory() as kept, tempfile.TemporaryDirectory(dir=IN_MEMORY) as scratch:
+        corpus.unpack(name, kept)
+        folders = filter(os.path.isdir, [found, kept, corpus.FOLDER / name, *seeds])
+        command = [f"{build}/bin/fuzz_{name}", "-max_len=4096", "-rss_limit_mb=3000", "-timeout=20",
+                   f"-artifact_prefix={build}/fuzz/{name}-", *arguments, *folders]
+        done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace",
+                              check=False, timeout=limit_s, env={**os.environ, "TMPDIR": scratch})
     if done.returncode == 0:
-        print(f"fuzz {name}: {runs[-1] if runs else '?'} inputs in {seconds} s, all well", flush=True)
-        return True
+        return done.stdout
     print("\n".join(done.stdout.splitlines()[-60:]))
     print(f"fuzz {name}: FAILED", flush=True)
-    return False
+    return None
 
 
-def main(arguments):
-    seconds = 60
-    if arguments and arguments[0].isdigit():
-        seconds = int(arguments.pop(0))
-    names = arguments or NAMES
+def fuzz(build, name, seconds):
+    # With libFuzzer's entropic schedule a large program needs many seconds only to load its corpus.
+    options = [f"-max_total_time={seconds}", "-entropic=0", "-print_funcs=0", "-print_final_stats=1", "-verbosity=0"]
+    said = run(build, name, options, seconds + 300)
+    if said is None:
+        return False
+    runs = [line.split(":")[-1].strip() for line in said.splitlines() if "number_of_executed_units" in line]
+    print(f"fuzz {name}: {runs[-1] if runs else '?'} inputs in {seconds} s, all well", flush=True)
+    return True
+
+
+def keep(build, name):
+    """An input stays when it reaches new code. Reaching the same code more often does not count."""
+    with tempfile.TemporaryDirectory() as least, tempfile.TemporaryDirectory() as notes:
+        options = ["-merge=1", "-entropic=0", "-use_counters=0", f"-merge_control_file={notes}/merge"]
+        if run(build, name, [*options, least], 1800) is None:
+            return False
+        if not os.listdir(least):
+            print(f"fuzz {name}: FAILED, no input runs to its end. The archive stays as it is")
+            return False
+        count = corpus.pack(name, least)
+    print(f"fuzz {name}: {count} inputs kept in {corpus.archive(name).stat().st_size} bytes", flush=True)
+    return True
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="./dev fuzz", description=__doc__)
+    parser.add_argument("--keep", action="store_true", help="minimise what earlier runs found into tests/fuzz/corpus")
+    parser.add_argument("--built", metavar="DIR", help="build nothing, use this copy of build/sanitized")
+    parser.add_argument("words", nargs="*", metavar="SECONDS|NAME", help=", ".join(NAMES))
+    given = parser.parse_args()
+    seconds = max(int(given.words.pop(0)), 1) if given.words and given.words[0].isdigit() else 60
+    names = given.words or NAMES
     if any(name not in NAMES for name in names):
-        print(f"usage: ./dev fuzz [SECONDS] [{'|'.join(NAMES)}...]", file=sys.stderr)
-        return 2
-    if not build(names):
-        print(f"0 passed, {len(names)} failed, 0 skipped")
+        parser.error(f"the programs are {', '.join(NAMES)}")
+    build = given.built or sanitized.path()
+    wrong = "" if given.built else sanitized.build(["fuzz_seeds", *[f"fuzz_{name}" for name in names]])
+    if wrong or subprocess.run([f"{build}/bin/fuzz_seeds", f"{build}/fuzz/seeds"], check=False).returncode:
+        print(f"{wrong}\n0 passed, {len(names)} failed, 0 skipped")
         return 1
-    passed = sum(fuzz(name, seconds) for name in names)
+    passed = sum(keep(build, name) if given.keep else fuzz(build, name, seconds) for name in names)
     print(f"{passed} passed, {len(names) - passed} failed, 0 skipped")
     return 0 if passed == len(names) else 1
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    sys.exit(main())

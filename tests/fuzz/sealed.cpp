@@ -4,13 +4,32 @@
 #include <cstdlib>
 #include <optional>
 
+#include "hactl/invitation.hpp"
+#include "input.hpp"
 #include "runtime/seal.hpp"
+
+namespace {
+
+// The talk of `hactl cluster join`: neither end takes a word from somebody who has no token.
+void join_without_token(const std::string& text) {
+    using namespace mainstay;
+    auto ends = fuzz::socket_pair(SOCK_STREAM);
+    ::send(ends[1].get(), text.data(), text.size(), 0);
+    ::shutdown(ends[1].get(), SHUT_WR);
+    auto talk = hactl::sealed_talk::begin(ends[0].get(), secret::key{1}, text.size() % 2 == 0);
+    fuzz::must(!talk || !talk->hear());
+    static_cast<void>(hactl::key_of_token(text));
+    static_cast<void>(secret::parse_key(text));
+}
+
+}  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace mainstay;
     const runtime::cluster_keys keys;
     const time_point now{duration{1'000'000}};
     std::string text(reinterpret_cast<const char*>(data), size);
+    join_without_token(text);
     runtime::session own;
     own.id[0] = 1;
     runtime::seals receiver(keys, own, "n1");
