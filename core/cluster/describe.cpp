@@ -270,7 +270,7 @@ private:
         if (body.event == "scripts_validated")
             return say(body.event, body.severity,
                        "node " + node(body.node) + " calls scripts with `validate` for " + detail_of(body, "for") +
-                           ": " + detail_of(body, "first") + " and maybe more (mainstayd.log there)");
+                           ": " + detail_of(body, "script"));
         if (body.event == "key_changed") {
             auto without = detail_of(body, "without");
             return say(body.event, body.severity,

@@ -299,8 +299,8 @@ void judge(const named_program& program, const program_looks& looks, problems& f
             program.path + " runs as root, and " + who + " may change it on " + listed(nodes) +
             "; give it and the directories above it to root, and take the right to write from others (namei -l " +
             program.path + " shows them)";
-        // Many a server's own files are its user's.
-        if (program.required) {
+        if (program.keyword.starts_with("service_")) text += ", or run it as that user: runuser -u USER -- PROGRAM";
+        if (!program.in_force) {
             checking::add_error(found, program.where, program.keyword, std::move(text));
         } else {
             checking::add_warning(found, program.where, program.keyword, std::move(text));
@@ -394,7 +394,9 @@ void spare_unchanged(std::vector<named_program>& programs, const configuration& 
     const auto& before = in_force.cluster.arbitrators;
     const auto& after = wanted.cluster.arbitrators;
     bool same_arbitrators = std::equal(before.begin(), before.end(), after.begin(), after.end(), same_values);
+    bool same_cluster = print_cluster(in_force.cluster) == print_cluster(wanted.cluster);
     for (auto& program : programs) {
+        program.in_force = program.package.empty() ? same_cluster : unchanged.contains(program.package);
         if (program.data && same_arbitrators) program.required = false;
         bool in_use = program.keyword == heartbeat_address && addresses.contains({program.nodes.front(), program.path});
         if (in_use || unchanged.contains(program.package)) program.required = program.alone = false;

@@ -76,6 +76,7 @@ struct named_program {
     bool of_system = false;  // a tool that is installed, not copied, and differs between releases
     bool data = false;       // it only has to be there: a key, a device
     bool alone = false;      // of a service: nothing in the package could bring it
+    bool in_force = false;   // its package, or the cluster's own part, stays as it is
 };
 
 // The script of a resource with the plugin init-script, as that reads it; `where` becomes the line. Empty = none.

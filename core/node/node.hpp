@@ -662,9 +662,9 @@ private:
     std::map<request_id, std::pair<std::string, std::uint64_t>> arbitrators_asked_;  // name, version told
     time_point look_at_arbitrators_ = never;
     std::optional<certification> certification_;
-    time_point led_at_ = time_point::min();        // a leader was heard last
-    time_point validated_at_ = time_point::min();  // for others; told once for as long as it goes on
-    bool told_no_leader_ = false;                  // ... and people were told since
+    time_point led_at_ = time_point::min();               // a leader was heard last
+    bool told_no_leader_ = false;                         // ... and people were told since
+    std::map<std::string, time_point> validations_told_;  // when the history was told, by asker and script
     std::set<std::pair<log_index, std::string>> notices_sent_;
     std::map<request_id, std::pair<log_index, std::string>> notices_open_;
     time_point look_again_ = never;

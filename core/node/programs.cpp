@@ -58,15 +58,14 @@ bool node::about_programs(const wire_body& body) {
     return true;
 }
 
-// Each call stands in this node's log. In the history there is one line for as long as they go on.
+// Each call stands in this node's log. The history has each script once a minute, so no call hides behind another.
 void node::validates_for(const validation_question& call) {
     constexpr duration quiet{60'000'000};
     out_.say("info", call.asker + " asks what " + call.path + " says to validate");
-    bool told = validated_at_ != time_point::min() && at_.now - validated_at_ < quiet;
-    validated_at_ = at_.now;
-    if (told || !state_.formed()) return;
+    std::erase_if(validations_told_, [&](const auto& item) { return at_.now - item.second >= quiet; });
+    if (!state_.formed() || !validations_told_.emplace(call.asker + ' ' + call.path, at_.now).second) return;
     submit_command(
-        cluster::cluster_event{self_, "", "scripts_validated", "info", {{"for", call.asker}, {"first", call.path}}},
+        cluster::cluster_event{self_, "", "scripts_validated", "info", {{"for", call.asker}, {"script", call.path}}},
         name_);
 }
 

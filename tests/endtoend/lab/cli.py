@@ -16,7 +16,7 @@ from admin import AdminError  # noqa: E402
 from cluster import BUILD, PROGRAMS, Cluster, echo_package  # noqa: E402
 from lab import HERE, Lab, LabError  # noqa: E402
 
-NAME = "play"
+NAME = os.environ.get("MAINSTAY_LAB", "play")
 
 
 def option(arguments, name, default):

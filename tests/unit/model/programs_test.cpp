@@ -77,7 +77,7 @@ TEST_CASE("every file that a package names is looked at where the package may ru
     CHECK(all.judged().empty());
 }
 
-TEST_CASE("a script that others than root may change is an error, a server's own program a warning") {
+TEST_CASE("a script or program that others than root may change is an error") {
     lab all(web_scripts + "service_name probe\n  service_cmd /s/probe\n");
     for (const char* path : {"/s/run", "/s/probe"}) all.looks["n2"].seen[path].writer = "uid 1001";
     auto found = all.judged();
@@ -87,8 +87,9 @@ TEST_CASE("a script that others than root may change is an error, a server's own
           "directories "
           "above "
           "it to root, and take the right to write from others (namei -l /s/run shows them)");
-    CHECK(found[1].find("warning") != std::string::npos);
-    CHECK(found[1].find("/s/probe runs as root") != std::string::npos);
+    CHECK(found[1].find("error: service_cmd: /s/probe runs as root") != std::string::npos);
+    spare_unchanged(all.programs, all.config, all.config);
+    CHECK(all.judged().at(1).find("warning") != std::string::npos);
 }
 
 TEST_CASE("an init script that a machine starts by itself could run twice") {
