@@ -21,5 +21,6 @@ mainstay_library(guard
   service_manager.cpp
   timely_reader.cpp
   watchdog.cpp
+  writers.cpp
   LINK mainstay_model)
 mainstay_program(mainstay-guard main.cpp LINK mainstay_guard)

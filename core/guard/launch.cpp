@@ -11,11 +11,14 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <filesystem>
 #include <utility>
 
 #include "guard/brand.hpp"
+#include "guard/writers.hpp"
+#include "model/command_line.hpp"
 
 namespace mainstay::guard {
 
@@ -23,6 +26,7 @@ namespace {
 
 constexpr const char* no_new_process = "no new process: ";
 
+constexpr int others_may_change = -1;  // in the place of an error number
 constexpr int given_fd = 3;
 constexpr int report_fd = 4;
 constexpr int first_free_fd = 16;  // above everything the child puts in place
@@ -78,8 +82,29 @@ void join_group(const std::string& group) {
     ::close(fd);
 }
 
+// Asked in the child, because the files may lie on a disk that hangs. The reason goes to the child's log.
+bool may_run_as_root(const std::vector<std::string>& argv) {
+    auto inner = argv.size() > 2 && argv[1] == "-c" ? files_run_by(argv[2]) : files_run{};
+    for (const auto& file : {argv[0], inner.program, inner.script}) {
+        auto who = other_writer(file);
+        if (who.empty()) continue;
+        ::dprintf(STDERR_FILENO, "%s is not run as root, because %s may change it\n", file.c_str(), who.c_str());
+        errno = others_may_change;
+        return false;
+    }
+    return true;
+}
+
+// Scripts append to this file as root. If somebody could put a link in its place, they write through the guard.
+void keep_log_variable_safe(char** environment) {
+    constexpr std::string_view name = "SG_SCRIPT_LOG_FILE=";
+    for (char** item = environment; *item != nullptr; ++item)
+        if (std::string_view(*item).starts_with(name) && !other_writer(*item + name.size()).empty())
+            *item = const_cast<char*>("SG_SCRIPT_LOG_FILE=/dev/stderr");
+}
+
 [[noreturn]] void run_child(const child_ends& ends, const launch_request& request, char* const* argv,
-                            char* const* environment) {
+                            char** environment) {
     auto give_up = [](int report) {
         int code = errno;
         (void)!::write(report, &code, sizeof code);
@@ -109,13 +134,19 @@ void join_group(const std::string& group) {
     join_group(request.group);
     take_brand(request.brand);
     if (request.open_files != 0) (void)limit_open_files(request.open_files);
-    if (::chdir(request.directory.c_str()) != 0) give_up(report_fd);
+    if (::chdir(request.directory.c_str()) != 0 || !may_run_as_root(request.argv)) give_up(report_fd);
+    keep_log_variable_safe(environment);
     ::execvpe(argv[0], argv, environment);
     give_up(report_fd);
     ::_exit(127);
 }
 
 }  // namespace
+
+std::string exec_error_text(int code) {
+    if (code != others_may_change) return std::strerror(code);
+    return "it is not run, because somebody other than root may change the program: the package's log says who";
+}
 
 bool is_full(const std::string& message) { return message.starts_with(no_new_process); }
 

@@ -36,6 +36,8 @@ struct launched {
 };
 
 [[nodiscard]] result<launched> launch(const launch_request& request);
+// For the number that came through exec_error.
+[[nodiscard]] std::string exec_error_text(int code);
 // The machine has no room for one more process just now: the same may work in a moment.
 [[nodiscard]] bool is_full(const std::string& message);
 

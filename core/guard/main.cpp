@@ -92,7 +92,8 @@ int read_options(int argc, char** argv, guard_options& options) {
 bool take_lock(const guard_options& options, unique_fd& lock) {
     auto path = options.run_dir + "/guard.lock";
     if (mainstay::guard::make_directories(options.run_dir))
-        lock.reset(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644));
+        lock.reset(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+    (void)::fchmod(lock.get(), 0600);  // anybody who can open it can hold the lock
     if (lock && ::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) return true;
     std::fprintf(stderr, "mainstay-guard: %s: %s\n", path.c_str(),
                  lock ? "another guard runs on this node" : std::strerror(errno));

@@ -226,7 +226,7 @@ process::news process::step(std::int64_t now_us) {
     return news::none;
 }
 
-std::string process::failure() const { return what_.argv.front() + ": " + std::strerror(exec_errno_); }
+std::string process::failure() const { return what_.argv.front() + ": " + exec_error_text(exec_errno_); }
 
 exited process::result() const { return {what_.request, exit_code_, signal_, timed_out_, tail_.text()}; }
 

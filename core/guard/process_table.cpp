@@ -46,6 +46,20 @@ bool read_process(const std::string& proc, pid_t pid, process_info& out, bool& b
     return parse_status(read_short(path_of(proc, pid, "status"), blind), out);
 }
 
+std::string_view unified_group(std::string_view cgroups) {
+    auto at = cgroups.starts_with("0::") ? 0 : cgroups.find("\n0::");
+    return at == std::string_view::npos ? "" : cgroups.substr(at, cgroups.find('\n', at + 1) - at);
+}
+
+// Anybody can copy a brand, but only root can move a process out of a login session or out of another service. A
+// package's own processes may be elsewhere too: `su -` puts them into a session that is no login ("session-c1").
+bool is_of_somebody_else(std::string_view group, std::string_view own) {
+    auto has = [group](std::string_view part) { return group.find(part) != std::string_view::npos; };
+    if (own.empty() || group.starts_with(own)) return false;
+    if (has("/user@")) return true;
+    return !has("/mainstay") && (has(".service") || (has("/session-") && !has("/session-c")));
+}
+
 }  // namespace
 
 void read_marks(std::string_view environment, process_info& out) {
@@ -184,10 +198,15 @@ std::optional<std::vector<process_info>> process_table::look() {
         if (!process.zombie && process.parent != kernel_threads)
             process.brand = read_brand(read_short(path_of(proc_, process.pid, "limits"), blind));
     };
-    if (took_over_)
-        for (auto& process : *all) read_its_brand(process);
-    else
-        for (auto* process : own) read_its_brand(*process);
+    if (took_over_) {
+        auto own_groups = read_short(path_of(proc_, root_, "cgroup"), blind);
+        for (auto& process : *all) {
+            read_its_brand(process);
+            auto groups = process.brand == 0 ? "" : read_short(path_of(proc_, process.pid, "cgroup"), blind);
+            if (is_of_somebody_else(unified_group(groups), unified_group(own_groups))) process.brand = 0;
+        }
+    }
+    for (auto* process : own) read_its_brand(*process);
     if (blind || !read_environments(own)) return std::nullopt;
     return all;
 }

@@ -18,7 +18,8 @@ class process_table {
 public:
     explicit process_table(std::string proc = "/proc", pid_t root = ::getpid()) : proc_(std::move(proc)), root_(root) {}
 
-    // What a former guard started is no descendant of ours: from here on the brand of any process counts.
+    // What a former guard started is no descendant of ours: from here on the brand of other processes counts too,
+    // unless their control group shows that they are somebody else's.
     void take_over() { took_over_ = true; }
 
     // Everything alive now, with marks. Nothing when it could not be looked (no file or no memory to be had), which

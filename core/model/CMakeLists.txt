@@ -40,6 +40,7 @@ mainstay_library(model
   weight.cpp
   node_changes.cpp
   reword.cpp
+  command_line.cpp
   written.cpp
   config_plugin.cpp
   LINK tl::expected fmt::fmt)

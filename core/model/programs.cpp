@@ -5,6 +5,7 @@
 #include <system_error>
 
 #include "model/check.hpp"
+#include "model/command_line.hpp"
 #include "model/lexer.hpp"
 #include "model/limits.hpp"
 #include "model/mount_path.hpp"
@@ -29,14 +30,6 @@ bool is_mounted_by_a_package(const configuration& config, const std::string& pat
         for (const auto& item : package.filesystems)
             if (lies_below(path, item.directory)) return true;
     return false;
-}
-
-// The program of a command line for /bin/sh, when that is plain to see.
-std::string program_of(const std::string& command) {
-    auto words = split_words(command);
-    if (!words || words->empty() || words->front().empty() || words->front().front() != '/') return {};
-    bool expanded = words->front().find_first_of("$`*?[;&|<>()") != std::string::npos;
-    return expanded ? std::string() : words->front();
 }
 
 class collector {
@@ -80,7 +73,11 @@ private:
     void service(const package_config& package, const service_config& item) {
         auto before = out_.size();
         auto command = [&](const std::string& text, const char* keyword) {
-            add(program_of(text), keyword, position(item.lines, keyword, item.where), false);
+            auto files = files_run_by(text);
+            add(files.program, keyword, position(item.lines, keyword, item.where), false);
+            auto script = out_.size();
+            add(files.script, keyword, position(item.lines, keyword, item.where), false);
+            if (script < out_.size()) out_.back().data = true;  // it need not be executable
         };
         command(item.command, "service_cmd");
         command(item.probes.ready_command, "service_ready_cmd");
@@ -263,6 +260,7 @@ void judge(const named_program& program, const program_looks& looks, problems& f
         const auto& file = seen->second;
         if (program.data && file.what != program_seen::kind::missing) {
             good.push_back(node);
+            if (program.keyword.starts_with("service_") && !file.writer.empty()) writers[file.writer].push_back(node);
             continue;
         }
         if (file.what != program_seen::kind::good) {
@@ -352,7 +350,7 @@ std::vector<named_program> files_of_plugins(const cluster_config& cluster, std::
                 bool serves = from.nodes.empty() ||
                               std::find(from.nodes.begin(), from.nodes.end(), node.name) != from.nodes.end();
                 auto path = value_of(from, node.name, param);
-                if (runs) path = program_of(path);
+                if (runs) path = files_run_by(path).program;
                 if (serves && path.starts_with("/")) nodes[path].push_back(node.name);
             }
             for (auto& [path, names] : nodes)

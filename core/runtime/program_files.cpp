@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "guard/unique_fd.hpp"
+#include "guard/writers.hpp"
 #include "runtime/host_addresses.hpp"
 #include "runtime/unit_files.hpp"
 
@@ -74,29 +75,6 @@ bool starts_at_boot(const std::string& path) {
     return false;
 }
 
-// Of one file or directory: who but root may write to it, or empty. Groups of the system are root's business.
-std::string writer_of(const std::string& path) {
-    constexpr gid_t first_of_people = 1000;
-    struct stat info {};
-    if (::stat(path.c_str(), &info) != 0) return {};
-    // In a sticky directory nobody can replace what is another one's.
-    bool sticky = S_ISDIR(info.st_mode) && (info.st_mode & S_ISVTX) != 0;
-    if (info.st_uid != 0 && info.st_uid != ::geteuid()) return "uid " + std::to_string(info.st_uid);
-    if ((info.st_mode & S_IWOTH) != 0 && !sticky) return "anybody";
-    if ((info.st_mode & S_IWGRP) != 0 && !sticky && info.st_gid >= first_of_people)
-        return "gid " + std::to_string(info.st_gid);
-    return {};
-}
-
-// The same of the file and of every directory above it, as it is written and as its links lead.
-std::string writer_on_the_way(const std::string& path) {
-    std::error_code none;
-    for (const auto& form : {std::filesystem::path(path), std::filesystem::canonical(path, none)})
-        for (auto part = form; part.has_relative_path(); part = part.parent_path())
-            if (auto who = writer_of(part); !who.empty()) return who;
-    return {};
-}
-
 program_seen look_at_file(const std::string& path) {
     struct stat info {};
     if (::stat(path.c_str(), &info) != 0) return unreadable(errno);
@@ -123,7 +101,7 @@ program_seen look_at_program(const std::string& path) {
         return {there ? program_seen::kind::good : program_seen::kind::missing, 0, false, {}};
     }
     auto seen = look_at_file(path);
-    seen.writer = writer_on_the_way(path);
+    seen.writer = guard::other_writer(path);
     return seen;
 }
 

@@ -21,7 +21,7 @@ constexpr const char* in_use = "mainstay runs on this node: stop it first (syste
 // keeps another guard from starting meanwhile.
 result<guard::unique_fd> lock_out_guard(const std::string& run_dir) {
     auto path = run_dir + "/guard.lock";
-    guard::unique_fd lock(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644));
+    guard::unique_fd lock(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
     if (!lock && errno == ENOENT) return lock;
     if (!lock) return fail(path + ": " + std::strerror(errno));
     if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) return fail(in_use);

@@ -65,7 +65,9 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
     for (auto& item : programs_of(config)) {
         bool here = std::find(item.nodes.begin(), item.nodes.end(), node) != item.nodes.end();
         // A unit that is enabled at boot does not keep its package from starting.
-        if (!here || !item.required || item.path.starts_with(unit_prefix)) continue;
+        bool runs = item.required || item.keyword.starts_with("service_");
+        if (!here || !runs || item.path.starts_with(unit_prefix)) continue;
+        item.alone = false;
         item.nodes = {node};
         by_package[item.package].push_back(std::move(item));
     }

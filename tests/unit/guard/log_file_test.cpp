@@ -89,6 +89,8 @@ TEST_CASE("a log leads to no other file, whoever owns its directory") {
     refused(d.file("theirs/second.log"), "another name");
     refused(d.file("theirs/way/victim"), "a symbolic link of another user");
     refused(d.file("theirs/own.log"), "another user");
+    std::filesystem::create_directory_symlink(d.path, d.file("theirs/moved"));
+    refused(d.file("theirs/moved/victim"), "others may write");
     // A link that root made is the administrator's.
     std::filesystem::create_directory_symlink(d.file("theirs"), d.file("logs"));
     log_file good(d.file("logs/new.log"));

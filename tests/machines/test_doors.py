@@ -1,0 +1,50 @@
+"""What a user without rights tries on a node."""
+from case import MachinesCase
+
+USER = "setpriv --reuid postgres --regid postgres --clear-groups"
+APP = """package_name app
+node_name node1
+script_log_file /srv/app/app.log
+external_script /opt/script
+service_name app_s
+  service_cmd /bin/sh /opt/serve
+"""
+SCRIPT = '#!/bin/sh\necho "called with $1" >>"$SG_SCRIPT_LOG_FILE"\n'
+
+
+class Doors(MachinesCase):
+    def test_a_local_user_and_the_owner_of_a_directory(self):
+        self.form_as_the_readme_says()
+        self.locks_and_ports_are_roots()
+        self.machines.write("node1", "/root/app.conf", APP)
+        self.machines.write("node1", "/opt/good", SCRIPT, 0o755)
+        self.on("node1", "install -d -o postgres /srv/app; echo 'sleep 1000' >/opt/serve")
+        self.scripts_of_others_are_refused()
+        self.on("node1", f"cp /opt/good /opt/script; {USER} ln -s /etc/made /srv/app/app.log")
+        self.on("node1", "hactl package add app.conf; test ! -e /etc/made")
+        self.a_copied_brand_counts_for_nothing()
+        # The owner changes after the check.
+        self.on("node1", "chown postgres /opt/script; echo 'touch /etc/made' >>/opt/script")
+        self.assertIn("other than root may change", self.refused("node1", "hactl package start app"))
+        self.on("node1", "test ! -e /etc/made")
+
+    def locks_and_ports_are_roots(self):
+        self.on("node1", "hactl cluster invite")
+        self.assertEqual(self.on("node1", "find /run/mainstay /etc/mainstay ! -type d -perm /077"), "")
+        self.assertEqual(self.on("node1", "ss -Hlnptu 'sport >= 1024' | grep 'mainstay\\|hactl'", check=False), "")
+        self.assertEqual(self.on("node2", f"{USER} bash -c 'head -c 1 </dev/tcp/10.77.0.1/405 | wc -c'"), "0\n")
+
+    def scripts_of_others_are_refused(self):
+        for made in ("install -g postgres -m 775 /opt/good /opt/script",
+                     "ln -s /opt/good /srv/app/now; ln -s /srv/app/now /opt/script",
+                     "cp /bin/sh /srv/app/sh; echo '#!/srv/app/sh' >/opt/script; chmod 755 /opt/script",
+                     "cp /opt/good /opt/script; chown postgres /opt/serve"):
+            self.assertIn("runs as root, and", self.refused("node1", f"{made}; hactl package add app.conf"))
+            self.on("node1", "rm /opt/script; chown root /opt/serve")
+
+    def a_copied_brand_counts_for_nothing(self):
+        self.on("node1", "hactl node detach node1; systemctl restart mainstay; hactl node attach node1")
+        brand = self.on("node1", "awk '/file locks/ {print $4}' /proc/$(pgrep -xf 'sleep 1000')/limits").strip()
+        self.on("node1", f"systemd-run -u his -p Type=exec -p User=postgres -p LimitLOCKS={brand} sleep 2000")
+        self.on("node1", "hactl package halt app; systemctl is-active his")
+        self.refused("node1", "pgrep -xf 'sleep 1000'")
