@@ -2,6 +2,6 @@
 <service>
   <short>Mainstay cluster node</short>
   <description>Heartbeats between the nodes (UDP), and a new node that joins (TCP).</description>
-  <port protocol="udp" port="5405"/>
-  <port protocol="tcp" port="5405"/>
+  <port protocol="udp" port="405"/>
+  <port protocol="tcp" port="405"/>
 </service>

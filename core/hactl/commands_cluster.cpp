@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <iterator>
 #include <nlohmann/json.hpp>
+#include <thread>
 
 #include "hactl/command.hpp"
 #include "hactl/fields.hpp"
@@ -122,6 +123,22 @@ json files_json(const std::vector<named_text>& files) {
 
 namespace {
 
+// The id of the configuration in force, once this node's files have followed it: until then they would take the newest
+// change back. Empty where files have never followed one.
+reply<std::string> followed_configuration(const context& c) {
+    using namespace std::chrono_literals;
+    auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(c.given.wait_ms);
+    for (;; std::this_thread::sleep_for(50ms)) {  // pace: the daemon does not tell when it has written them
+        auto followed = runtime::read_text(runtime::followed_file(c.given.state_dir)).text;
+        auto now = followed.empty() ? json() : ask_daemon(c, "cluster.get", json::object()).value_or(json());
+        if (now.is_null() || text_of(now, "text").ends_with(followed)) return text_of(now, "id");
+        if (std::chrono::steady_clock::now() >= end)
+            return refusal("the files in " + c.around.config_dir +
+                           " may lack the newest change, so nothing was applied. "
+                           "mainstayd.log says why they can't be written. To apply them all the same, name them");
+    }
+}
+
 json asked_of(const context& c, const std::vector<named_text>& files) {
     json asked{{"files", files_json(files)}};
     if (!c.given.remove.empty()) asked["remove"] = names_in(c.given.remove);
@@ -150,6 +167,12 @@ exit_code cluster_check(context& c) {
     return is_set(checked, "ok") ? exit_code::done : exit_code::refused;
 }
 
-exit_code cluster_apply(context& c) { return act(c, "cluster.apply", asked_of(c, read_files(c, c.given.words))); }
+exit_code cluster_apply(context& c) {
+    auto since = c.given.words.empty() ? followed_configuration(c) : reply<std::string>();
+    if (!since) return report(c, since.error());
+    auto asked = asked_of(c, read_files(c, c.given.words));
+    if (!since->empty()) asked["since"] = *since;
+    return act(c, "cluster.apply", std::move(asked));
+}
 
 }  // namespace mainstay::hactl

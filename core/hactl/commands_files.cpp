@@ -1,6 +1,7 @@
 // package add, change, remove; edit; cluster get: one part of the configuration at a time.
 #include <unistd.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "hactl/fields.hpp"
@@ -57,6 +58,47 @@ reply<std::string> switch_on(const context& c, const package_config& package) {
     }
     auto text = text_of(*started, "text");
     return text.substr(0, text.find("; its switching is off"));
+}
+
+// An add that was interrupted, or whose start was refused, has left the package switched off.
+bool was_never_switched_on(const context& c, const std::string& name) {
+    auto status = ask_daemon(c, "status", json::object()).value_or(json::object());
+    for (const auto& package : member(status, "packages"))
+        if (auto instance = text_of(package, "name"); instance == name || instance.starts_with(name + '@'))
+            return !is_set(package, "switching") &&
+                   text_of(member(package, "switching_by"), "reason").starts_with("added to");
+    return false;
+}
+
+std::vector<package_config> needed_ones_first(std::vector<package_config> list) {
+    for (auto next = list.begin(); next != list.end(); ++next) {
+        auto free = std::find_if(next, list.end(), [&](const auto& item) {
+            return std::none_of(next, list.end(), [&item](const auto& other) { return item.needs(other.name); });
+        });
+        if (free != list.end()) std::rotate(next, free, free + 1);
+    }
+    return list;
+}
+
+// cluster.apply says that a new package does not start by itself. This command starts it.
+json without_word_of_start(json answer) {
+    json changes = json::array();
+    for (const auto& line : member(answer, "changes"))
+        if (line.is_string() && line.get<std::string>().find(": does not start by itself") == std::string::npos)
+            changes.push_back(line);
+    return {{"problems", answer["problems"]}, {"changes", changes}, {"changed", true}};
+}
+
+exit_code plan_add(const context& c, const one_change& change) {
+    auto request = request_of(c, change);
+    request["plan"] = true;
+    auto plan = ask_daemon(c, "cluster.apply", request).map(without_word_of_start);
+    if (plan)
+        plan->update(
+            {{"changed", false},
+             {"text",
+              "Nothing was changed. Without --plan it is also started and switched on, unless it has auto_run no."}});
+    return show_result(c, plan);
 }
 
 bool says_yes(const context& c, const std::string& question) {
@@ -126,20 +168,19 @@ exit_code package_add(context& c) {
     if (!change) return report(c, change.error());
     std::vector<named_text> added;
     for (const auto& item : change->given) {
-        if (find_package(change->before, item.name) == nullptr) {
-            added.push_back({item.file, item.text});
-        } else if (!is_in_force(*change, item)) {
+        bool known = find_package(change->before, item.name) != nullptr;
+        if (known && !is_in_force(*change, item))
             return refuse(c, "there is a package " + item.name + " already: hactl package change " + item.file);
-        }
+        if (!known || was_never_switched_on(c, item.name)) added.push_back({item.file, item.text});
     }
     if (added.empty()) return say_done(c, "it was added before; hactl status shows whether it runs", false);
-    if (c.given.plan) return finish_change(c, *change, "");
-    auto applied = apply_change(c, *change);
+    if (c.given.plan) return plan_add(c, *change);
+    auto applied = apply_change(c, *change).map(without_word_of_start);
     if (!applied) return report(c, applied.error());
     if (!c.to.json) show_changes(c, std::exchange(*applied, json::object()));
     std::string text;
     auto code = exit_code::done;
-    for (const auto& package : parse_files(added).config.packages) {
+    for (const auto& package : needed_ones_first(parse_files(added).config.packages)) {
         auto said = switch_on(c, package);
         if (!said) code = report(c, said.error());
         if (said) text += (text.empty() ? "" : "\n") + *said;

@@ -83,7 +83,10 @@ reply<void> write_first_files(const context& c) {
         return tl::make_unexpected(call_error{exit_code::refused, "no cluster was made, and nothing was changed",
                                               checked.dump(-1, ' ', false, json::error_handler_t::replace)});
     if (auto wrong = against_fencing(checked); !wrong.empty() && !c.given.force)
-        return refusal(wrong + " (a machine that shares a port with its BMC can't reach it, but other nodes can)");
+        return refusal(!c.given.fence.empty() ? wrong
+                                              : wrong +
+                                                    ". ipmi.key stands for the password that you gave. (A machine that "
+                                                    "shares a port with its BMC can't reach it, but other nodes can.)");
     if (auto key = made.add(c.around.config_dir + "/key", secret::new_key_text()); !key)
         return refusal(key.error().message);
     (void)::mkdir((c.around.config_dir + "/packages").c_str(), 0755);

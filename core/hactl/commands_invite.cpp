@@ -30,15 +30,19 @@ public:
     explicit inviter(const context& c) : c_(c), key_(key_text()) {}
 
     // The machine that has used the token may ask again until it is in: it may have lost the answer.
-    std::string answer(const std::string& text) {
+    std::string answer(const std::string& address, const std::string& text) {
         auto question = json::parse(text, nullptr, false);
         auto name = text_of(question, "name", "?");
-        bool spent = is_over() || (!guest_.empty() && guest_ != name);
+        bool spent = is_over() || (!guest_.empty() && (guest_ != name || guest_address_ != address));
         auto out = spent ? json{{"error", "this token has expired, or a machine has used it: hactl cluster invite on " +
                                               c_.around.node + " prints a new one"}}
                          : let_in(c_, question);
-        if (!out.contains("error")) guest_ = name;
-        note(name + (out.contains("error") ? " was not let in: " + text_of(out, "error") : " is let in"));
+        if (!out.contains("error")) {
+            guest_ = name;
+            guest_address_ = address;
+        }
+        note(name + " at " + address +
+             (out.contains("error") ? " was not let in: " + text_of(out, "error") : " is let in"));
         return out.dump(-1, ' ', false, json::error_handler_t::replace);
     }
 
@@ -65,6 +69,7 @@ private:
     std::string key_;
     time_point end_ = runtime::boot_now() + std::chrono::hours(1);
     std::string guest_;
+    std::string guest_address_;
     std::uint64_t strangers_ = 0;
 };
 
@@ -85,7 +90,7 @@ private:
     const context quiet{c.given, c.around, plain};
     inviter host(quiet);
     serve_joins(listener, token,
-                {[&host](const auto& question) { return host.answer(question); },
+                {[&host](const auto& address, const auto& question) { return host.answer(address, question); },
                  [&host](const auto& address, const auto& why) { host.turned_away(address, why); },
                  [&host] { return host.is_over(); }});
     ::_exit(0);

@@ -100,6 +100,7 @@ exit_code join_again(const context& c, const std::string& found) {
     if (!same || !is_there(c.around.config_dir + "/key") || !is_there(c.given.state_dir + "/mainstay.db"))
         return refuse(c, fmt::format("{} is there already: this machine belongs to {}. {}", found,
                                      cluster.name.empty() ? "a cluster" : "cluster " + cluster.name, how_to_leave(c)));
+    if (auto wrong = against_other_bmc(cluster, c.around.node, c.given.bmc); !wrong.empty()) return refuse(c, wrong);
     if (auto in = come_in(c); !in) return refuse(c, in.error().message + ". " + how_to_leave(c));
     return say_done(c, c.around.node + " is a node of " + cluster.name + " already", false);
 }
@@ -127,6 +128,10 @@ exit_code cluster_join(context& c) {
     if (auto taken = take_files(c, member(*answer, "files")); !taken) return refuse(c, taken.error().message);
     c.to.err(text_of(*answer, "notes"));
     if (auto in = come_in(c); !in) return refuse(c, in.error().message);
+    // Only now can the machine be asked: it may lack a script, or start a package's server by itself.
+    if (auto now = begin_change(c))
+        if (auto checked = ask_daemon(c, "cluster.check", request_of(c, *now)))
+            c.to.err(render_problems(member(*checked, "problems"), c.to));
     return say_done(c,
                     fmt::format("{} is a node of {}. hactl status shows what the cluster survives", c.around.node,
                                 text_of(*answer, "cluster")),

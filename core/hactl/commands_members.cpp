@@ -6,6 +6,7 @@
 
 #include "hactl/one_change.hpp"
 #include "hactl/render.hpp"
+#include "hactl/setting_up.hpp"
 #include "model/address.hpp"
 #include "model/node_changes.hpp"
 #include "model/value.hpp"
@@ -66,6 +67,8 @@ exit_code node_add(context& c) {
     auto change = begin_change(c);
     if (!change) return report(c, change.error());
     if (const auto* known = node_named(change->before.cluster, added->name)) {
+        auto wrong = against_other_bmc(change->before.cluster, added->name, added->bmc);
+        if (!wrong.empty()) return refuse(c, wrong);
         if (has_addresses_of(*added, *known)) return say_done(c, added->name + " is a node already", false);
         return refuse(c, "there is a node " + added->name + " already, with other addresses: hactl edit changes them");
     }

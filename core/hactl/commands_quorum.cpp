@@ -3,6 +3,7 @@
 
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include <thread>
 
 #include "hactl/command.hpp"
 #include "hactl/fields.hpp"
@@ -102,7 +103,28 @@ exit_code timing(context& c) {
     });
 }
 
-exit_code node_fence(context& c) { return act(c, "node.fence", {{"node", c.given.words.at(0)}}); }
+// This command is how a device is tested, so its word alone is not enough: the node has to stay silent for a moment.
+exit_code node_fence(context& c) {
+    using namespace std::chrono_literals;
+    const auto& node = c.given.words.at(0);
+    if (c.given.plan) return act(c, "node.fence", {{"node", node}});
+    auto fenced = perform(c, "node.fence", {{"node", node}});
+    for (auto end = std::chrono::steady_clock::now() + 2s; fenced && std::chrono::steady_clock::now() < end;) {
+        auto history = ask_daemon(c, "history", {{"node", node}});
+        if (!history) break;
+        bool lives = false;
+        for (const auto& entry : member(*history, "entries")) {
+            auto kind = text_of(entry, "kind");
+            lives = kind == "lived_on" || kind == "proof_broken" || (lives && kind != "node_fenced");
+        }
+        if (lives)
+            return refuse(c, "the fencing device said that " + node +
+                                 " is off, but it is still heard. Another machine "
+                                 "may have been switched off. Correct the device's address or outlet: hactl edit");
+        std::this_thread::sleep_for(100ms);  // pace: silence is no event
+    }
+    return show_result(c, fenced);
+}
 
 exit_code cluster_run(context& c) {
     if (c.given.certify_down.empty()) return act(c, "cluster.run", json::object());

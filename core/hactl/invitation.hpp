@@ -19,7 +19,7 @@ namespace mainstay::hactl {
 // However it is spelled: case, blanks and dashes do not count. Nothing when it can't be one.
 [[nodiscard]] std::optional<secret::key> key_of_token(std::string_view written);
 
-inline constexpr int invitation_port = 5405;  // TCP; heartbeats have the same number of UDP
+inline constexpr int invitation_port = 405;  // TCP; heartbeats have the same number of UDP
 
 // Over a connected socket, which has its time limits. The one who asks begins.
 class sealed_talk {

@@ -55,6 +55,8 @@ void accept_visitor(int listener, const secret::key& token, std::list<visitor>& 
     socklen_t size = sizeof from;
     unique_fd socket(::accept4(listener, reinterpret_cast<sockaddr*>(&from), &size, SOCK_CLOEXEC));
     if (!socket) return;
+    // The port has the same place in both kinds of address.
+    if (ntohs(reinterpret_cast<const sockaddr_in&>(from).sin_port) >= IPPORT_RESERVED) return;
     limit_waiting(socket.get(), talk_limit);
     std::array<char, NI_MAXHOST> address{};
     ::getnameinfo(reinterpret_cast<sockaddr*>(&from), size, address.data(), address.size(), nullptr, 0, NI_NUMERICHOST);
@@ -70,6 +72,18 @@ void accept_visitor(int listener, const secret::key& token, std::list<visitor>& 
     }));
 }
 
+// Only root has a port below 1024. So a user who reads the token in a list of processes can't use it from this machine.
+bool bind_as_root(int socket, int family) {
+    constexpr std::uint16_t lowest = 700;
+    for (std::uint16_t port = IPPORT_RESERVED - 1; port >= lowest; --port) {
+        sockaddr_in6 own{};  // also serves as the shorter address of IPv4
+        own.sin6_family = static_cast<sa_family_t>(family);
+        own.sin6_port = htons(port);
+        if (::bind(socket, reinterpret_cast<const sockaddr*>(&own), sizeof own) == 0) return true;
+    }
+    return false;
+}
+
 result<unique_fd> connect_to(const std::string& host, std::uint16_t port) {
     addrinfo wanted{};
     wanted.ai_socktype = SOCK_STREAM;
@@ -81,6 +95,7 @@ result<unique_fd> connect_to(const std::string& host, std::uint16_t port) {
     for (const auto* item = found.get(); item != nullptr; item = item->ai_next) {
         unique_fd out(::socket(item->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
         limit_waiting(out.get(), talk_limit);
+        if (out && !bind_as_root(out.get(), item->ai_family)) return fail("only root may join a cluster");
         if (::connect(out.get(), item->ai_addr, item->ai_addrlen) == 0) return out;
         problem = errno == EINPROGRESS ? ETIMEDOUT : errno;
     }
@@ -133,7 +148,7 @@ void serve_joins(int listener, const secret::key& token, const join_handlers& ha
         visitors.remove_if([&handlers](visitor& item) {
             if (item.question.wait_for(0s) != std::future_status::ready) return false;
             auto heard = item.question.get();
-            if (heard) (void)heard->talk.say(handlers.answer(heard->text));
+            if (heard) (void)heard->talk.say(handlers.answer(item.address, heard->text));
             if (!heard) handlers.turned_away(item.address, heard.error().message);
             return true;
         });

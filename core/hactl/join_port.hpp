@@ -15,7 +15,7 @@ namespace mainstay::hactl {
 
 struct join_handlers {
     // Called for one question at a time, and only if its sender has the token.
-    std::function<std::string(const std::string& question)> answer;
+    std::function<std::string(const std::string& address, const std::string& question)> answer;
     std::function<void(const std::string& address, const std::string& why)> turned_away;
     std::function<bool()> is_over;  // asked about once a second
 };

@@ -64,7 +64,7 @@ std::string against_name(const cluster_config& cluster, const json& status, cons
     if (known == nullptr) return {};
     auto state = state_of_node(status, asker.name);
     bool absent = state == "joining" || state == "lost" || state == "fenced" || state == "left";
-    if (absent && has_addresses_of(asker, *known)) return {};
+    if (absent && has_addresses_of(asker, *known)) return against_other_bmc(cluster, asker.name, asker.bmc);
     return fmt::format(
         "there is a node {0} in the cluster already. Give this machine another name (hostnamectl "
         "set-hostname); or, if it replaces that node, first hactl node remove {0}",
@@ -84,7 +84,7 @@ json welcome(const context& c, const configuration& config, const std::string& n
     for (const auto& package : config.packages)
         if (!package.may_run_on(name)) without += (without.empty() ? "" : ", ") + package.name;
     if (!without.empty()) notes += name + " is not in the node list of " + without + ": hactl edit PACKAGE adds it.\n";
-    if (!config.packages.empty()) notes += "Scripts of packages were not copied: hactl cluster check names them.\n";
+    if (auto bmc = bmc_of(config.cluster, name); !bmc.empty()) notes += "The BMC " + bmc + " switches " + name + ".\n";
     return {{"cluster", config.cluster.name}, {"files", std::move(files)}, {"notes", notes}};
 }
 
@@ -98,9 +98,11 @@ json add_and_welcome(const context& c, one_change& change, const new_node& asker
     if (auto wrong = against_fencing(checked); !wrong.empty() && !force) return said_no(wrong);
     auto applied = apply_change(c, change);
     if (!applied)
-        return {{"error", fmt::format("{0} did not add this machine: {1}. hactl edit on {0} changes the cluster",
-                                      c.around.node, applied.error().message)},
-                {"data", applied.error().data}};
+        return {
+            {"error",
+             fmt::format("{0} did not add this machine: {1}. Correct the options, or the cluster: hactl edit on {0}",
+                         c.around.node, applied.error().message)},
+            {"data", applied.error().data}};
     // The new node could not be asked about its files yet, which is no news.
     json warnings = json::array();
     for (const auto& item : member(*applied, "problems"))

@@ -60,7 +60,7 @@ reply<json> apply_change(const context& c, const one_change& change) {
         auto written = runtime::change_file(item);
         if (!written) c.to.err("hactl: the change is in force, but " + written.error().message + '\n');
         if (written && item.unapplied)
-            c.to.err("hactl: an edit that was not applied is kept as " + item.file + ".unapplied\n");
+            c.to.err("hactl: an edit that was not applied is kept as " + item.file + ".unapplied*\n");
     }
     return applied;
 }

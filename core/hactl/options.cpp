@@ -70,7 +70,7 @@ po::options_description describe(invocation& out, raw_values& raw) {
     add("file", po::value(&out.file),
         "the key file (/etc/mainstay/key; of an arbitrator: /etc/mainstay/arbitrator.key)");
     add("force", po::bool_switch(&out.force), "go on although a disk looks used, or a fencing device does not answer");
-    add("port", po::value(&out.port), "the port of an arbitrator (UDP 5406), or of an invitation (TCP 5405)");
+    add("port", po::value(&out.port), "the port of an arbitrator (UDP 5406), or of an invitation (TCP 405)");
     add("wait", po::value(&raw.wait), "look so long for a leader that takes the request (30s)");
     add("offline", po::bool_switch(&out.offline), "check without asking mainstayd");
     add("certify-down", po::value(&out.certify_down), "nodes that are off for sure, comma between: go on without them");

@@ -231,9 +231,13 @@ std::string unformed(const json& status) {
     if (auto problem = text_of(status, "problem"); !problem.empty()) out += problem + '\n';
     out += hints_of(status);
     if (is_set(status, "waiting_for")) {
-        out += "It looks for the others. To make a new cluster: hactl cluster apply, on one node.\n";
+        out +=
+            "It looks for the others, and comes in by itself if they have a cluster.\nOnly if there is none yet: hactl "
+            "cluster apply, on one node.\n";
     } else {
-        out += "To make one: hactl cluster apply, on one node.\n";
+        out +=
+            "If the others have a cluster, it comes in by itself when it hears them.\nOnly if there is none yet: hactl "
+            "cluster apply, on one node.\n";
     }
     return out;
 }
@@ -259,7 +263,9 @@ std::string more_protection(const json& status, bool gaps) {
     if (text_of(member(status, "fencing"), "state") == "answers")
         missing.emplace_back("a test of the fencing (hactl node fence NODE)");
     if (gaps && std::any_of(nodes.begin(), nodes.end(), [](const json& node) {
-            return member(node, "stonith").size() == 1 && !member(node, "watchdog").is_object();
+            const auto& devices = member(node, "stonith");
+            auto works = [](const json& device) { return text_of(device, "state") != "failed"; };
+            return std::count_if(devices.begin(), devices.end(), works) == 1 && !member(node, "watchdog").is_object();
         }))
         missing.emplace_back("a second fencing device (hactl stonith add)");
     return missing.empty() ? "" : fmt::format("For more: {}\n", fmt::join(missing, ", "));

@@ -10,6 +10,7 @@
 #include "hactl/fields.hpp"
 #include "hactl/own_machine.hpp"
 #include "model/limits.hpp"
+#include "model/node_changes.hpp"
 #include "model/value.hpp"
 #include "runtime/own_files.hpp"
 
@@ -43,6 +44,14 @@ std::string against_fencing(const nlohmann::json& checked) {
         if (text_of(item, "keyword") == "stonith_plugin" && text_of(item, "severity") == "warning")
             return text_of(item, "message") + ". Nothing was changed. Correct it and try again, or go on with --force";
     return {};
+}
+
+std::string against_other_bmc(const cluster_config& cluster, const std::string& node, const std::string& bmc) {
+    auto known = bmc_of(cluster, node);
+    if (bmc.empty() || bmc == known) return {};
+    return fmt::format(
+        "the cluster has {} already, with {}. If {} is right, change it first: hactl edit, on a node of the cluster",
+        node, known.empty() ? "no BMC" : "the BMC " + known, bmc);
 }
 
 std::string how_to_leave(const context& c) {

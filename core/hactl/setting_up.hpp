@@ -16,6 +16,10 @@ namespace mainstay::hactl {
 // or password is easiest to correct before it is in force.
 [[nodiscard]] std::string against_fencing(const nlohmann::json& checked);
 
+// For a node that the cluster has already: the remedy if `bmc` is not the one that it knows; else empty.
+[[nodiscard]] std::string against_other_bmc(const cluster_config& cluster, const std::string& node,
+                                            const std::string& bmc);
+
 // Says how a machine leaves the cluster that it has.
 [[nodiscard]] std::string how_to_leave(const context& c);
 

@@ -249,10 +249,14 @@ void check_contents(const package_config& package, problems& found) {
     limit(package.services.size(), limits::services_per_package, "service_name");
 }
 
-void check_init_script(const package_config& package, const plugin_instance& resource, first_seen& known,
-                       problems& found) {
+void check_server(const package_config& package, const plugin_instance& resource, first_seen& known, problems& found) {
     auto where = resource.where;
     auto path = resource.plugin == "init-script" ? init_script_of(resource, where) : std::string();
+    for (const auto& param : resource.params) {
+        if (resource.plugin != "systemd-unit" || param.name != "unit") continue;
+        path = param.value + (param.value.find('.') == std::string::npos ? ".service" : "");
+        where = param.where;
+    }
     if (path.empty()) return;
     auto [first, fresh] = known.emplace(plain_path(path), std::pair(package.name, where));
     if (fresh) return;
@@ -260,7 +264,8 @@ void check_init_script(const package_config& package, const plugin_instance& res
     add_error(found, where, "resource_param",
               path + " is run by " + (other == package.name ? "another resource" : "package " + other + " too") + " (" +
                   to_string(place) + "): the halt of one would stop the other's server",
-              "one server for each resource, with an init script of its own");
+              std::string("one server for each resource, with ") +
+                  (path.starts_with('/') ? "an init script" : "a unit") + " of its own");
 }
 
 }  // namespace
@@ -291,7 +296,7 @@ void check_packages(const configuration& config, problems& found) {
         check_package_addresses(config, package, book, found);
         std::map<std::string, source_position> resources;
         for (const auto& resource : package.resources) {
-            check_init_script(package, resource, init_scripts, found);
+            check_server(package, resource, init_scripts, found);
             auto [same, fresh_resource] = resources.emplace(resource.name, resource.where);
             if (!fresh_resource && !resource.name.empty()) {
                 add_error(found, resource.where, "resource_name",

@@ -82,8 +82,8 @@ struct cluster_config {
     std::optional<duration> tie_break_timeout;  // a tie is surely broken, or not, after this
     std::uint32_t fence_limit = 0;              // at most so many fences in fence_limit_time; 0 = no limit
     duration fence_limit_time{600'000'000};
-    std::uint32_t heartbeat_port = 5405;  // UDP port of implicit links
-    std::vector<std::string> sites;       // SG site_name
+    std::uint32_t heartbeat_port = 405;  // UDP port of implicit links; only root can bind one below 1024
+    std::vector<std::string> sites;      // SG site_name
     std::vector<node_config> nodes;
     std::vector<plugin_instance> heartbeats;  // explicit links; implicit ones: see effective_links()
     std::vector<stonith_device> stonith;

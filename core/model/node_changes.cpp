@@ -65,6 +65,16 @@ bool has_addresses_of(const new_node& machine, const node_config& node) {
     return missing.empty();
 }
 
+std::string bmc_of(const cluster_config& cluster, const std::string& node) {
+    for (const auto& device : cluster.stonith) {
+        if (device.plugin != ipmi_plugin || !device.covers(node)) continue;
+        auto own = device.node_params.find(node);
+        for (const auto& item : own == device.node_params.end() ? device.params : own->second)
+            if (item.name == "host") return item.value;
+    }
+    return {};
+}
+
 bool wants_bmc(const cluster_config& cluster) {
     return std::any_of(cluster.stonith.begin(), cluster.stonith.end(), has_bmc_of_each);
 }

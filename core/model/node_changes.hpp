@@ -25,6 +25,9 @@ struct new_node {
 // True if the cluster switches its nodes by their BMCs, so that a new node has to name its own.
 [[nodiscard]] bool wants_bmc(const cluster_config& cluster);
 
+// The address of its BMC, or empty.
+[[nodiscard]] std::string bmc_of(const cluster_config& cluster, const std::string& node);
+
 // A cluster of one node gives up the heartbeat networks that the second node lacks. A larger one refuses such a node.
 [[nodiscard]] result<configuration> with_node(configuration config, const new_node& added);
 

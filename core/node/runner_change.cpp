@@ -100,6 +100,13 @@ void runner::set_config(package_config config) {
 void runner::take_config(package_config config, string_pairs environment, effects& out) {
     bool begun = phase_ != runner_phase::over || halt_failure_;
     if (begun && !needs_down(known_storage_as_in(config), config, {true, true, true}).empty()) return;
+    for (std::size_t i = 0; i < services_.size() && phase_ == runner_phase::running; ++i)
+        for (const auto& wanted : config.services) {
+            const auto& was = config_.services[i];
+            bool other =
+                wanted.probes.check_command != was.probes.check_command || config.variables != config_.variables;
+            if (wanted.name == was.name && other) services_[i].watch.doubt_check(out);
+        }
     if (begun) {
         set_config(std::move(config));
         begun_ = std::min(begun_, steps().size());  // the waiting for generic resources may be gone

@@ -18,6 +18,8 @@ constexpr duration tell_pause_max{60'000'000};
 // A process that waits for a dead disk survives SIGKILL. Its end is awaited for this long.
 constexpr duration kill_patience{10'000'000};
 
+constexpr const char* never_passed = "has not passed its check since the package was changed";
+
 bool ended_with(const process_exited& item, std::int32_t code) { return !item.timed_out && item.code == code; }
 
 bool could_not_run(const process_exited& item) { return ended_with(item, 126) || ended_with(item, 127); }
@@ -45,8 +47,14 @@ void service_watch::begin(const terms& now) {
 
 void service_watch::resume(const terms& now, const std::string& warning) {
     if (!warning.empty()) standing_ = {"inherited", warning};
+    unproven_ = unproven_ || warning.find(never_passed) != std::string::npos;
     stage_ = stage::ready;
     if (now.starting || warning.find(": service not ready: ") != std::string::npos) begin(now);
+}
+
+void service_watch::doubt_check(effects& out) {
+    unproven_ = true;
+    if (stage_ == stage::ready) end_command(out);
 }
 
 void service_watch::stop(effects& out) {
@@ -170,11 +178,18 @@ service_watch::verdict service_watch::check_ended(const process_exited& item, co
     } else {
         take_back_warning("answers again");
     }
+    unproven_ = false;
     failed_ = 0;
     return verdict::nothing;
 }
 
 service_watch::verdict service_watch::check_failed(const std::string& how, const terms& now) {
+    if (unproven_) {
+        if (!standing_.text.starts_with(never_passed))
+            warn("service_in_doubt",
+                 never_passed + (", and is not ended for it. Mend that before its next start: " + how));
+        return verdict::nothing;
+    }
     auto text = "failed check " + std::to_string(++failed_) + " of " + std::to_string(now.probes.tries) + ": " + how;
     if (failed_ < now.probes.tries) {
         warn("service_check_failed", std::move(text));

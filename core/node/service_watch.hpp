@@ -37,6 +37,8 @@ public:
     void resume(const terms& now, const std::string& warning);
     // No command runs until the next begin().
     void stop(effects& out);
+    // The check or its variables were changed while the service runs. It may be wrong, so it has to pass once first.
+    void doubt_check(effects& out);
     void take_back_warning(std::string text);
 
     // After run_command the caller starts the command and calls command_runs().
@@ -68,6 +70,7 @@ public:
         visit("failure", self.failure_);
         visit("standing", self.standing_);
         visit("untold", self.untold_);
+        visit("unproven", self.unproven_);
     }
 
 private:
@@ -95,6 +98,7 @@ private:
     std::string failure_;
     word standing_;  // the warning in the status; no event = none
     bool untold_ = false;
+    bool unproven_ = false;
 };
 
 }  // namespace mainstay::node

@@ -146,7 +146,7 @@ std::string node::waiting_for(time_point now) const {
     if (alone)
         text +=
             ". Nothing comes from them: are they off, is a cable out, does a firewall here close the heartbeat port "
-            "(UDP 5405)? If hactl status there does not list this node any more, it was taken out: "
+            "(UDP 405)? If hactl status there does not list this node any more, it was taken out: "
             "hactl node reset";
     return text;
 }

@@ -266,6 +266,10 @@ void forecaster::follow_services() {
     for (const auto& [name, item] : state_.packages) {
         auto& own = gaps_[name];
         bool serving = serves(item);
+        // A node that is cut off still runs its packages, but no client reaches an address on a link that has failed.
+        if (const auto* config = cut_off_.contains(item.owner) ? state_.find_package(name) : nullptr)
+            for (const auto& address : config->addresses)
+                serving = serving && !subnets_gone(item.owner).contains(address.subnet);
         if (serving == own.serving) continue;
         own.serving = serving;
         if (!serving) {

@@ -106,6 +106,11 @@ private:
                 if (device.covers(node.name) && !provable(node.name)) alone += (alone.empty() ? "" : ", ") + node.name;
             }
             without_ = {};
+            // A spare device that is broken already is no fault that the cluster may still survive.
+            bool works = std::any_of(state_.ids.begin(), state_.ids.end(), [&](const auto& node) {
+                return device.covers(node.first) && works_against(device, node.second);
+            });
+            if (alone.empty() && !works) continue;
             add(fault::kind::stonith, device.name, alone.empty() ? "" : "the only one of " + alone);
         }
     }

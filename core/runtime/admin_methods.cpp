@@ -577,6 +577,8 @@ private:
     void configuration_files(bool apply) {
         auto files = files_of(params_);
         if (files.empty()) return;
+        // The checks take time, and a change that somebody makes meanwhile must not be taken back.
+        if (state().formed() && text("since").empty()) params_["since"] = cluster::configuration_id(state());
         // Later: this object goes on living in the copy.
         backend_.list_plugins([self = std::make_shared<request>(std::move(*this)), files = std::move(files),
                                apply](const result<plugin_list>& installed) { self->check(files, installed, apply); });

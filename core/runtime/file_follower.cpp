@@ -38,7 +38,7 @@ struct followed {
 followed follow_on_disk(const options& places, const std::string& in_force, std::int64_t changed_ns) {
     auto lock = lock_own_files(places.run_dir, false);
     if (!lock) return {.locked_out = true};
-    auto last = read_text(places.state_dir + "/mainstay.db-files");
+    auto last = read_text(followed_file(places.state_dir));
     if (last.text == in_force) return {};
     auto before = parse_configuration(std::vector{last}).config;
     auto after = parse_configuration(std::vector<named_text>{{"in force", in_force}}).config;
@@ -72,14 +72,14 @@ void file_follower::follow(const std::string& in_force) {
         *found = follow_on_disk(places, in_force, since);
     };
     busy_ = beside_.run(std::move(work), [this, found] {
-        constexpr duration next_try{30'000'000};
+        constexpr duration next_try{5'000'000};
         busy_ = false;
         if (found->locked_out) return void(due_ = time_point::min());
         for (const auto& change : found->changes)
             if (change.unapplied)
                 log_("warning", change.file +
                                     " held an edit that was not applied, and the configuration has changed: " +
-                                    "the edit is kept as " + change.file + ".unapplied");
+                                    "the edit is kept as " + change.file + ".unapplied*");
         if (std::exchange(trouble_, found->trouble) != found->trouble && !trouble_.empty())
             log_("warning", "the files of this node are not what is in force: " + trouble_);
         if (!trouble_.empty()) due_ = std::min(due_, boot_now() + next_try);

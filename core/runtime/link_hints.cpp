@@ -31,7 +31,7 @@ std::vector<std::string> link_hints(const std::vector<link_status>& links, const
         } else if (known && !heard) {
             out.push_back("nothing has come from " + name +
                           " over the heartbeat links as they are now: does mainstay run there, and is the heartbeat "
-                          "port (UDP 5405) "
+                          "port (UDP 405) "
                           "open on both?");
         }
     }

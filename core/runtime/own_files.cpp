@@ -60,8 +60,9 @@ result<void> write_private_file(const std::string& path, std::string_view text) 
 result<void> change_file(const file_change& change) {
     struct stat info {};
     if (::lstat(change.file.c_str(), &info) == 0) {
-        if (S_ISLNK(info.st_mode)) return {};
         auto kept = change.file + (change.unapplied ? ".unapplied" : ".former");
+        for (int number = 2; change.unapplied && ::lstat(kept.c_str(), &info) == 0; ++number)
+            kept = change.file + ".unapplied." + std::to_string(number);
         (void)::unlink(kept.c_str());
         if (::link(change.file.c_str(), kept.c_str()) != 0)
             return fail(kept + " can't be written: " + std::strerror(errno));

@@ -25,9 +25,14 @@ using guard::unique_fd;
 // change_file() dates its files with this part of a second. That tells them from files which a person has just written.
 inline constexpr long own_nanoseconds = 1;
 
-// The former text stays beside it, as NAME.former or NAME.unapplied. A symbolic link is left alone: it leads into
-// somebody's repository.
+// The former file, or symbolic link, stays beside it as NAME.former. An unapplied edit stays as NAME.unapplied, with a
+// number behind it if there is one already.
 [[nodiscard]] result<void> change_file(const file_change& change);
+
+// Holds the canonical text that the files have followed last.
+[[nodiscard]] inline std::string followed_file(const std::string& state_dir) {
+    return state_dir + "/mainstay.db-files";
+}
 
 // Held while the files are changed. Without `wait` it is an error if somebody else holds it.
 [[nodiscard]] result<unique_fd> lock_own_files(const std::string& run_dir, bool wait);

@@ -16,11 +16,12 @@ namespace {
 
 constexpr std::uint64_t bit(unsigned right) { return std::uint64_t{1} << right; }
 
-constexpr std::uint64_t needed = bit(CAP_SYS_NICE) |        // comes before what the packages do
-                                 bit(CAP_IPC_LOCK) |        // is never swapped out
-                                 bit(CAP_SYS_BOOT) |        // resets the machine when the guard is gone
-                                 bit(CAP_SYS_RESOURCE) |    // writes its log when the disk is full for all others
-                                 bit(CAP_DAC_READ_SEARCH);  // looks at the scripts of packages, wherever they lie
+constexpr std::uint64_t needed = bit(CAP_SYS_NICE) |          // comes before what the packages do
+                                 bit(CAP_NET_BIND_SERVICE) |  // has a heartbeat port that no user can take
+                                 bit(CAP_IPC_LOCK) |          // is never swapped out
+                                 bit(CAP_SYS_BOOT) |          // resets the machine when the guard is gone
+                                 bit(CAP_SYS_RESOURCE) |      // writes its log when the disk is full for all others
+                                 bit(CAP_DAC_READ_SEARCH);    // looks at the scripts of packages, wherever they lie
 
 }  // namespace
 

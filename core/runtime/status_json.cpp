@@ -203,7 +203,7 @@ private:
     }
     static std::string deaf_hint(const std::string& name) {
         return name +
-               " is heard and does not hear this node: is the heartbeat port (UDP 5405) open there? Without the " +
+               " is heard and does not hear this node: is the heartbeat port (UDP 405) open there? Without the " +
                "others it ends its packages when its lease ends (hactl timing)";
     }
 

@@ -35,7 +35,7 @@ public:
                    .help = "the node's own IPv4 or IPv6 address on this link"},
         sdk::param{.name = "port",
                    .type = sdk::type::integer,
-                   .fallback = "5405",
+                   .fallback = "405",
                    .minimum = 1,
                    .maximum = 65535,
                    .help = "UDP port, the same on all nodes; another one for each link that shares an address"},
@@ -129,8 +129,8 @@ public:
             socklen_t length = sizeof from;
             auto size = ::recvfrom(socket_.get(), buffer.data(), buffer.size(), MSG_TRUNC,
                                    reinterpret_cast<sockaddr*>(&from), &length);
-            if (size < 0 && errno == EINTR) continue;
-            if (size <= 0) return 0;
+            if (size == 0 || (size < 0 && errno == EINTR)) continue;
+            if (size < 0) return 0;
             if (static_cast<std::size_t>(size) > buffer.size()) {
                 ++too_long_;
                 continue;

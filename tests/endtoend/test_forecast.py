@@ -57,8 +57,8 @@ class Forecast(MainstayCase):
         packages, _ = self.foresee("simulate", "--move", "web:node1")
         self.assertEqual(packages["web"]["outage"]["unknown"], [])
         # What would be refused is refused in the same words.
-        plain = self.said("package", "move", "web", "node2")
-        self.assertEqual(self.said("package", "move", "web", "node2", "--plan"), plain)
+        plain = self.said("package", "start", "web", "node1")
+        self.assertEqual(self.said("package", "start", "web", "node1", "--plan"), plain)
         self.assertEqual(plain[0], 1)
         self.check_safety()
 

@@ -30,7 +30,7 @@ service_name rude_s
   service_cmd /etc/mainstay/rude
 """
 CLOSED = ("add table inet t; add chain inet t i { type filter hook input priority 0; }; "
-          "add rule inet t i udp dport 5405 drop")
+          "add rule inet t i udp dport 405 drop")
 
 
 class Hangs(MainstayCase):
@@ -81,8 +81,8 @@ class Hangs(MainstayCase):
         self.lab.wait("it is taken back", lambda: not self.lab.status("node2")["hints"])
 
     def few_rights(self):
-        """Of root's the daemon keeps: read any file, lock memory, reset, come first, write on a full disk."""
-        kept = sum(1 << right for right in (2, 14, 22, 23, 24))
+        """The daemon may read any file, bind a low port, lock memory, reset, come first, write on a full disk."""
+        kept = sum(1 << right for right in (2, 10, 14, 22, 23, 24))
         [(daemon, _)] = self.lab.processes("node1", "mainstayd")
         with open(f"/proc/{daemon}/status") as status:
             rights = dict(line.rstrip("\n").split(":\t", 1) for line in status if ":\t" in line)

@@ -84,7 +84,7 @@ class Network(NetworkCase):
         for node in self.lab.names:
             self.lab.run(node, "nft", "add table ip t; add chain ip t i { type filter hook input priority 0; }; "
                                       "add rule ip t i iifname eth1 drop; "
-                                      "add rule ip t i udp dport 5405 numgen random mod 100 < 1 drop")
+                                      "add rule ip t i udp dport 405 numgen random mod 100 < 1 drop")
         self.lab.write(leader, "/etc/mainstay/packages/big.conf", large("a"))
         applied = self.lab.spawn(leader, program("hactl"), "cluster", "apply", *self.lab.files(leader))
         self.addCleanup(self.lab.end, applied)

@@ -55,6 +55,22 @@ class OneChange(MainstayCase):
         self.assertIn("somebody else", said)
         self.assertIn("your text is kept in", said)
 
+    def apply_takes_nothing_back(self):
+        self.files_follow()
+        self.lab.run("node3", "mount", "--bind", "-o", "ro", PACKAGES, PACKAGES)
+        self.hactl("node1", "edit", "mail", "--yes", variables=["EDITOR=echo log_level 2 >>"])
+        self.lab.wait("node3 has it", lambda: "log_level" in self.hactl("node3", "cluster", "check"))
+        self.assertIn("may lack the newest", self.hactl("node3", "cluster", "apply", "--wait", "1s", code=1))
+        self.lab.run("node3", "umount", PACKAGES)
+        self.hactl("node3", "cluster", "apply", "--exit-code")
+
+    def an_add_is_finished_by_the_next(self):
+        text = "package_name zapp\ndependency_name d\n  dependency_condition zdb = UP\npackage_name zdb\n"
+        self.lab.write("node1", f"{PACKAGES}/z.conf", text)
+        self.hactl("node1", "cluster", "apply")
+        self.assertIn("zapp runs on", self.hactl("node1", "package", "add", f"{PACKAGES}/z.conf"))
+        self.assertTrue(self.lab.package("zapp")["switching"])
+
     def report(self):
         self.lab.write("node3", "/var/log/mainstay/own.log", "old\n" * 20000 + f"last words s3cr3t {self.lab.key()}")
         self.hactl("node1", "report", "/var/report")
@@ -97,6 +113,8 @@ class OneChange(MainstayCase):
     def test_a_day_of_changes(self):
         self.add_and_change()
         self.refused_edits()
+        self.apply_takes_nothing_back()
+        self.an_add_is_finished_by_the_next()
         self.report()
         self.output()
         self.changes_while_a_node_is_off()

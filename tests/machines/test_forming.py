@@ -1,4 +1,5 @@
 """A cluster is formed, grown and shrunk as the pages say, and with the mistakes that people make."""
+import json
 import re
 
 from case import INSTALL, MachinesCase
@@ -38,8 +39,10 @@ class Forming(MachinesCase):
         join = self.mistakes_of_init()
         self.mistakes_of_join(join)
         # Strangers that connect and say nothing hold nobody up.
-        idlers = "for i in $(seq 100); do exec {fd}<>/dev/tcp/10.77.0.1/5405; done"
-        self.on("node2", f"{idlers}; {join} --bmc 10.77.0.12")
+        idlers = ("perl -MIO::Socket -e '@s = map { IO::Socket::INET->new(PeerAddr => q(10.77.0.1:405), "
+                  "LocalPort => $_) or die } 500..599; exit !!system @ARGV'")
+        self.on("node2", f"{idlers} {join} --bmc 10.77.0.12")
+        self.assertIn("with the BMC 10.77.0.12", self.refused("node2", f"{join} --bmc 10.77.0.13"))
         self.assertIn("already", self.on("node2", f"{join} --exit-code"))
         self.leaves_nothing("node3", f"{join} --bmc 10.77.0.13", "a machine has used it", "hactl cluster invite")
         self.without_a_leader()
@@ -77,3 +80,13 @@ class Forming(MachinesCase):
         self.machines.cut_power("node2")
         self.until("node1", "hactl status", "NO QUORUM")
         self.leaves_nothing("node3", f"{join} --bmc 10.77.0.13", "no leader", "same token")
+
+    def test_a_unit_in_two_packages_and_the_bmc_of_another_machine(self):
+        self.form_as_the_readme_says(3)
+        # The only link is the clients' network, so the outage includes the time until the loss is noticed.
+        foreseen = json.loads(self.on("node2", "hactl simulate --fail-link node1:eth0 --json"))["packages"][0]
+        self.assertTrue(foreseen["outage"] is None or foreseen["outage"]["known_us"] >= 1_000_000, foreseen)
+        self.on("node1", "sed 's/name web/name web2/; s/0.100/0.101/' web.conf >web2.conf")
+        self.assertIn("nginx.service is run by package web too", self.refused("node1", "hactl package add web2.conf"))
+        self.on("node1", "EDITOR='sed -i s/0.12/0.13/' hactl edit --yes")
+        self.assertIn("it is still heard", self.refused("node1", "hactl node fence node2"))

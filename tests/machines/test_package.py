@@ -11,7 +11,7 @@ class Contents(unittest.TestCase):
     def test_lintian_has_nothing_to_say(self):
         packages = glob.glob(f"{PACKAGES}/*.deb")
         self.assertEqual(len(packages), 3)
-        self.assertEqual(sh("nice", "lintian", *packages, limit_s=300).stdout, "")
+        self.assertEqual(sh("lintian", *packages, limit_s=300).stdout, "")
 
     def test_a_node_needs_less_than_10_mb(self):
         [package] = glob.glob(f"{PACKAGES}/mainstay_*.deb")

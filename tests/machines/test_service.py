@@ -34,6 +34,10 @@ class Service(MachinesCase):
         self.assertEqual(self.on("node1", staying), before)
         self.assertNotIn("detached", self.on("node1", "hactl status", check=False))
 
+        # A restart in the middle of a reload does not leave the node detached.
+        self.on("node1", "/usr/lib/mainstay/service-steps detach 'systemctl reload'; systemctl restart mainstay")
+        self.assertNotIn("detached", self.on("node1", "hactl status", check=False))
+
         self.on("node1", "hactl node detach node1 --reason work")
         self.on("node1", "systemctl poweroff", check=False)
         self.runs_on("node2")

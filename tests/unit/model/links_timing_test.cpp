@@ -32,7 +32,7 @@ TEST_CASE("each heartbeat subnet becomes a UDP link, after the explicit ones") {
     CHECK(links[1].name == "eth0");
     CHECK(links[1].plugin == "heartbeat-udp");
     CHECK(links[1].params.at(0).name == "port");
-    CHECK(links[1].params.at(0).value == "5405");
+    CHECK(links[1].params.at(0).value == "405");
     CHECK(links[1].nodes == std::vector<std::string>{"a", "b", "d"});
     CHECK(links[1].node_params.at("b").at(0).name == "address");
     CHECK(links[1].node_params.at("b").at(0).value == "10.0.0.2");

@@ -205,3 +205,16 @@ TEST_CASE("a new daemon goes on asking where the former one was") {
         CHECK_THAT(lab.told(), Contains("service_warning_over"));
     }
 }
+
+TEST_CASE("a check that is changed while the service runs ends nothing until it has passed once") {
+    answers_lab lab;
+    lab.serve();
+    auto changed = db_package();
+    changed.services[0].probes.check_command = "/typo";
+    lab.item.take_config(changed, {}, lab.out);
+    lab.pass(0);
+    for (int i = 0; i < 5; ++i) CHECK(lab.check(2).empty());
+    CHECK_THAT(lab.told(), Contains("has not passed its check"));
+    for (int code : {0, 1, 1}) CHECK(lab.check(code).empty());
+    CHECK(lab.check(1) == words{"kill service:s"});
+}

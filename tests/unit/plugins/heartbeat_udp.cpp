@@ -125,7 +125,7 @@ TEST_CASE("heartbeat-udp: the kernel lets in the peers, and of others a few") {
         auto say = [&](const std::string& words, const std::string& from) {
             test::shell(
                 "printf " + words + " | socat -u -b8 - " +
-                (old ? "UDP:127.0.0.1:5405,bind=127.0.0." + from : "UDP6:[fd00::1]:5405,bind=[fd00::" + from + "]"));
+                (old ? "UDP:127.0.0.1:405,bind=127.0.0." + from : "UDP6:[fd00::1]:405,bind=[fd00::" + from + "]"));
         };
         constexpr int said = 256;
         std::string garbage;
@@ -144,6 +144,21 @@ TEST_CASE("heartbeat-udp: the kernel lets in the peers, and of others a few") {
         // One of eight, as the dice fall.
         CHECK(strangers > 0);
         CHECK(strangers < said / 3);
+    });
+}
+
+TEST_CASE("heartbeat-udp: empty datagrams stand in nobody's way") {
+    const test::net_namespace one;
+    auto link = make("a", "127.0.0.1", "127.0.0.2");
+    one.run([&] {
+        REQUIRE(link->open(now()).has_value());
+        test::shell(
+            "perl -MIO::Socket -e '$s = IO::Socket::INET->new(Proto => q(udp), PeerAddr => q(127.0.0.1:405));"
+            "$s->send(q()) for 1..100; $s->send(q(beat))'");
+        pollfd ready{link->fd(), POLLIN, 0};
+        REQUIRE(::poll(&ready, 1, 30'000) == 1);
+        std::array<char, 64> buffer{};
+        CHECK(link->receive(now(), buffer) == "beat");
     });
 }
 
