@@ -7,6 +7,7 @@
 
 #include "hactl/command.hpp"
 #include "hactl/fields.hpp"
+#include "hactl/one_change.hpp"
 #include "hactl/render.hpp"
 
 namespace mainstay::hactl {
@@ -109,7 +110,11 @@ exit_code node_fence(context& c) {
     const auto& node = c.given.words.at(0);
     if (c.given.plan) return act(c, "node.fence", {{"node", node}});
     auto fenced = perform(c, "node.fence", {{"node", node}});
-    for (auto end = std::chrono::steady_clock::now() + 2s; fenced && std::chrono::steady_clock::now() < end;) {
+    // The leader calls a proof broken when it still hears the node after twice the member_timeout.
+    auto known = fenced ? begin_change(c) : tl::make_unexpected(fenced.error());
+    auto watched = known ? 2 * known->before.cluster.member_timeout + 2s : 0us;
+    if (known && !c.to.json) c.to.line("listening for " + age_text(watched.count()) + " whether it is really silent");
+    for (auto end = std::chrono::steady_clock::now() + watched; fenced && std::chrono::steady_clock::now() < end;) {
         auto history = ask_daemon(c, "history", {{"node", node}});
         if (!history) break;
         bool lives = false;

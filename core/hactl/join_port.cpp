@@ -166,7 +166,8 @@ result<std::string> ask_inviter(const std::string& host, std::uint16_t port, con
     auto heard = talk->hear();
     if (heard) return heard;
     return fail(host + " did not let this machine in: " + heard.error().message +
-                ". Is this the token that the newest hactl cluster invite has shown there?");
+                ". Is this the token that the newest hactl cluster invite has shown there? It also ends when a machine "
+                "has used it");
 }
 
 }  // namespace mainstay::hactl

@@ -65,7 +65,8 @@ class OneChange(MainstayCase):
         self.hactl("node3", "cluster", "apply", "--exit-code")
 
     def an_add_is_finished_by_the_next(self):
-        text = "package_name zapp\ndependency_name d\n  dependency_condition zdb = UP\npackage_name zdb\n"
+        needs = "dependency_name d\n  dependency_condition zdb = UP\n"
+        text = MAIL.replace("mail", "zapp") + needs + MAIL.replace("mail", "zdb")
         self.lab.write("node1", f"{PACKAGES}/z.conf", text)
         self.hactl("node1", "cluster", "apply")
         self.assertIn("zapp runs on", self.hactl("node1", "package", "add", f"{PACKAGES}/z.conf"))
