@@ -88,6 +88,8 @@ bool parse_status(std::string_view text, process_info& out) {
         auto value = line.substr(colon + 2);
         if (name == "Name") out.name = value;
         if (name == "State") out.zombie = value.starts_with('Z') || value.starts_with('X');
+        // The state is that of the first thread. The process lives as long as another thread does.
+        if (name == "Threads" && number(value) > 1) out.zombie = false;
         if (name == "Pid") out.pid = number(value);
         if (name == "PPid") out.parent = number(value);
         // The first number is the one in our own process namespace.

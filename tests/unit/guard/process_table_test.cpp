@@ -105,3 +105,11 @@ TEST_CASE("an environment that is held up holds up nobody: the brand stands for 
     CHECK(of(*all, 30).mark == "g/web/7");
     for (pid_t pid = 11; pid < 11 + held; ++pid) proc.let_go(pid);
 }
+
+TEST_CASE("a process whose first thread has ended is alive while another thread runs") {
+    mainstay::guard::process_info info;
+    REQUIRE(mainstay::guard::parse_status("State:\tZ (zombie)\nPid:\t7\nThreads:\t2\n", info));
+    CHECK_FALSE(info.zombie);
+    REQUIRE(mainstay::guard::parse_status("State:\tZ (zombie)\nPid:\t7\nThreads:\t1\n", info));
+    CHECK(info.zombie);
+}
