@@ -249,7 +249,8 @@ void check_contents(const package_config& package, problems& found) {
     limit(package.services.size(), limits::services_per_package, "service_name");
 }
 
-void check_server(const package_config& package, const plugin_instance& resource, first_seen& known, problems& found) {
+void check_own_server(const package_config& package, const plugin_instance& resource, first_seen& known,
+                      problems& found) {
     auto where = resource.where;
     auto path = resource.plugin == "init-script" ? init_script_of(resource, where) : std::string();
     for (const auto& param : resource.params) {
@@ -296,7 +297,7 @@ void check_packages(const configuration& config, problems& found) {
         check_package_addresses(config, package, book, found);
         std::map<std::string, source_position> resources;
         for (const auto& resource : package.resources) {
-            check_server(package, resource, init_scripts, found);
+            check_own_server(package, resource, init_scripts, found);
             auto [same, fresh_resource] = resources.emplace(resource.name, resource.where);
             if (!fresh_resource && !resource.name.empty()) {
                 add_error(found, resource.where, "resource_name",
