@@ -1,5 +1,5 @@
 // Ready and check commands of services. In weather where services die, they also answer badly.
-#include "sim/world.hpp"
+#include "sim/machine.hpp"
 
 namespace mainstay::sim {
 
