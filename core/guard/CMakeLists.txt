@@ -1,3 +1,6 @@
+# Plugins that run programs or mount use the same rules as the guard.
+mainstay_library(paths own_path.cpp writers.cpp LINK mainstay_model)
+
 mainstay_library(guard
   beside.cpp
   brand.cpp
@@ -9,7 +12,6 @@ mainstay_library(guard
   keeper.cpp
   launch.cpp
   log_file.cpp
-  own_path.cpp
   package_end.cpp
   package_groups.cpp
   process.cpp
@@ -21,6 +23,5 @@ mainstay_library(guard
   service_manager.cpp
   timely_reader.cpp
   watchdog.cpp
-  writers.cpp
-  LINK mainstay_model)
+  LINK mainstay_paths)
 mainstay_program(mainstay-guard main.cpp LINK mainstay_guard)

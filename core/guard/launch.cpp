@@ -18,7 +18,6 @@
 
 #include "guard/brand.hpp"
 #include "guard/writers.hpp"
-#include "model/command_line.hpp"
 
 namespace mainstay::guard {
 
@@ -84,23 +83,22 @@ void join_group(const std::string& group) {
 
 // Asked in the child, because the files may lie on a disk that hangs. The reason goes to the child's log.
 bool may_run_as_root(const std::vector<std::string>& argv) {
-    auto inner = argv.size() > 2 && argv[1] == "-c" ? files_run_by(argv[2]) : files_run{};
-    for (const auto& file : {argv[0], inner.program, inner.script}) {
-        auto who = other_writer(file);
-        if (who.empty()) continue;
-        ::dprintf(STDERR_FILENO, "%s is not run as root, because %s may change it\n", file.c_str(), who.c_str());
-        errno = others_may_change;
-        return false;
-    }
-    return true;
+    auto why = against_running(argv);
+    if (why.empty()) return true;
+    ::dprintf(STDERR_FILENO, "%s\n", why.c_str());
+    errno = others_may_change;
+    return false;
 }
 
 // Scripts append to this file as root. If somebody could put a link in its place, they write through the guard.
 void keep_log_variable_safe(char** environment) {
     constexpr std::string_view name = "SG_SCRIPT_LOG_FILE=";
-    for (char** item = environment; *item != nullptr; ++item)
-        if (std::string_view(*item).starts_with(name) && !other_writer(*item + name.size()).empty())
+    for (char** item = environment; *item != nullptr; ++item) {
+        if (!std::string_view(*item).starts_with(name)) continue;
+        const std::filesystem::path file(*item + name.size());
+        if (!other_writer(file).empty() || !other_writer(file.parent_path()).empty())
             *item = const_cast<char*>("SG_SCRIPT_LOG_FILE=/dev/stderr");
+    }
 }
 
 [[noreturn]] void run_child(const child_ends& ends, const launch_request& request, char* const* argv,

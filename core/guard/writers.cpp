@@ -10,6 +10,7 @@
 #include <set>
 
 #include "guard/unique_fd.hpp"
+#include "model/command_line.hpp"
 
 namespace mainstay::guard {
 
@@ -17,14 +18,18 @@ namespace {
 
 namespace fs = std::filesystem;
 
-void add_writers(const fs::path& path, const struct stat& info, std::set<std::string>& out) {
-    if (info.st_uid != 0 && info.st_uid != ::geteuid()) out.insert("uid " + std::to_string(info.st_uid));
-    // In a sticky directory nobody can replace a file of somebody else.
-    if (S_ISLNK(info.st_mode) || (S_ISDIR(info.st_mode) && (info.st_mode & S_ISVTX) != 0)) return;
+void add_by_mode(const fs::path& path, const struct stat& info, std::set<std::string>& out) {
     if ((info.st_mode & S_IWOTH) != 0) out.insert("anybody");
     if ((info.st_mode & S_IWGRP) == 0) return;  // with an access control list, this bit is its mask
     if (info.st_gid != 0) out.insert("gid " + std::to_string(info.st_gid));
     if (::getxattr(path.c_str(), "system.posix_acl_access", nullptr, 0) > 0) out.insert("somebody in an ACL");
+}
+
+void add_writers(const fs::path& path, const struct stat& info, std::set<std::string>& out) {
+    if (info.st_uid != 0 && info.st_uid != ::geteuid()) out.insert("uid " + std::to_string(info.st_uid));
+    // In a sticky directory nobody can replace a file of somebody else.
+    bool sticky = S_ISDIR(info.st_mode) && (info.st_mode & S_ISVTX) != 0;
+    if (!S_ISLNK(info.st_mode) && !sticky) add_by_mode(path, info, out);
 }
 
 std::set<std::string> writers_on_the_way(const fs::path& path) {
@@ -35,11 +40,7 @@ std::set<std::string> writers_on_the_way(const fs::path& path) {
         auto next = here / rest.front();
         rest.pop_front();
         struct stat info {};
-        if (::lstat(next.c_str(), &info) != 0) {
-            // Anybody could make the missing file in a directory like /tmp.
-            if (::stat(here.c_str(), &info) == 0 && (info.st_mode & S_IWOTH) != 0) out.insert("anybody");
-            break;
-        }
+        if (::lstat(next.c_str(), &info) != 0) break;
         add_writers(next, info, out);
         if (!S_ISLNK(info.st_mode)) {
             here = next;
@@ -50,10 +51,12 @@ std::set<std::string> writers_on_the_way(const fs::path& path) {
         rest.insert(rest.begin(), target.begin(), target.end());
         --links_left;
     }
+    // The way ends in a directory. Even if that is sticky, others can make the file that is missing there.
+    if (struct stat last{}; ::stat(here.c_str(), &last) == 0 && S_ISDIR(last.st_mode)) add_by_mode(here, last, out);
     return out;
 }
 
-// Empty if the file is no script.
+// The command behind #!. Empty if the file is no script.
 std::string interpreter_of(const std::string& path) {
     std::error_code none;
     if (!fs::is_regular_file(path, none)) return {};
@@ -61,20 +64,37 @@ std::string interpreter_of(const std::string& path) {
     std::array<char, 257> head{};
     if (!file || ::read(file.get(), head.data(), head.size() - 1) < 2 || head[0] != '#' || head[1] != '!') return {};
     std::string line(&head[2]);
-    line.erase(0, line.find_first_not_of(" \t"));
-    return line.substr(0, line.find_first_of(" \t\n"));
+    return line.substr(0, line.find('\n'));
+}
+
+std::vector<std::string> files_of_line(const std::string& line) {
+    auto files = files_run_by(line);
+    files.more.insert(files.more.begin(), {files.program, files.script});
+    return std::move(files.more);
 }
 
 }  // namespace
 
 std::string other_writer(const std::string& path) {
-    constexpr int interpreters_max = 5;  // as the kernel follows
-    auto file = path;
-    for (int depth = 0; depth <= interpreters_max && file.starts_with('/'); ++depth, file = interpreter_of(file)) {
+    constexpr std::size_t files_max = 32;  // scripts may name each other as their interpreters
+    std::vector<std::string> files{path};
+    for (std::size_t i = 0; i < std::min(files.size(), files_max); ++i) {
+        if (!files[i].starts_with('/')) continue;
         std::error_code none;
-        for (const auto& who : writers_on_the_way(file))
+        for (const auto& who : writers_on_the_way(files[i]))
             if (!writers_on_the_way(fs::read_symlink("/proc/self/exe", none).parent_path()).contains(who)) return who;
+        for (auto& file : files_of_line(interpreter_of(files[i]))) files.push_back(std::move(file));
     }
+    return {};
+}
+
+std::string against_running(const std::vector<std::string>& argv) {
+    auto files = files_of_line(argv.size() > 2 && argv[0] == "/bin/sh" && argv[1] == "-c" ? argv[2] : "");
+    if (!argv.empty()) files.push_back(argv[0]);
+    if (argv.size() > 1 && argv[0] == "/usr/bin/env") files.push_back(argv[1]);
+    for (auto& file : files)
+        if (auto who = other_writer(file); !who.empty())
+            return file.append(" is not run as root, because ").append(who).append(" may change it");
     return {};
 }
 

@@ -44,3 +44,5 @@ mainstay_library(model
   written.cpp
   config_plugin.cpp
   LINK tl::expected fmt::fmt)
+# Plugins link this one file, and nothing else of the model.
+set_source_files_properties(command_line.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -1,17 +1,20 @@
-// Which files a command line for /bin/sh runs, as far as that is plain to see.
+// Which files a command line for /bin/sh runs with the rights of its caller, as far as the line itself shows that.
 #pragma once
 
 #include <string>
+#include <vector>
 
 namespace mainstay {
 
-// Absolute paths, or empty.
+// All paths are absolute.
 struct files_run {
-    std::string program;
-    std::string script;  // if the program is a shell or another interpreter
+    std::string program;  // of the first command, behind `exec`, `env`, `nice` and the like; or empty
+    std::string script;   // if that program is a shell or another interpreter; or empty
+    // Programs and scripts of the other commands, and the places that code is loaded from (PATH=, /opt/app/$NAME).
+    std::vector<std::string> more;
 };
 
-// Looks at the first command only, behind `exec`, `env` and assignments of variables.
+// The arguments of any other program are its own affair. So what `runuser` starts is not named.
 [[nodiscard]] files_run files_run_by(const std::string& command);
 
 }  // namespace mainstay

@@ -71,20 +71,24 @@ public:
 
 private:
     void service(const package_config& package, const service_config& item) {
-        auto before = out_.size();
+        bool bare = package.run_script.empty() && package.external_scripts.empty() &&
+                    package.external_pre_scripts.empty() && package.resources.empty() && package.filesystems.empty();
         auto command = [&](const std::string& text, const char* keyword) {
+            auto file = [&](const std::string& path, bool executable, bool needed) {
+                auto before = out_.size();
+                add(path, keyword, position(item.lines, keyword, item.where), false);
+                if (out_.size() == before) return;
+                out_.back().data = out_.back().code = !executable;
+                out_.back().alone = bare && needed;
+            };
             auto files = files_run_by(text);
-            add(files.program, keyword, position(item.lines, keyword, item.where), false);
-            auto script = out_.size();
-            add(files.script, keyword, position(item.lines, keyword, item.where), false);
-            if (script < out_.size()) out_.back().data = true;  // it need not be executable
+            file(files.program, true, true);
+            file(files.script, false, true);
+            for (const auto& path : files.more) file(path, false, false);
         };
         command(item.command, "service_cmd");
         command(item.probes.ready_command, "service_ready_cmd");
         command(item.probes.check_command, "service_check_cmd");
-        bool bare = package.run_script.empty() && package.external_scripts.empty() &&
-                    package.external_pre_scripts.empty() && package.resources.empty() && package.filesystems.empty();
-        for (auto i = before; i < out_.size(); ++i) out_[i].alone = bare;
     }
 
     // A logical volume of the package is there while its group is active; a pre-script may bring any other.
@@ -246,7 +250,7 @@ void judge(const named_program& program, const program_looks& looks, problems& f
     if (program.path.starts_with(unit_prefix)) return judge_unit(program, looks, found);
     if (program.keyword == heartbeat_address) return judge_address(program, looks, found);
     if (program.keyword == log_keyword) return judge_writers_of_data(program, looks, found);
-    if (program.data && program.package.empty()) judge_writers_of_data(program, looks, found);
+    if (program.data && !program.code && program.package.empty()) judge_writers_of_data(program, looks, found);
     std::map<std::pair<program_seen::kind, std::int32_t>, std::vector<std::string>> wrong;
     std::vector<std::pair<bytes, std::vector<std::string>>> versions;  // in the order of the nodes
     std::vector<std::string> good;
@@ -260,7 +264,7 @@ void judge(const named_program& program, const program_looks& looks, problems& f
         const auto& file = seen->second;
         if (program.data && file.what != program_seen::kind::missing) {
             good.push_back(node);
-            if (program.keyword.starts_with("service_") && !file.writer.empty()) writers[file.writer].push_back(node);
+            if (program.code && !file.writer.empty()) writers[file.writer].push_back(node);
             continue;
         }
         if (file.what != program_seen::kind::good) {
@@ -345,16 +349,19 @@ std::vector<named_program> files_of_plugins(const cluster_config& cluster, std::
         for (const auto& param : schema->params) {
             bool runs = param.type == value_type::command;
             if (param.type != value_type::path && !runs) continue;
-            std::map<std::string, std::vector<std::string>> nodes;  // by path
+            std::map<std::pair<std::string, bool>, std::vector<std::string>> nodes;  // by path, and whether it is data
             for (const auto& node : cluster.nodes) {
-                bool serves = from.nodes.empty() ||
-                              std::find(from.nodes.begin(), from.nodes.end(), node.name) != from.nodes.end();
-                auto path = value_of(from, node.name, param);
-                if (runs) path = files_run_by(path).program;
-                if (serves && path.starts_with("/")) nodes[path].push_back(node.name);
+                if (!from.nodes.empty() && std::count(from.nodes.begin(), from.nodes.end(), node.name) == 0) continue;
+                auto value = value_of(from, node.name, param);
+                auto files = runs ? files_run_by(value) : files_run{.more = {value}};
+                files.more.insert(files.more.end(), {files.program, files.script});
+                for (const auto& path : std::set(files.more.begin(), files.more.end()))
+                    if (path.starts_with("/")) nodes[{path, path != files.program}].push_back(node.name);
             }
-            for (auto& [path, names] : nodes)
-                out.push_back({path, "", keyword, from.where, std::move(names), required, false, !runs});
+            for (auto& [file, names] : nodes) {
+                out.push_back({file.first, "", keyword, from.where, std::move(names), required, false, file.second});
+                out.back().code = runs;
+            }
         }
     };
     for (const auto& item : cluster.heartbeats) add(item, "heartbeat_param", false);

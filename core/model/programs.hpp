@@ -77,6 +77,7 @@ struct named_program {
     bool data = false;       // it only has to be there: a key, a device
     bool alone = false;      // of a service: nothing in the package could bring it
     bool in_force = false;   // its package, or the cluster's own part, stays as it is
+    bool code = false;       // of data: root runs what is in it
 };
 
 // The script of a resource with the plugin init-script, as that reads it; `where` becomes the line. Empty = none.

@@ -25,10 +25,19 @@ std::string name_of(const std::string& process) {
     std::ifstream in(process + "/comm");
     std::string name;
     std::getline(in, name);
+    // Any user chooses it, and it ends on root's terminal.
+    std::erase_if(name, [](unsigned char c) { return c < ' ' || c > '~'; });
     return name;
 }
 
-// By its program, which a process can't choose as it can its name. "(deleted)" follows after an upgrade.
+bool is_of_root(const std::string& process) {
+    std::ifstream in(process + "/status");
+    for (std::string line; std::getline(in, line);)
+        if (line.starts_with("Uid:")) return line.starts_with("Uid:\t0\t");
+    return false;
+}
+
+// Any user can give his program such a name, so this counts for root's alone. "(deleted)" follows after an upgrade.
 bool is_ours(const std::string& process) {
     auto program = link_target(process + "/exe");
     program.erase(0, program.rfind('/') + 1);
@@ -60,7 +69,9 @@ std::vector<process> processes_that(const std::function<bool(const std::string&)
         if (!number) continue;
         auto pid = static_cast<pid_t>(std::stol(name));
         auto place = "/proc/" + name;
-        if (pid != ::getpid() && pid != 1 && holds(place)) list.push_back({pid, name_of(place), is_ours(place)});
+        if (pid == ::getpid() || pid == 1 || !holds(place)) continue;
+        bool of_root = is_of_root(place);
+        list.push_back({pid, name_of(place), of_root && is_ours(place), of_root});
     }
     return list;
 }

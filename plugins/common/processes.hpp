@@ -14,6 +14,7 @@ struct process {
     pid_t pid = 0;
     std::string name;   // of the program
     bool ours = false;  // a part of Mainstay: whoever ends the guard ends the node
+    bool of_root = false;
 };
 
 // All but our own and the first one for which `holds("/proc/4711")`.

@@ -16,6 +16,7 @@
 
 #include "common/text.hpp"
 #include "common/unique_fd.hpp"
+#include "guard/writers.hpp"
 
 namespace mainstay::kit {
 
@@ -149,6 +150,7 @@ private:
 }  // namespace
 
 command_end run_command(const command& what) {
+    if (auto why = guard::against_running(what.argv); !why.empty()) return {command_end::how::not_started, EPERM, why};
     const auto deadline = clock::now() + what.timeout;
     const c_list argv(what.argv);
     const c_list environment(environment_with(what.environment));
@@ -186,7 +188,7 @@ std::string command_end::text() const {
         case how::timed_out:
             return with_output("not finished in time, killed");
         default:
-            return "can't be started: " + error_text(code);
+            return "can't be started: " + (said.empty() ? error_text(code) : said);
     }
 }
 

@@ -28,7 +28,8 @@ struct command_end {
     [[nodiscard]] std::string text() const;
 };
 
-// Waits for the program itself, not for what it left running in the background.
+// Waits for the program itself, not for what it left running in the background. A program that somebody other than
+// root may change is not started.
 [[nodiscard]] command_end run_command(const command& what);
 
 // /bin/sh -c LINE

@@ -17,7 +17,9 @@
 #include "common/run_command.hpp"
 #include "common/text.hpp"
 #include "device_use.hpp"
+#include "guard/writers.hpp"
 #include "holders.hpp"
+#include "mount_point.hpp"
 #include "mounts.hpp"
 
 namespace {
@@ -97,27 +99,15 @@ public:
         struct stat info {};
         if (::stat(directory_.c_str(), &info) != 0 || !S_ISDIR(info.st_mode))
             return {sdk::outcome::failed, directory_ + " is no directory: make it on every node of the package"};
-        if (auto below = fs::mounted_below(real_directory()); !below.empty())
+        auto point = fs::find_mount_point(directory_);
+        if (!point) return {sdk::outcome::failed, point.error().message};
+        if (!point->mover.empty() && fs::has_mount_helper(type_))
+            return {sdk::outcome::failed, point->mover + " could lead mount." + type_ +
+                                              " elsewhere: give the directories above " + directory_ + " to root"};
+        if (auto below = fs::mounted_below(point->path); !below.empty())
             return {sdk::outcome::failed, directory_ + " would hide what is mounted there: " + below};
         if (auto wrong = checked ? std::string() : check(); !wrong.empty()) return {sdk::outcome::failed, wrong};
-        auto retries = params_.integer("mount_retries");
-        for (std::int64_t tried = 0;; ++tried) {
-            // The kernel mounts over whoever works here: he would go on with what nobody sees any more.
-            if (auto busy = fs::holders_of(real_directory()); !busy.empty()) {
-                if (tried >= retries) return {sdk::outcome::failed, directory_ + " is in use" + kept_busy_by(busy)};
-                kit::end_processes([this] { return fs::holders_of(real_directory()); }, 1s);
-                continue;
-            }
-            auto end = run("mount", params_.text("mount_options"), {"-t", type_}, {source_, directory_},
-                           params_.duration("timeout"));
-            if (end.exited_with(0)) {
-                started_ = true;
-                return {sdk::outcome::ok, {}};
-            }
-            auto busy = fs::holders_of(real_directory());
-            bool again = tried < retries && !busy.empty();
-            if (!again) return {sdk::outcome::failed, "mount of " + source_ + ": " + end.text() + kept_busy_by(busy)};
-        }
+        return mount_on(*point);
     }
 
     sdk::answer stop() {
@@ -129,13 +119,13 @@ public:
             if (is_ours(*now) == fs::same_source::no)
                 return released(sdk::outcome::not_running,
                                 now->source + " is mounted on " + directory_ + ", and stays");
-            auto end = run("umount", params_.text("umount_options"), {}, {directory_}, params_.duration("timeout"));
-            if (end.exited_with(0)) continue;  // something may be mounted below it still
-            auto busy = fs::holders_of(directory_);
+            auto wrong = unmount(now->directory);
+            if (wrong.empty()) continue;  // something may be mounted below it still
+            auto busy = fs::holders_of(now->directory);
             if (tried >= retries)
                 return {sdk::outcome::failed,
-                        "umount of " + directory_ + ": " + end.text() + kept_busy_by(busy) + inside_of(now->directory)};
-            kit::end_processes([this] { return fs::holders_of(directory_); }, 1s);
+                        "umount of " + directory_ + ": " + wrong + kept_busy_by(busy) + inside_of(now->directory)};
+            kit::end_processes([&now] { return fs::holders_of(now->directory); }, 1s);
         }
     }
 
@@ -151,6 +141,45 @@ public:
     }
 
 private:
+    sdk::answer mount_on(const fs::mount_point& point) {
+        auto retries = params_.integer("mount_retries");
+        auto target = point.mover.empty() ? std::vector{source_, point.path}
+                                          : std::vector<std::string>{"--no-canonicalize", fs::device_path(source_),
+                                                                     fs::fixed_name(point.held)};
+        for (std::int64_t tried = 0;; ++tried) {
+            if (auto busy = fs::hidden_by_mount(point.path); !busy.empty()) {
+                if (tried >= retries) return {sdk::outcome::failed, directory_ + " is in use" + kept_busy_by(busy)};
+                kit::end_processes([&point] { return fs::hidden_by_mount(point.path); }, 1s);
+                continue;
+            }
+            auto end = run("mount", params_.text("mount_options"), {"-t", type_}, target, params_.duration("timeout"));
+            if (end.exited_with(0)) {
+                started_ = true;
+                return {sdk::outcome::ok, {}};
+            }
+            auto busy = fs::hidden_by_mount(point.path);
+            bool again = tried < retries && !busy.empty();
+            if (!again) return {sdk::outcome::failed, "mount of " + source_ + ": " + end.text() + kept_busy_by(busy)};
+        }
+    }
+
+    // Why it has failed, or an empty text.
+    [[nodiscard]] std::string unmount(const std::string& path) const {
+        if (!fs::has_mount_helper(type_) && !fs::mover_of(path).empty()) return fs::unmount_exactly(path);
+        auto end = run("umount", params_.text("umount_options"), {}, {path}, params_.duration("timeout"));
+        return end.exited_with(0) ? std::string() : end.text();
+    }
+
+    // Who may write an image can put a set-user-id shell into it. Who may replace the source of a bind mount can name
+    // any directory.
+    [[nodiscard]] std::string against_source() const {
+        if (!source_.starts_with('/') || source_.starts_with("/dev/")) return {};
+        std::error_code none;
+        bool folder = std::filesystem::is_directory(source_, none);
+        auto who = folder ? fs::mover_of(source_) : mainstay::guard::other_writer(source_);
+        return who.empty() ? who : source_ + " is not mounted, because " + who + " may replace it (namei -l shows how)";
+    }
+
     // The cache of this machine knows nothing of what another node has written since, and would write over it.
     [[nodiscard]] std::string mounted_by_others() const {
         return source_ + " is mounted on " + directory_ +
@@ -204,17 +233,11 @@ private:
     [[nodiscard]] std::optional<fs::mount_entry> mounted() const {
         if (auto found = fs::mounted_at(directory_)) return found;
         std::error_code wrong;
-        auto real = std::filesystem::canonical(directory_, wrong);
-        if (wrong == std::errc::no_such_file_or_directory) return std::nullopt;
+        if (auto point = fs::find_mount_point(directory_)) return fs::mounted_at(point->path);
+        // It is missing, or behind a user's link. After any other error nobody knows.
+        (void)std::filesystem::exists(directory_, wrong);
         if (wrong) throw std::runtime_error(directory_ + ": " + wrong.message());
-        return fs::mounted_at(real);
-    }
-
-    // /proc names what processes hold without symbolic links. Asked only while nothing is mounted there.
-    [[nodiscard]] std::string real_directory() const {
-        std::error_code wrong;
-        auto real = std::filesystem::canonical(directory_, wrong);
-        return wrong ? directory_ : real.string();
+        return std::nullopt;
     }
 
     static std::string kept_busy_by(const std::vector<kit::process>& list) {
@@ -237,6 +260,7 @@ private:
 
     // Only what lives on a local device and has a checker that repairs without asking.
     [[nodiscard]] std::string check() const {
+        if (auto wrong = against_source(); !wrong.empty()) return wrong;
         bool wanted = type_ == "ext2" || type_ == "ext3" || type_ == "ext4" || type_ == "vfat";
         if (!wanted && params_.text("fsck_options").empty()) return {};
         auto end = run("fsck", params_.text("fsck_options"), {"-a", "-t", type_}, {source_}, never_killed);

@@ -35,6 +35,10 @@ bool holds(const std::string& process, const std::string& directory) {
     if (lives_elsewhere(process)) return false;
     for (const char* link : {"/cwd", "/root", "/exe"})
         if (below(kit::link_target(process + link), directory)) return true;
+    // A thread may have a working directory of its own.
+    const auto threads = process + "/task/";
+    for (const auto& id : kit::entries_of(threads))
+        if (below(kit::link_target(std::string(threads).append(id).append("/cwd")), directory)) return true;
     const auto folder = process + "/fd/";
     for (const auto& fd : kit::entries_of(folder))
         if (below(kit::link_target(std::string(folder).append(fd)), directory)) return true;
@@ -45,6 +49,13 @@ bool holds(const std::string& process, const std::string& directory) {
 
 std::vector<kit::process> holders_of(const std::string& directory) {
     return kit::processes_that([&](const std::string& process) { return holds(process, directory); });
+}
+
+std::vector<kit::process> hidden_by_mount(const std::string& directory) {
+    auto list = holders_of(directory);
+    constexpr std::size_t dots = 2;
+    if (kit::entries_of(directory).size() == dots) std::erase_if(list, [](const auto& item) { return !item.of_root; });
+    return list;
 }
 
 }  // namespace mainstay::filesystem

@@ -12,6 +12,7 @@
 
 #include "common/run_command.hpp"
 #include "common/text.hpp"
+#include "guard/writers.hpp"
 
 namespace {
 
@@ -103,7 +104,7 @@ private:
         if (::stat(script_.c_str(), &info) != 0) return script_ + ": " + kit::error_text(errno);
         if (!S_ISREG(info.st_mode)) return script_ + " is not a file";
         if (::access(script_.c_str(), X_OK) != 0) return script_ + " is not executable";
-        return {};
+        return mainstay::guard::against_running({script_});
     }
 
     [[nodiscard]] kit::command_end run(const char* action, milliseconds timeout) const {

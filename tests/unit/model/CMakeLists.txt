@@ -3,6 +3,7 @@ add_executable(test_model
   cases_test.cpp
   check_plugins_test.cpp
   codec_test.cpp
+  command_line_test.cpp
   difference_test.cpp
   lexer_test.cpp
   links_in_use_test.cpp

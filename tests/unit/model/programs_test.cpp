@@ -66,14 +66,17 @@ TEST_CASE("every file that a package names is looked at where the package may ru
         "service_name line\n  service_cmd exec sleep 5\n"
         "service_name guess\n  service_cmd /opt/$VERSION/run\n"
         "package_name everywhere\nrun_script /s/main\n");
-    texts paths{"/etc/init.d/nginx", "/s/ext", "/s/main", "/s/own", "/s/pre", "/s/probe"};
+    texts paths{"/etc/init.d/nginx", "/opt", "/s/ext", "/s/main", "/s/own", "/s/pre", "/s/probe"};
     CHECK(all.where == std::map<std::string, texts>{{"n1", paths}, {"n2", paths}, {"n3", {"/s/main"}}});
     std::map<std::string, std::uint32_t> lines;
     for (const auto& item : all.programs) lines.emplace(item.path, item.where.line);
-    CHECK(
-        lines ==
-        std::map<std::string, std::uint32_t>{
-            {"/s/pre", 6}, {"/s/main", 4}, {"/s/ext", 7}, {"/etc/init.d/nginx", 10}, {"/s/own", 13}, {"/s/probe", 18}});
+    CHECK(lines == std::map<std::string, std::uint32_t>{{"/s/pre", 6},
+                                                        {"/s/main", 4},
+                                                        {"/s/ext", 7},
+                                                        {"/etc/init.d/nginx", 10},
+                                                        {"/s/own", 13},
+                                                        {"/s/probe", 18},
+                                                        {"/opt", 22}});
     CHECK(all.judged().empty());
 }
 

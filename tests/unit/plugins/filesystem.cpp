@@ -282,3 +282,40 @@ TEST_CASE("filesystem: mounts inside of its directory are neither hidden nor for
     in_sight_of(host, "umount " + where + "/more");
     CHECK(host.call(verb::stop).outcome == outcome::ok);
 }
+
+TEST_CASE("filesystem: the owner of the directory above can't lead a mount or an unmount elsewhere") {
+    const test::scratch dir;
+    test::shell("cd " + dir.path() +
+                "; mkdir etc; install -d -o 4711 his; ln -s ../etc his/data; chown -h 4711 his/data");
+    test::host_process host(mounting("tmpfs", dir / "his/data", "tmpfs"), nullptr, own_mounts);
+    const auto inside = "nsenter -m -t " + std::to_string(host.process().pid());
+    REQUIRE_THAT(host.call(verb::start).text, Contains("symbolic link of another user"));
+    test::shell(inside + " mount -t tmpfs tmpfs " + dir / "etc");
+    CHECK(host.call(verb::stop).outcome == outcome::ok);
+    CHECK_THAT(test::shell(inside + " cat /proc/mounts"), Contains(dir / "etc"));
+    test::shell("cd " + dir.path() + "; rm his/data; mkdir his/data");
+    CHECK(host.call(verb::start).text.empty());
+    CHECK(host.call(verb::status).outcome == outcome::ok);
+    CHECK(host.call(verb::stop).outcome == outcome::ok);
+    CHECK(host.call(verb::status).outcome == outcome::not_running);
+}
+
+TEST_CASE("filesystem: an image that a user may write is not mounted") {
+    const test::scratch dir;
+    test::shell("cd " + dir.path() + "; mkdir data; install -o 4711 /dev/null image");
+    test::host_process host(mounting(dir / "image", dir / "data", "ext4"), nullptr, own_mounts);
+    CHECK_THAT(host.call(verb::start).text, Contains("uid 4711 may replace it"));
+}
+
+TEST_CASE(
+    "filesystem: a user in the directory holds up neither the start nor the halt, whatever he calls his program") {
+    const test::scratch dir;
+    test::shell("cd " + dir.path() + "; chmod 755 .; mkdir data; cp /bin/sleep mainstayd");
+    test::host_process host(mounting("tmpfs", dir / "data", "tmpfs"), nullptr, own_mounts);
+    for (auto what : {verb::start, verb::stop}) {
+        test::child user(beside(host, "cd " + dir / "data" + "; exec setpriv --reuid 4711 ../mainstayd 1000"));
+        REQUIRE(test::eventually(
+            [&] { return test::read_file("/proc/" + std::to_string(user.pid()) + "/comm") == "mainstayd\n"; }));
+        CHECK(host.call(what).outcome == outcome::ok);
+    }
+}

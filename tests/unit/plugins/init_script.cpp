@@ -127,3 +127,12 @@ TEST_CASE("init-script: a missing script begins nothing and leaves the stop unkn
     CHECK(host.call(verb::status).outcome == outcome::unknown);
     CHECK_THAT(test::host_process(service("a/b")).refusal(), Contains("neither an absolute path nor a name"));
 }
+
+TEST_CASE("init-script: a script that a user may change is not run") {
+    const test::scratch dir;
+    test::host_process host(service(make_script(dir, "echo ran >$state\n")));
+    test::shell("chown 4711 " + dir / "service");
+    for (auto what : {verb::start, verb::status, verb::stop})
+        CHECK_THAT(host.call(what).text, Contains("uid 4711 may change it"));
+    CHECK(test::read_file(dir / "state").empty());
+}

@@ -1,0 +1,56 @@
+// Which files a command line runs as root.
+#include "model/command_line.hpp"
+
+#include <algorithm>
+#include <catch2/catch.hpp>
+
+namespace {
+
+bool line_runs(const std::string& line, const std::string& path) {
+    auto files = mainstay::files_run_by(line);
+    return files.program == path || files.script == path || std::count(files.more.begin(), files.more.end(), path) > 0;
+}
+
+}  // namespace
+
+TEST_CASE("a program is found wherever it stands in the line") {
+    for (const char* line : {"/srv/p",
+                             "/srv/p; true",
+                             "/bin/true&&/srv/p",
+                             "/bin/cat x | '/srv'/p",
+                             "(/srv/p)",
+                             "/srv/p>/dev/null",
+                             "2>&1 >/x /srv/p",
+                             "/usr/bin/env -i A='b c' /srv/p",
+                             "env -u A -C /srv ./p",
+                             "env -S '/srv/p x'",
+                             "/bin/bash -o pipefail /srv/p",
+                             "/bin/sh -ec 'cd /srv; exec ./p'",
+                             "cd /srv && python3.11 -u p",
+                             "sh </srv/p",
+                             ". /srv/p; /bin/x",
+                             "nice -n 5 timeout -k 1 5 /srv/p",
+                             "flock /run/l /srv/p",
+                             "flock /run/l -c '/srv/p x'",
+                             "/bin/x \"$(/srv/p)\"",
+                             "/bin/x `/srv/p`",
+                             "while true; do /srv/p; done",
+                             "PATH=/bin:/srv/p x",
+                             "export LD_PRELOAD=/srv/p; x",
+                             "/srv/p/$NAME",
+                             "java -Xmx1g -jar /srv/p",
+                             "perl -I /lib /srv/p",
+                             "runuser -u app -- /bin/x; /srv/p"}) {
+        CAPTURE(line);
+        CHECK(line_runs(line, "/srv/p"));
+    }
+}
+
+TEST_CASE("arguments, and what another user runs, are no programs of root") {
+    for (const char* line : {"runuser -u app -- /srv/p", "su app -c '/bin/x; /srv/p'", "nice x -D /srv/p",
+                             "/bin/sh /opt/x /srv/p", "flock /srv/p /bin/x", "HOME=/srv/p /bin/x", "/bin/x >>/srv/p",
+                             "python3 -m http.server -d /srv/p", "/bin/x '$(/srv/p)'", "", "$(", "`", "'", "\\"}) {
+        CAPTURE(line);
+        CHECK_FALSE(line_runs(line, "/srv/p"));
+    }
+}
