@@ -555,6 +555,8 @@ void links::worker::note_unreadable(link& from, time_point now) {
     // One that is about to use a new key as well may still say a word with the former one.
     if (place >= from.names.size() || from.names[place] == name || now < known_at) return;
     auto& peer = from.peers[from.names[place]];
+    // It is heard, so its key fits: somebody else uses its address.
+    if (peer.heard > now - 4 * from.beat_period) return;
     peer.unreadable = now;
     if (peer.told != time_point::min() && now - peer.told < said_again) return;
     peer.told = now;

@@ -15,6 +15,7 @@ constexpr char greeting_mark = 2;
 constexpr std::size_t short_counter_bytes = 4;
 constexpr std::size_t random_bytes = 8;
 constexpr std::size_t challenged_max = 64;
+constexpr std::size_t answered_max = 16384;
 constexpr duration echo_patience{5'000'000};  // a serial line is slow
 constexpr duration asked_again{50'000};
 constexpr std::string_view of_greetings = "greeting";
@@ -196,7 +197,7 @@ std::optional<seals::greeted> seals::hear(std::string_view datagram, time_point 
     auto add = [&out](std::optional<bytes> answer) {
         if (answer) out.answers.push_back(std::move(*answer));
     };
-    if (item->kind == says::challenge) add(answer(*with, *item));
+    if (item->kind == says::challenge && is_to_answer(*item, now)) add(answer(*with, *item));
     if (item->kind == says::echo) trust(*with, *item, now);
     add(ask(*with, *session, now));
     return out;
@@ -222,6 +223,17 @@ std::optional<bytes> seals::ask(const seal_key& with, const session_id& who, tim
     item.random = asked.random;
     item.half = secret::view_of(half_.open);
     return write(with, std::move(item));
+}
+
+// An answer costs a key agreement, and anybody can send copies of a challenge. Its real sender repeats it slowly, and
+// only for echo_patience.
+bool seals::is_to_answer(const greeting& asked, time_point now) {
+    if (asked.asked != view_of(own_.id) && !(coming_ && asked.asked == view_of(coming_->id))) return false;
+    if (answered_.size() >= answered_max && !answered_.contains(asked.random)) answered_.erase(answered_.begin());
+    auto& known = answered_.try_emplace(asked.random, challenge{{}, now}).first->second;
+    if (now - known.made > echo_patience || known.sent > now - asked_again / 2) return false;
+    known.sent = now;
+    return true;
 }
 
 std::optional<bytes> seals::answer(const seal_key& with, const greeting& asked) const {

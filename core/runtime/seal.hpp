@@ -137,6 +137,7 @@ private:
     [[nodiscard]] bytes write(const seal_key& with, greeting item) const;
     [[nodiscard]] std::optional<bytes> ask(const seal_key& with, const session_id& who, time_point now);
     [[nodiscard]] std::optional<bytes> answer(const seal_key& with, const greeting& asked) const;
+    [[nodiscard]] bool is_to_answer(const greeting& asked, time_point now);
     void trust(const seal_key& with, const greeting& echo, time_point now);
 
     cluster_keys keys_;
@@ -148,6 +149,7 @@ private:
     std::string name_;
     std::map<session_id, window> known_;
     std::map<session_id, challenge> challenged_;
+    std::map<bytes, challenge> answered_;  // challenges of others, by their random bytes
     std::uint64_t failures_ = 0;
 };
 

@@ -96,6 +96,10 @@ bool prefer(int socket, std::span<const sockaddr_storage> hosts) {
     constexpr std::uint32_t udp_header = 8;
     std::vector<sock_filter> program{BPF_STMT(BPF_LD | BPF_W | BPF_LEN, 0),
                                      BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, udp_header, 1, 0), refuse};
+    // Nodes send from the port that they listen on. If only root can bind that, a user of a node can't speak for it.
+    if (!hosts.empty() && ntohs(reinterpret_cast<const sockaddr_in&>(hosts.front()).sin_port) < IPPORT_RESERVED)
+        program.insert(program.end(), {BPF_STMT(BPF_LD | BPF_H | BPF_ABS, 0),
+                                       BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, IPPORT_RESERVED, 0, 1), refuse});
     for (const auto& host : hosts) {
         bool old = host.ss_family == AF_INET;
         std::uint32_t words[4] = {};

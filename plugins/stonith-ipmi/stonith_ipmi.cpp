@@ -29,6 +29,9 @@ std::string place_of(const sdk::node& node) {
     std::array<char, INET6_ADDRSTRLEN> text{};
     if (::inet_pton(AF_INET6, host.c_str(), &address) == 1)
         host = ::inet_ntop(AF_INET6, &address, text.data(), text.size());
+    if (IN6_IS_ADDR_V4MAPPED(&address)) host.erase(0, host.rfind(':') + 1);
+    if (in_addr old{}; ::inet_aton(host.c_str(), &old) != 0)
+        host = ::inet_ntop(AF_INET, &old, text.data(), text.size());
     return host + " port " + std::to_string(node.params.integer("port"));
 }
 
@@ -77,6 +80,11 @@ public:
                                    ": the wrong machine would be switched off. Give each node its own: "
                                    "stonith_node_param " +
                                    node.name + " host ADDRESS");
+            for (int unsigned_suite : {1, 6, 11, 15})
+                if (node.params.has("cipher") && node.params.integer("cipher") == unsigned_suite)
+                    throw sdk::refused(
+                        "cipher suite " + node.params.text("cipher") +
+                        " does not sign its answers, so anybody could say that a node is off: use 17 or 3");
             bmcs_.emplace(node.name, node);
         }
     }

@@ -1,6 +1,7 @@
 #include "unit_manager.hpp"
 
 #include <poll.h>
+#include <unistd.h>
 
 #include <array>
 #include <cstdlib>
@@ -8,6 +9,7 @@
 #include <filesystem>
 #include <fstream>
 #include <stdexcept>
+#include <thread>
 
 namespace mainstay::systemd_unit {
 
@@ -35,19 +37,39 @@ void check(int code, const std::string& what, const sd_bus_error* told = nullptr
     throw std::runtime_error(what + ": " + (said ? told->message : std::strerror(-code)));
 }
 
-sd_bus* open_bus() {
-    sd_bus* bus = nullptr;
-    check(sd_bus_open_system(&bus), "systemd can't be asked");
-    return bus;
-}
-
 }  // namespace
 
-unit_manager::unit_manager() : bus_(open_bus(), sd_bus_flush_close_unref) {
-    // Only who has subscribed is told how jobs end.
-    error_holder error;
-    check(sd_bus_call_method(bus_.get(), service, root, manager, "Subscribe", &error.value, nullptr, ""),
-          "systemd does not tell of its jobs", &error.value);
+unit_manager::unit_manager() : bus_(nullptr, sd_bus_flush_close_unref) {
+    // The socket is away for a moment while systemd replaces itself.
+    constexpr std::chrono::milliseconds pause{50};
+    auto end = clock::now() + std::chrono::seconds(5);
+    int code = 0;
+    while ((code = connect()) < 0 && ::access("/run/systemd/system", F_OK) == 0 && clock::now() < end)
+        std::this_thread::sleep_for(pause);
+    check(code, "systemd can't be asked");
+}
+
+// Only root can use this socket. On the system bus any user could send us signals in systemd's name, or flood us.
+int unit_manager::connect() {
+    sd_bus* bus = nullptr;
+    int code = sd_bus_new(&bus);
+    bus_.reset(bus);
+    if (code >= 0) code = sd_bus_set_address(bus, "unix:path=/run/systemd/private");
+    if (code >= 0) code = sd_bus_start(bus);
+    return code < 0 ? code : sd_bus_call_method(bus, service, root, manager, "Subscribe", nullptr, nullptr, "");
+}
+
+// An upgrade of systemd closes the connection. Its jobs go on, and the same request joins the job that is there.
+template <class Work>
+auto unit_manager::over_upgrades(Work work) {
+    for (int tries_left = 5;; --tries_left) {
+        try {
+            return work();
+        } catch (const std::runtime_error&) {
+            if (tries_left == 0 || sd_bus_is_open(bus_.get()) > 0) throw;
+            *this = unit_manager();
+        }
+    }
 }
 
 int unit_manager::removed(sd_bus_message* told, void* wanted, sd_bus_error* /*error*/) {
@@ -90,7 +112,7 @@ std::string unit_manager::run(const char* method, const std::string& unit, const
 }
 
 std::string unit_manager::start(const std::string& unit, std::chrono::milliseconds limit) {
-    return run("StartUnit", unit, "replace", limit);
+    return over_upgrades([&] { return run("StartUnit", unit, "replace", limit); });
 }
 
 void unit_manager::let_cluster_stop(const std::string& unit) {
@@ -110,7 +132,7 @@ void unit_manager::let_cluster_stop(const std::string& unit) {
 
 // While the machine shuts down systemd would let the stop wait for mainstay, which waits for it.
 std::string unit_manager::stop(const std::string& unit, std::chrono::milliseconds limit) {
-    return run("StopUnit", unit, "ignore-dependencies", limit);
+    return over_upgrades([&] { return run("StopUnit", unit, "ignore-dependencies", limit); });
 }
 
 std::string unit_manager::property(const std::string& path, const char* interface, const char* name) {
@@ -118,6 +140,7 @@ std::string unit_manager::property(const std::string& path, const char* interfac
     error_holder error;
     int code = sd_bus_get_property_string(bus_.get(), service, path.c_str(), interface, name, &error.value, &text);
     const std::unique_ptr<char, void (*)(void*)> owner(text, std::free);
+    if (sd_bus_is_open(bus_.get()) <= 0) check(code, name);
     return code < 0 || text == nullptr ? std::string() : std::string(text);
 }
 
@@ -134,9 +157,11 @@ std::string unit_manager::path_of(const std::string& unit) {
 }
 
 unit_state unit_manager::look_at(const std::string& unit) {
-    auto path = path_of(unit);
-    return {property(path, any, "LoadState"), property(path, any, "ActiveState"),
-            property(path, "org.freedesktop.systemd1.Service", "Result"), property(path, any, "UnitFileState")};
+    return over_upgrades([&]() -> unit_state {
+        auto path = path_of(unit);
+        return {property(path, any, "LoadState"), property(path, any, "ActiveState"),
+                property(path, "org.freedesktop.systemd1.Service", "Result"), property(path, any, "UnitFileState")};
+    });
 }
 
 // In the middle of a restart a unit is inactive too, but it has a job.

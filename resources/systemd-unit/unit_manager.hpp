@@ -32,6 +32,9 @@ public:
     [[nodiscard]] bool wait_for_end(const std::string& unit, int cancel);
 
 private:
+    [[nodiscard]] int connect();
+    template <class Work>
+    auto over_upgrades(Work work);
     [[nodiscard]] std::string path_of(const std::string& unit);
     [[nodiscard]] bool has_ended(const std::string& path);
     struct job {

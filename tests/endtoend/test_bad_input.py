@@ -71,7 +71,7 @@ class BadInput(MainstayCase):
 
     def test_garbage_on_the_heartbeat_port(self):
         sender = ("import os, socket; s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM);"
-                  "[s.sendto(os.urandom(n % 1400), ('10.77.0.1', 405)) for n in range(3000)]")
+                  "s.bind(('', 406)); [s.sendto(os.urandom(n % 1400), ('10.77.0.1', 405)) for n in range(3000)]")
         self.lab.run("client", "python3", "-c", sender)
         self.lab.run("node2", "python3", "-c", sender)
         self.check_nothing_changed()

@@ -10,16 +10,25 @@ service_name app_s
   service_cmd /bin/sh /opt/serve
 """
 SCRIPT = '#!/bin/sh\necho "called with $1" >>"$SG_SCRIPT_LOG_FILE"\n'
+SLOW_STOP = "[Service]\nExecStopPost=/bin/sh -c 'until test -e /run/go; do sleep 0.1; done'\n"
+FORGE = """job=$(systemctl list-jobs | awk '/nginx/ {print $1}')
+for name in $(busctl list --unique | awk '/mainstay-plugin/ {print $1}'); do
+  busctl emit --destination $name /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager JobRemoved \\
+    uoss $job /org/freedesktop/systemd1/job/$job nginx.service failed
+done
+"""
 
 
 class Doors(MachinesCase):
     def test_a_local_user_and_the_owner_of_a_directory(self):
         self.form_as_the_readme_says()
         self.locks_and_ports_are_roots()
+        self.a_forged_signal_ends_no_job()
         self.machines.write("node1", "/root/app.conf", APP)
         self.machines.write("node1", "/opt/good", SCRIPT, 0o755)
         self.on("node1", "install -d -o postgres /srv/app; echo 'sleep 1000' >/opt/serve")
         self.scripts_of_others_are_refused()
+        self.a_log_in_a_sticky_directory_leads_nowhere()
         self.on("node1", f"cp /opt/good /opt/script; {USER} ln -s /etc/made /srv/app/app.log")
         self.on("node1", "hactl package add app.conf; test ! -e /etc/made")
         self.a_copied_brand_counts_for_nothing()
@@ -48,3 +57,20 @@ class Doors(MachinesCase):
         self.on("node1", f"systemd-run -u his -p Type=exec -p User=postgres -p LimitLOCKS={brand} sleep 2000")
         self.on("node1", "hactl package halt app; systemctl is-active his")
         self.refused("node1", "pgrep -xf 'sleep 1000'")
+
+    def a_forged_signal_ends_no_job(self):
+        self.on("node1", "mkdir -p /etc/systemd/system/nginx.service.d")
+        self.machines.write("node1", "/etc/systemd/system/nginx.service.d/slow.conf", SLOW_STOP)
+        self.machines.write("node1", "/opt/forge", FORGE, 0o755)
+        self.on("node1", "systemctl daemon-reload; hactl package halt web --wait 1s", check=False)
+        self.until("node1", "systemctl list-jobs", "nginx")
+        # Neither does an upgrade of systemd.
+        self.on("node1", f"{USER} sh /opt/forge; systemctl daemon-reexec; touch /run/go; hactl package halt web")
+        self.assertNotIn("failed", self.on("node1", "hactl history"))
+
+    def a_log_in_a_sticky_directory_leads_nowhere(self):
+        self.machines.write("node1", "/opt/tell", '#!/bin/sh\necho $SG_SCRIPT_LOG_FILE >/run/told\n', 0o755)
+        self.machines.write("node1", "/root/log.conf", "package_name log\nnode_name node1\nexternal_script /opt/tell\n"
+                                                       "script_log_file /var/log/postgresql/package.log\n")
+        self.on("node1", "hactl package add log.conf")
+        self.assertEqual(self.on("node1", "cat /run/told"), "/dev/stderr\n")

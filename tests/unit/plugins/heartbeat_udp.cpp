@@ -122,20 +122,23 @@ TEST_CASE("heartbeat-udp: the kernel lets in the peers, and of others a few") {
                 "ip -6 addr add fd00::9/64 dev lo nodad");
         REQUIRE(link->open(now()).has_value());
         // A datagram of 8 bytes for each word.
-        auto say = [&](const std::string& words, const std::string& from) {
+        auto say = [&](const std::string& words, const std::string& from, const char* port = ":405") {
             test::shell(
                 "printf " + words + " | socat -u -b8 - " +
-                (old ? "UDP:127.0.0.1:405,bind=127.0.0." + from : "UDP6:[fd00::1]:405,bind=[fd00::" + from + "]"));
+                (old ? "UDP:127.0.0.1:405,bind=127.0.0." + from : "UDP6:[fd00::1]:405,bind=[fd00::" + from + "]") +
+                port);
         };
         constexpr int said = 256;
         std::string garbage;
         for (int i = 0; i < said; ++i) garbage += "garbage.";
         say(garbage, "9");
+        say("its_user", "2", ":1024");
         say("the_beat", "2");
         int strangers = 0;
         CHECK(test::eventually([&] {
             std::array<char, 64> buffer{};
             auto text = std::string(link->receive(now(), buffer));
+            CHECK(text != "its_user");
             bool stranger = text == "garbage.";
             strangers += stranger ? 1 : 0;
             if (stranger) CHECK(link->sender() == plugin::heartbeat_link::all_peers);
@@ -153,7 +156,8 @@ TEST_CASE("heartbeat-udp: empty datagrams stand in nobody's way") {
     one.run([&] {
         REQUIRE(link->open(now()).has_value());
         test::shell(
-            "perl -MIO::Socket -e '$s = IO::Socket::INET->new(Proto => q(udp), PeerAddr => q(127.0.0.1:405));"
+            "perl -MIO::Socket -e '$s = IO::Socket::INET->new(Proto => q(udp), LocalPort => 406, PeerAddr => "
+            "q(127.0.0.1:405));"
             "$s->send(q()) for 1..100; $s->send(q(beat))'");
         pollfd ready{link->fd(), POLLIN, 0};
         REQUIRE(::poll(&ready, 1, 30'000) == 1);

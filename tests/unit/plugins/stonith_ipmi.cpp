@@ -121,6 +121,18 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: two nodes with one BMC are refused") {
     CHECK(test::host_process(config({{"host", "fd00::a"}, {"port", "624"}})).refusal().empty());
 }
 
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: other spellings of one IPv4 address are one BMC") {
+    for (const char* host : {"10.77.11", "::ffff:10.77.0.11"}) {
+        auto both = config({{"host", host}});
+        both.nodes.front().params["host"] = "10.77.0.11";
+        CHECK_THAT(test::host_process(both).refusal(), Contains("have the same BMC"));
+    }
+}
+
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a cipher suite that signs nothing is refused") {
+    CHECK_THAT(test::host_process(config({{"cipher", "1"}})).refusal(), Contains("does not sign"));
+}
+
 // Runs only when it is asked for. It gives the figures in docs/measured.md, and needs Debian's fence-agents.
 TEST_CASE_METHOD(bmc_lab, "the time of an off, beside fence_ipmilan", "[.measure]") {
     test::write_file(

@@ -367,3 +367,19 @@ TEST_CASE("a beat on a serial line is about as long as the timing says") {
         CHECK(size + 10 >= serial_beat_bytes(nodes));
     }
 }
+
+TEST_CASE("copies of a recorded challenge get few answers, and soon none") {
+    pair_of line;
+    auto recorded = line.n1.sealing.hear(line.n2.sealing.hello().front(), now)->answers.at(0);
+    REQUIRE(greets(line.n1, line.n2, recorded));
+    auto answers_in_a_second = [&](time_point from) {
+        std::size_t count = 0;
+        for (int i = 0; i < 1000; ++i)
+            count += line.n2.sealing.hear(recorded, from + duration{1000 * i})->answers.size();
+        return count;
+    };
+    auto at_first = answers_in_a_second(now);
+    CHECK(at_first > 0);  // the first answer may have been lost
+    CHECK(at_first <= 40);
+    CHECK(answers_in_a_second(now + duration{6'000'000}) == 0);
+}
