@@ -12,7 +12,7 @@ import threading
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from runner import programs, sanitized, tally  # noqa: E402
+from runner import programs, sanitized, spare_time, tally  # noqa: E402
 from runner.tally import Tally  # noqa: E402
 
 BUILD = os.environ.get("MAINSTAY_BUILD", "build/main")
@@ -105,58 +105,71 @@ def mutations():
     return counted([f"{BUILD}/bin/mainstay-sim-mutations", "--seeds", str(MUTATION_SEEDS)], 900)
 
 
+def quick_checks():
+    return counted(["tests/checks/run.py", "layering", "house", "names", "pages", "format"], 120)
+
+
 def suites(level):
-    yield "unit tests and transcripts", lambda: programs.suite(BUILD)
-    run_seeds = long_simulator if level == "full" else lambda *what: simulator(BUILD, *what)
-    yield "simulator", lambda: run_seeds(*SEEDS[level], {"quick": 60, "normal": 500, "full": 2400}[level])
-    if level == "quick":
-        yield "checks", lambda: counted(["tests/checks/run.py", "layering", "house", "names", "pages", "format"], 60)
+    if level == "full":
+        yield "end to end", lambda: counted(["tests/endtoend/run.py"], 2000)
+        yield "Debian packages on machines that boot", lambda: counted(["tests/machines/run.py"], 900)
+        yield "campaign", campaign
         return
+    yield "simulator", lambda: simulator(BUILD, *SEEDS[level], {"quick": 60, "normal": 500}[level])
+    yield "checks", quick_checks
     if level == "normal":
-        yield "checks", lambda: counted(["tests/checks/run.py", "layering", "house", "names", "pages", "format"], 60)
         yield "end to end, smoke", lambda: counted(["tests/endtoend/run.py", "--smoke"], 400)
-        return
-    yield "end to end", lambda: counted(["tests/endtoend/run.py"], 1200)
-    yield "Debian packages on machines that boot", lambda: counted(["./dev", "test", "--machines"], 900)
-    yield "campaign", campaign
-    yield "address and undefined-behaviour sanitizers", with_sanitizers
-    yield "every deliberate breakage is found", mutations
-    yield "fuzz", lambda: counted(["tests/fuzz/run.py", "4"], 900)
-    yield "checks", lambda: counted(["tests/checks/run.py"], 900)
 
 
-def main(arguments):
-    unknown = [a for a in arguments if a not in ("--quick", "--full")]
-    if unknown or len(arguments) > 1:
-        print("usage: ./dev test [--quick | --full]", file=sys.stderr)
-        return 2
-    level = arguments[0][2:] if arguments else "normal"
-    total = Tally()
-    failures = []
+# Of the full tests, beside those above. The long ones are first, so that their limits have room for the waiting.
+IN_SPARE_TIME = {
+    "simulator": lambda: long_simulator(*SEEDS["full"], 3000),
+    "checks": lambda: counted(["tests/checks/run.py"], 2400),
+    "every deliberate breakage is found": mutations,
+    "address and undefined-behaviour sanitizers": with_sanitizers,
+    "fuzz": lambda: counted(["tests/fuzz/run.py", "4"], 1200),
+}
 
-    def report(name, run):
-        nonlocal total
-        begin = time.monotonic()
-        print(f"==> {name}", flush=True)
-        result, text = run()
-        total += result
-        if text.strip():
-            print(text, flush=True)
-        print(f"    {name}: {result} ({time.monotonic() - begin:.1f} s)", flush=True)
-        if result.failed or result.skipped:
-            failures.append(f"==> not well: {name}\n{tally.tail(text, 40)}")
-        return result
 
+def report(name, run=None):
+    """Runs a suite. Returns its tally, its last line, and what is not well."""
+    begin = time.monotonic()
+    print(f"==> {name}", flush=True)
+    result, text = (run or IN_SPARE_TIME[name])()
+    line = f"    {name}: {result} ({time.monotonic() - begin:.1f} s)"
+    print(f"{text}\n{line}" if text.strip() else line, flush=True)
+    return result, line, f"==> not well: {name}\n{tally.tail(text, 40)}" if result.failed or result.skipped else ""
+
+
+def packages():
+    code, out, _ = tally.run(["./dev", "package"], 600)
+    return (Tally(passed=1), "") if code == 0 else (Tally(failed=1), tally.tail(out))
+
+
+def run_all(level):
     if level == "full":
         # Beside the build, because it waits for the mirror. If it fails, the machines' suite tries again and says why.
         threading.Thread(target=tally.run, args=([sys.executable, "tests/machines/base.py"], 900)).start()
-    if report("build", lambda: build(BUILD)).failed:
-        print(total)
-        return 1
-    for name, run in suites(level):
-        report(name, run)
+    done = [report("build", lambda: build(BUILD))]
+    if done[0][0].failed:
+        return done
+    done.append(report("unit tests and transcripts", lambda: programs.suite(BUILD)))
+    if level != "full":
+        return done + [report(*suite) for suite in suites(level)]
+    done.append(report("Debian packages", packages))
+    with spare_time.worker() as worker:
+        beside = worker.map_async(report, list(IN_SPARE_TIME))
+        return done + [report(*suite) for suite in suites(level)] + beside.get()
+
+
+def main(arguments):
+    if arguments not in ([], ["--quick"], ["--full"]):
+        print("usage: ./dev test [--quick | --full]", file=sys.stderr)
+        return 2
+    results, lines, failures = zip(*run_all(arguments[0][2:] if arguments else "normal"))
+    total = sum(results, Tally())
     # Once more, where nobody has to look for it.
-    print("\n".join([*failures, str(total)]))
+    print("\n".join([*filter(None, failures), "==> all", *lines, str(total)]))
     return 1 if total.failed or total.skipped else 0
 
 

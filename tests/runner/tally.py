@@ -25,7 +25,7 @@ def run(command, limit_s, environment=None, cwd=ROOT):
     """(exit code or None when the limit passed, output, seconds). The whole process group ends with it."""
     begin = time.monotonic()
     with subprocess.Popen(command, cwd=cwd, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL,
-                          env=dict(os.environ, **(environment or {})), start_new_session=True) as process:
+                          env=dict(os.environ, **(environment or {})), process_group=0) as process:
         try:
             out = process.communicate(timeout=limit_s)[0]
             code = process.returncode

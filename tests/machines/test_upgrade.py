@@ -1,0 +1,56 @@
+"""A cluster of a former build is upgraded node by node, while a client asks.
+
+`./dev test --upgrade-from COMMIT` makes that build. Without it, this build stands in under a lower version number.
+"""
+import glob
+import os
+import shutil
+
+from case import INSTALL, MachinesCase
+from page import Page
+
+FORMER = os.environ.get("MAINSTAY_FORMER_PACKAGES")
+RENUMBER = "dpkg-deb -R mainstay_*.deb d; sed -i '/^Version/s/$/~1/' d/DEBIAN/control; dpkg-deb -Znone -b d former.deb"
+CLUSTER = """cluster_name portal
+node_name node1
+  network_interface eth0
+    heartbeat_ip 10.77.0.1
+node_name node2
+  network_interface eth0
+    heartbeat_ip 10.77.0.2
+stonith_name power
+  stonith_plugin stonith-exec
+  stonith_param command /usr/local/sbin/power %n %a
+"""
+
+
+class Upgrade(MachinesCase):
+    def form_with_the_former_build(self):
+        """By files, as every version can."""
+        self.boot()
+        key = os.urandom(32).hex()
+        for node in self.machines.names:
+            if FORMER:
+                shutil.copy(*glob.glob(f"{FORMER}/mainstay_*.deb"), self.machines.root(node) + "/root/former.deb")
+            else:
+                self.on(node, RENUMBER)
+            self.on(node, "systemctl disable --now nginx; apt install ./former.deb; mkdir -p /etc/mainstay/packages")
+            self.machines.write(node, "/etc/mainstay/key", key, 0o600)
+            self.machines.write(node, "/etc/mainstay/cluster.conf", CLUSTER)
+            self.machines.write(node, "/etc/mainstay/packages/web.conf", Page("README.md").block("package_name web"))
+            self.on(node, "systemctl enable --now mainstay")
+        self.until("node1", "hactl status", "no cluster yet")
+        self.on("node1", "hactl cluster apply")
+        self.runs_on("node1")
+
+    def test_no_request_is_lost_and_failover_works_afterwards(self):
+        self.form_with_the_former_build()
+        with self.no_outage():
+            for node in ("node2", "node1"):
+                self.on(node, INSTALL)
+                self.until(node, "hactl status", "2/2 nodes")
+            self.on("node1", "hactl cluster apply")
+        self.assertNotRegex(self.on("node1", "hactl history"), "fence|tie_broken")
+        self.until("node2", "hactl status", "any one of 2 nodes")
+        self.machines.cut_power("node1")
+        self.runs_on("node2")

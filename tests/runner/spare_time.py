@@ -1,0 +1,19 @@
+"""Work that only computes, done while the tests with real daemons wait. It gets the time that they leave."""
+import contextlib
+import multiprocessing
+import os
+
+
+def _give_way():
+    os.setsid()
+    # Where the kernel shares time out by sessions, the priority of a process counts only inside its own.
+    with contextlib.suppress(OSError), open("/proc/self/autogroup", "w") as group:
+        group.write("19")
+    os.nice(19)
+    with contextlib.suppress(OSError):
+        os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
+
+
+def worker():
+    """A pool of one process."""
+    return multiprocessing.get_context("spawn").Pool(1, _give_way)
