@@ -233,14 +233,6 @@ bool state::too_old(node_id node) const {
     return found != nodes.end() && found->second.boot && found->second.feature_level < feature_level;
 }
 
-bool state::is_being_fenced(node_id node) const {
-    auto found = fences.find(node);
-    if (found == fences.end() || found->second.done) return false;
-    auto executor = nodes.find(found->second.request.executor);
-    return executor != nodes.end() && executor->second.status == node_status::up &&
-           executor->second.boot == found->second.request.executor_boot;
-}
-
 bool is_package_entry(const command& item) {
     return std::holds_alternative<package_start>(item.body) || std::holds_alternative<package_halt>(item.body);
 }

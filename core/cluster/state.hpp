@@ -635,9 +635,6 @@ struct state {
     [[nodiscard]] std::uint32_t common_feature_level() const;
     // D2: its newest life can't read what others may write by now: it has a vote and does nothing else.
     [[nodiscard]] bool too_old(node_id node) const;
-    // A device was asked to switch it off and has not answered: it may be back already, and goes off under what it
-    // runs.
-    [[nodiscard]] bool is_being_fenced(node_id node) const;
 };
 
 // mail of mail@node1; a name that is no instance's is its own package.

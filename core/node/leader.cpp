@@ -185,6 +185,11 @@ policy::view node::look(time_point& look_again) const {
         bool proven = item.status == cluster::node_status::fenced && known != nullptr &&
                       known->boot.machine == item.boot.machine && known->heard != time_point::min();
         auto dead_after = proven ? known->heard + 3 * times_.heartbeat_interval : time_point::min();
+        // It had booted again before the device acted, so the log still calls it up.
+        auto confirmed = fence_confirmed_.find(id);
+        if (item.status == cluster::node_status::up && confirmed != fence_confirmed_.end() && known != nullptr &&
+            known->heard <= confirmed->second + times_.heartbeat_interval)
+            dead_after = confirmed->second + 2 * limit;
         if (dead_after > at_.now) seen.dead_after[id] = dead_after;
         bool deaf = !grace && is_deaf(id, at_.now);
         if (deaf) seen.deaf.insert(id);
@@ -197,7 +202,6 @@ policy::view node::look(time_point& look_again) const {
             if (mutated(mutation::lease_wait_too_short)) wait /= 3;
             if (!endless_there(id)) seen.lost_for_sure[id] = from + wait + wait / 100;
         }
-        auto confirmed = fence_confirmed_.find(id);
         auto dead_since = raft_.elected_at();
         if (confirmed != fence_confirmed_.end()) dead_since = std::max(dead_since, confirmed->second);
         seen.heard_dead[id] = known != nullptr && known->boot.machine == item.boot.machine && !silent &&

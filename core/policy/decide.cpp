@@ -322,7 +322,8 @@ private:
         // D5: a device may say "off" of a machine that lives.
         auto dead = when(seen_.dead_after, item.now->owner, time_point::min());
         if (item.now->proof == cluster::proof_kind::fenced && dead > seen_.now) return at(dead);
-        if (!state_.is_being_fenced(item.where)) {
+        if (auto off = when(seen_.dead_after, item.where, time_point::min()); off > seen_.now) return at(off);
+        if (!state_.being_fenced(item.where)) {
             (void)start_on(item, item.where, plan_->reason(item));
             return;
         }

@@ -28,6 +28,7 @@ struct view {
     std::map<node_id, time_point> lost_for_sure;
     std::map<node_id, bool> heard_dead;  // fenced in the log, and its life that was proven dead is heard
     // Fenced in the log, and its proven life was heard until just now: it counts as dead when this has passed.
+    // Or up in the log, and not heard since a device has switched it off: nothing starts there until then.
     std::map<node_id, time_point> dead_after;
     std::map<node_id, time_point> fence_again;  // not before: back-off after a failed fence
     std::map<node_id, std::uint32_t> fence_tries;

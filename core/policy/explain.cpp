@@ -69,7 +69,7 @@ std::string why_down(const cluster::state& state, const plan& made, const std::s
     if (!item->where) return made.reason(*item);
     if (item->waits_for)
         return "waits until " + state.node_name(item->waits_for) + " has said what its subnets are like";
-    if (state.is_being_fenced(item->where))
+    if (state.being_fenced(item->where))
         return "waits for " + state.node_name(item->where) +
                ": a fencing device was asked to switch it off and has not answered yet";
     for (const auto& link : item->of->needs)
