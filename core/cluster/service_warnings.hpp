@@ -14,4 +14,9 @@ namespace mainstay::cluster {
 [[nodiscard]] std::string service_warning(const state& current, const std::string& instance,
                                           const std::string& service = {});
 
+// The service of this warning has started, and has not answered since.
+[[nodiscard]] inline bool says_not_ready(const std::string& warning) {
+    return warning.find(": service not ready: ") != std::string::npos;
+}
+
 }  // namespace mainstay::cluster

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "hactl/fields.hpp"
+#include "model/print.hpp"
 #include "runtime/own_files.hpp"
 
 namespace mainstay::hactl {
@@ -34,6 +35,24 @@ std::vector<named_text> texts_to_apply(const context& c, const one_change& chang
     return out;
 }
 
+// The daemon has to know what the files hold now. Else it would miss the next change, if that takes this one back.
+void write_own_files(const context& c, const one_change& change, bool changed) {
+    auto followed = runtime::read_text(runtime::followed_file(c.given.state_dir));
+    auto before = followed.text.empty() ? change.before : parse_configuration(std::vector{followed}).config;
+    auto after = parse_files(texts_to_apply(c, change)).config;
+    const auto& dir = c.around.config_dir;
+    bool whole = true;
+    for (const auto& item : follow_change(runtime::read_own_files(dir), before, after, dir, change.given)) {
+        auto written = runtime::change_file(item);
+        whole = whole && written;
+        if (!written) c.to.err("hactl: the change is in force, but " + written.error().message + '\n');
+        if (written && item.unapplied)
+            c.to.err("hactl: an edit that was not applied is kept as " + item.file + ".unapplied*\n");
+    }
+    if (changed && whole && !followed.text.empty())
+        (void)runtime::write_private_file(followed.name, print_configuration(after));
+}
+
 }  // namespace
 
 reply<one_change> begin_change(const context& c) {
@@ -54,14 +73,7 @@ reply<json> apply_change(const context& c, const one_change& change) {
     if (!lock) return refusal(lock.error().message);
     auto applied = perform(c, "cluster.apply", request_of(c, change));
     if (!applied) return applied;
-    auto after = parse_files(texts_to_apply(c, change)).config;
-    const auto& dir = c.around.config_dir;
-    for (const auto& item : follow_change(runtime::read_own_files(dir), change.before, after, dir, change.given)) {
-        auto written = runtime::change_file(item);
-        if (!written) c.to.err("hactl: the change is in force, but " + written.error().message + '\n');
-        if (written && item.unapplied)
-            c.to.err("hactl: an edit that was not applied is kept as " + item.file + ".unapplied*\n");
-    }
+    write_own_files(c, change, is_set(*applied, "changed", true));
     return applied;
 }
 

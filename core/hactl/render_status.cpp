@@ -237,7 +237,7 @@ std::string unformed(const json& status) {
     } else {
         out +=
             "If the others have a cluster, it comes in by itself when it hears them.\nOnly if there is none yet: hactl "
-            "cluster apply, on one node.\n";
+            "cluster apply, on one node.\nWithout files of your own: hactl cluster init NAME, or hactl cluster join.\n";
     }
     return out;
 }

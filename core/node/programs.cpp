@@ -20,7 +20,11 @@ bool is_in_order(const validation_question& asked) {
 
 }  // namespace
 
-void node::handle(const ask_programs& item) { transmit(item.to, program_question{name_, item.id, item.paths}); }
+// A check of the configuration asks every node. Each takes that as the moment to try its fencing devices again.
+void node::handle(const ask_programs& item) {
+    devices_.ask_again();
+    transmit(item.to, program_question{name_, item.id, item.paths});
+}
 
 void node::handle(const tell_programs& item) { transmit(item.to, program_answer{name_, item.id, item.seen}); }
 
@@ -37,6 +41,7 @@ bool node::about_programs(const wire_body& body) {
         if (asked->paths.empty() || asked->paths.size() > survey_paths_max) {
             ++dropped_;
         } else {
+            devices_.ask_again();
             out_.add(look_at_programs{asked->asker, asked->id, asked->paths});
         }
     } else if (const auto* told = std::get_if<program_answer>(&body)) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/service_warnings.hpp"
 #include "model/value.hpp"
 #include "node/how_it_ended.hpp"
 
@@ -17,7 +18,10 @@ constexpr duration usual_start{3'000'000};  // a shorter wait is no warning
 constexpr duration tell_pause_max{60'000'000};
 // A process that waits for a dead disk survives SIGKILL. Its end is awaited for this long.
 constexpr duration kill_patience{10'000'000};
+constexpr std::uint32_t changes_told = 8;
+constexpr std::uint32_t steady_checks = 10;
 
+constexpr const char* flapping = "is well at some checks and not at others: the package's log has their output";
 constexpr const char* never_passed = "has not passed its check since the package was changed";
 
 bool ended_with(const process_exited& item, std::int32_t code) { return !item.timed_out && item.code == code; }
@@ -49,7 +53,7 @@ void service_watch::resume(const terms& now, const std::string& warning) {
     if (!warning.empty()) standing_ = {"inherited", warning};
     unproven_ = unproven_ || warning.find(never_passed) != std::string::npos;
     stage_ = stage::ready;
-    if (now.starting || warning.find(": service not ready: ") != std::string::npos) begin(now);
+    if (now.starting || cluster::says_not_ready(warning)) begin(now);
 }
 
 void service_watch::doubt_check(effects& out) {
@@ -160,28 +164,39 @@ service_watch::verdict service_watch::check(const terms& now, time_point at, eff
 service_watch::verdict service_watch::check_ended(const process_exited& item, const terms& now, time_point at) {
     due_ = at + now.probes.interval;
     auto how = how_it_ended(item);
+    auto found = could_not_run(item)                       ? finding::unknown
+                 : ended_with(item, exit_busy)             ? finding::busy
+                 : !ended_with(item, 0)                    ? finding::failed
+                 : at - asked_at_ > now.probes.timeout / 2 ? finding::slow
+                                                           : finding::well;
+    count(found);
+    if (found == finding::failed) return check_failed(how, now);
     // One event for as long as the state lasts, whatever the command prints each time.
     auto warn_once = [this](const char* event, std::string text) {
-        if (standing_.event != event) warn(event, std::move(text));
+        if (!flaps() && (standing_.event != event || standing_.text == flapping)) warn(event, std::move(text));
     };
-    if (could_not_run(item)) {
+    if (found == finding::unknown) {
         warn_once("service_in_doubt", "can't be checked: service_check_cmd " + how);
         return verdict::nothing;
     }
-    if (ended_with(item, exit_busy)) {
-        warn_once("service_busy", "lives and does not serve: service_check_cmd " + how);
-    } else if (!ended_with(item, 0)) {
-        return check_failed(how, now);
-    } else if (at - asked_at_ > now.probes.timeout / 2) {
+    if (found == finding::busy) warn_once("service_busy", "lives and does not serve: service_check_cmd " + how);
+    if (found == finding::slow)
         warn_once("service_slow", "needs more than half of service_check_timeout (" +
                                       duration_text(now.probes.timeout) + ") to answer");
-    } else {
-        take_back_warning("answers again");
-    }
+    if (found == finding::well && !flaps()) take_back_warning("answers again");
     unproven_ = false;
     failed_ = 0;
     return verdict::nothing;
 }
+
+// A check that keeps changing its answer would fill the history. One warning stands until it is steady again.
+void service_watch::count(finding found) {
+    alike_ = std::exchange(last_check_, found) == found ? alike_ + 1 : 1;
+    changes_ = alike_ >= steady_checks ? 0 : changes_ + (alike_ == 1 ? 1 : 0);
+    if (flaps()) warn("service_in_doubt", flapping);
+}
+
+bool service_watch::flaps() const { return changes_ >= changes_told && !unproven_; }
 
 service_watch::verdict service_watch::check_failed(const std::string& how, const terms& now) {
     if (unproven_) {
@@ -192,7 +207,7 @@ service_watch::verdict service_watch::check_failed(const std::string& how, const
     }
     auto text = "failed check " + std::to_string(++failed_) + " of " + std::to_string(now.probes.tries) + ": " + how;
     if (failed_ < now.probes.tries) {
-        warn("service_check_failed", std::move(text));
+        if (!flaps()) warn("service_check_failed", std::move(text));
         return verdict::nothing;
     }
     failure_ = std::move(text);

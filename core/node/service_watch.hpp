@@ -71,16 +71,22 @@ public:
         visit("standing", self.standing_);
         visit("untold", self.untold_);
         visit("unproven", self.unproven_);
+        visit("last_check", self.last_check_);
+        visit("alike", self.alike_);
+        visit("changes", self.changes_);
     }
 
 private:
     enum class stage : std::uint8_t { idle, awaited, ready, ending, count_ };
+    enum class finding : std::uint8_t { well, slow, busy, unknown, failed, count_ };
 
     verdict await(const terms& now, time_point at);
     verdict check(const terms& now, time_point at, effects& out);
     verdict ready_ended(const process_exited& item, const terms& now, time_point at);
     verdict check_ended(const process_exited& item, const terms& now, time_point at);
     verdict check_failed(const std::string& how, const terms& now);
+    void count(finding found);
+    [[nodiscard]] bool flaps() const;
     void become_ready(std::string text);
     void end_command(effects& out);
     void warn(const char* event, std::string text);
@@ -99,6 +105,9 @@ private:
     word standing_;  // the warning in the status; no event = none
     bool untold_ = false;
     bool unproven_ = false;
+    finding last_check_ = finding::well;
+    std::uint32_t alike_ = 0;    // checks in a row with that finding
+    std::uint32_t changes_ = 0;  // of the finding, since it was steady
 };
 
 }  // namespace mainstay::node

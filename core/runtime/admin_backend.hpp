@@ -43,6 +43,7 @@ public:
     // Work that has copies of all that it looks at, beside the core; `then` comes later (beside.hpp).
     virtual bool work_beside(std::function<void()> work, std::function<void()> then) = 0;
     [[nodiscard]] virtual std::string initial_problem() const = 0;  // why an unformed node has no links
+    [[nodiscard]] virtual std::string files_trouble() const = 0;    // why /etc/mainstay does not follow
     virtual void ask(node::admin_body body, const std::string& actor, duration patience, progress_handler progress,
                      done_handler done) = 0;
 };

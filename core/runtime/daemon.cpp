@@ -117,6 +117,7 @@ public:
                 if (auto why = against_validation_on(name); !why.empty()) left_out[name] = why;
         validations_->begin(scripts, left_out, std::move(done));
     }
+    [[nodiscard]] std::string files_trouble() const override { return files_.trouble(); }
     [[nodiscard]] std::string initial_problem() const override { return initial_problem_; }
     void ask(node::admin_body body, const std::string& actor, duration patience, progress_handler progress,
              done_handler done) override {

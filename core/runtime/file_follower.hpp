@@ -22,6 +22,8 @@ public:
     void configuration_changed();
     // Called now and then, while this node is sure that `in_force` is the newest text and stays in force.
     void follow(const std::string& in_force);
+    // Why the last attempt has failed; or empty.
+    [[nodiscard]] const std::string& trouble() const { return trouble_; }
 
 private:
     beside beside_;

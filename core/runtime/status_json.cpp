@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
 #include "model/timing.hpp"
 #include "model/value.hpp"
@@ -59,6 +60,8 @@ public:
         for (const auto& [id, item] : state_.nodes)
             if (is_fresh() && cluster::has_unproven_packages(state_, id))
                 out["hints"].push_back(unproven_hint(item.name));
+        if (auto trouble = backend_.files_trouble(); !trouble.empty())
+            out["hints"].push_back("the files of this node are not what is in force: " + trouble);
         add_quorum(out);
         add_fencing(out);
         add_protection(out);
@@ -514,6 +517,17 @@ private:
         return of_node ? std::max(item.phase_by.when, found->second.status_by.when) : item.phase_by.when;
     }
 
+    // After a restart in place the log still says `running`, but clients are not served.
+    void mark_unready(const std::string& instance, json& package) const {
+        if (package["state"] != "running") return;
+        for (auto& service : package["services"]) {
+            auto name = service["name"].get<std::string>();
+            if (!cluster::says_not_ready(cluster::service_warning(state_, instance, name))) continue;
+            package["state"] = service["state"] = "starting";
+            package["reason"] = "service " + name + " has started and does not answer yet";
+        }
+    }
+
     json package(const std::string& instance, const package_config& config, const policy::plan& plan,
                  policy::next_nodes& nodes) const {
         const auto& item = state_.packages.at(instance);
@@ -587,6 +601,7 @@ private:
                  {"restart_max",
                   service.restart_max && !service.by_script() ? json(*service.restart_max) : json(nullptr)}});
         }
+        mark_unready(instance, out);
         out["resources"] = json::array();
         for (const auto& resource : config.resources) {
             auto count = item.restarts.find(cluster::restarts_of_resource + resource.name);

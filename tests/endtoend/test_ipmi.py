@@ -28,7 +28,15 @@ class TwoNodesWithBmcs(MainstayCase):
                                            f"{PROGRAMS}/power", node, stdout=subprocess.DEVNULL))
         wait("the BMC listens", lambda: f"{address}:623" in lab.run(lab.CLIENT, "ss", "-Hlun").stdout)
 
+    def a_check_asks_the_devices_again(self):
+        self.lab.wait("the BMCs answer", lambda: self.lab.status("node2")["fencing"]["state"] == "answers")
+        for password, alarm in (("wrong\n", True), ("secret\n", False)):
+            self.lab.write("node2", "/etc/mainstay/ipmi.key", password, 0o600)
+            self.lab.hactl("node1", "cluster", "check")
+            self.lab.wait("the status knows", lambda: ("password" in str(self.lab.status("node1")["alarms"])) == alarm)
+
     def test_a_hung_node_loses_its_power_before_its_package_moves(self):
+        self.a_check_asks_the_devices_again()
         boots = self.lab.nodes()["node1"]["boots"]
         self.lab.freeze("node1")
         self.prober.wait_answer("node2")

@@ -61,6 +61,7 @@ class OneChange(MainstayCase):
         self.hactl("node1", "edit", "mail", "--yes", variables=["EDITOR=echo log_level 2 >>"])
         self.lab.wait("node3 has it", lambda: "log_level" in self.hactl("node3", "cluster", "check"))
         self.assertIn("may lack the newest", self.hactl("node3", "cluster", "apply", "--wait", "1s", code=1))
+        self.lab.wait("its status says so", lambda: "not what is in force" in str(self.lab.status("node3")["hints"]))
         self.lab.run("node3", "umount", PACKAGES)
         self.hactl("node3", "cluster", "apply", "--exit-code")
 
@@ -71,6 +72,17 @@ class OneChange(MainstayCase):
         self.hactl("node1", "cluster", "apply")
         self.assertIn("zapp runs on", self.hactl("node1", "package", "add", f"{PACKAGES}/z.conf"))
         self.assertTrue(self.lab.package("zapp")["switching"])
+
+    def a_restart_that_does_not_answer_is_not_running(self):
+        self.lab.write("node1", "/var/ready", "")
+        self.lab.write("node1", "/var/slow.conf", "package_name slow\nservice_name s\n"
+                                                  "service_cmd /bin/echo $$ >/var/pid; exec sleep 1000\n"
+                                                  "service_restart 1\nservice_ready_cmd /bin/rm /var/ready\n")
+        self.hactl("node1", "package", "add", "/var/slow.conf")
+        self.lab.run("node1", "kill", self.lab.wait("its pid", lambda: self.text("node1", "/var/pid").strip()))
+        self.lab.wait("it is starting", lambda: self.lab.package("slow")["state"] == "starting")
+        self.lab.write("node1", "/var/ready", "")
+        self.lab.wait_running("slow", "node1")
 
     def report(self):
         self.lab.write("node3", "/var/log/mainstay/own.log", "old\n" * 20000 + f"last words s3cr3t {self.lab.key()}")
@@ -106,6 +118,10 @@ class OneChange(MainstayCase):
     def nodes_come_and_go(self):
         self.assertIn("10.78.0.0/24", self.hactl("node1", "node", "add", "node4", "10.77.0.4", code=1))
         self.assertIn("Protection:", self.hactl("node1", "node", "add", "node4", "10.77.0.4", "10.78.0.4"))
+        # Taken back on another node before the daemon of node1 has looked at its files.
+        self.hactl("node2", "node", "remove", "node4")
+        self.files_follow()
+        self.hactl("node1", "node", "add", "node4", "10.77.0.4", "10.78.0.4")
         self.files_follow()
         self.assertIn("stop the service", self.hactl("node1", "node", "remove", "node2", code=1))
         self.hactl("node2", "node", "remove", "node4")
@@ -120,5 +136,6 @@ class OneChange(MainstayCase):
         self.output()
         self.changes_while_a_node_is_off()
         self.nodes_come_and_go()
+        self.a_restart_that_does_not_answer_is_not_running()
         self.assertEqual(self.lab.package("web")["generation"], 1)
         self.check_safety()

@@ -218,3 +218,20 @@ TEST_CASE("a check that is changed while the service runs ends nothing until it 
     for (int code : {0, 1, 1}) CHECK(lab.check(code).empty());
     CHECK(lab.check(1) == words{"kill service:s"});
 }
+
+TEST_CASE("a check that keeps changing its answer is one warning, and still ends a dead service") {
+    answers_lab lab;
+    lab.serve();
+    for (int i = 0; i < 8; ++i) lab.check(1 - i % 2);
+    CHECK_THAT(lab.told(), Contains("well at some checks and not at others"));
+    for (int code : {1, 0, 75, 0, 1, 1, 0, 127, 0}) lab.check(code);
+    CHECK(lab.told().empty());
+    SECTION("steady again") {
+        for (int i = 0; i < 10; ++i) lab.check(0);
+        CHECK_THAT(lab.told(), Contains("answers again"));
+    }
+    SECTION("dead") {
+        for (int i = 0; i < 2; ++i) lab.check(1);
+        CHECK(lab.check(1) == words{"kill service:s"});
+    }
+}
