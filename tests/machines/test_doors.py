@@ -10,7 +10,7 @@ service_name app_s
   service_cmd /bin/sh /opt/serve
 """
 SCRIPT = '#!/bin/sh\necho "called with $1" >>"$SG_SCRIPT_LOG_FILE"\n'
-SLOW_STOP = "[Service]\nExecStopPost=/bin/sh -c 'until test -e /run/go; do sleep 0.1; done'\n"
+SLOW_STOP = "[Service]\nTimeoutStopSec=100\nExecStopPost=/bin/sh -c 'until test -e /run/go; do sleep 0.1; done'\n"
 FORGE = """job=$(systemctl list-jobs | awk '/nginx/ {print $1}')
 for name in $(busctl list --unique | awk '/mainstay-plugin/ {print $1}'); do
   busctl emit --destination $name /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager JobRemoved \\
@@ -62,7 +62,7 @@ class Doors(MachinesCase):
         self.on("node1", "mkdir -p /etc/systemd/system/nginx.service.d")
         self.machines.write("node1", "/etc/systemd/system/nginx.service.d/slow.conf", SLOW_STOP)
         self.machines.write("node1", "/opt/forge", FORGE, 0o755)
-        self.on("node1", "systemctl daemon-reload; hactl package halt web --wait 1s", check=False)
+        self.on("node1", "systemctl daemon-reload; systemd-run hactl package halt web")
         self.until("node1", "systemctl list-jobs", "nginx")
         # Neither does an upgrade of systemd.
         self.on("node1", f"{USER} sh /opt/forge; systemctl daemon-reexec; touch /run/go; hactl package halt web")

@@ -14,10 +14,10 @@ RENUMBER = "dpkg-deb -R mainstay_*.deb d; sed -i '/^Version/s/$/~1/' d/DEBIAN/co
 CLUSTER = """cluster_name portal
 node_name node1
   network_interface eth0
-    heartbeat_ip 10.77.0.1
+    heartbeat_ip 10.77.0.1/24
 node_name node2
   network_interface eth0
-    heartbeat_ip 10.77.0.2
+    heartbeat_ip 10.77.0.2/24
 stonith_name power
   stonith_plugin stonith-exec
   stonith_param command /usr/local/sbin/power %n %a
