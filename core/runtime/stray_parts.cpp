@@ -37,6 +37,13 @@ std::string number_of(const std::string& name) {
     return std::to_string(major(info.st_rdev)) + ':' + std::to_string(minor(info.st_rdev));
 }
 
+// Those that come before its resources: they may bring a unit.
+bool has_scripts(const configuration& config, const std::string& package) {
+    return std::any_of(config.packages.begin(), config.packages.end(), [&package](const auto& item) {
+        return item.name == package && !item.external_pre_scripts.empty();
+    });
+}
+
 }  // namespace
 
 std::map<std::string, std::string> stray_parts(const configuration& config, const std::set<std::string>& begun) {
@@ -64,9 +71,13 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
     std::map<std::string, std::vector<named_program>> by_package;
     for (auto& item : programs_of(config)) {
         bool here = std::find(item.nodes.begin(), item.nodes.end(), node) != item.nodes.end();
-        // A unit that is enabled at boot does not keep its package from starting.
         bool runs = item.required || item.keyword.starts_with("service_");
-        if (!here || !runs || item.path.starts_with(unit_prefix)) continue;
+        if (!here || !runs) continue;
+        if (item.path.starts_with(unit_prefix)) {
+            if (!has_scripts(config, item.package) && look_at_program(item.path).what != program_seen::kind::good)
+                found[item.package] = item.path.substr(unit_prefix.size()) + " is missing or masked on " + node;
+            continue;
+        }
         item.alone = false;
         item.nodes = {node};
         by_package[item.package].push_back(std::move(item));

@@ -4,7 +4,9 @@
 #include <chrono>
 #include <optional>
 #include <string>
+#include <utility>
 
+#include "unit_family.hpp"
 #include "unit_manager.hpp"
 #include "unit_watch.hpp"
 
@@ -52,22 +54,36 @@ public:
         if (before.file == "enabled")
             host_.log(sdk::severity::warning, unit_ + " is started at boot as well: systemctl disable " + unit_);
         systemd.let_cluster_stop(unit_);
-        if (before.active == "active") return running(unit_ + " was already running");
+        for (const auto& part : parts_of(systemd, unit_)) systemd.let_cluster_stop(part);
+        restarts_ = restarts_when_well_ = 0;
         auto end = systemd.start(unit_, limit("start_timeout"));
-        if (end == "done") return running();
+        if (end == "done") return running(before.active == "active" ? unit_ + " was already running" : "");
         return {sdk::outcome::failed,
                 unit_ + " did not start: " + why(end) + "; journalctl -u " + unit_ + " says more"};
     }
 
     sdk::answer stop() {
         watch_.reset();
-        auto end = unit_manager().stop(unit_, limit("stop_timeout"));
-        if (end == "done") return {sdk::outcome::ok, {}};
-        return {sdk::outcome::failed, unit_ + " did not stop: " + why(end)};
+        unit_manager systemd;
+        for (const auto& unit : units_to_stop(systemd, unit_)) {
+            auto now = systemd.look_at(unit);
+            if (now.active == "inactive" && (unit != unit_ || now.load != "loaded") && !systemd.has_processes(unit))
+                continue;
+            auto end = systemd.stop(unit, limit("stop_timeout"));
+            if (end != "done") return {sdk::outcome::failed, unit + " did not stop: " + why(end)};
+            if (!end_leftovers(systemd, unit))
+                return {sdk::outcome::failed, "processes of " + unit + " survive SIGKILL"};
+        }
+        return {sdk::outcome::ok, {}};
     }
 
     sdk::answer status() {
-        auto now = unit_manager().look_at(unit_);
+        unit_manager systemd;
+        auto now = systemd.look_at(unit_);
+        if (keeps_failing(now))
+            return {sdk::outcome::failed, unit_ + " has ended, and systemd starts it again: journalctl -u " + unit_};
+        bool only_a_name = now.active == "active" && (now.detail == "exited" || unit_.ends_with(".target"));
+        if (auto dead = only_a_name ? dead_part(systemd) : ""; !dead.empty()) return {sdk::outcome::failed, dead};
         if (now.active == "active" || now.active == "reloading") return running();
         if (now.active.empty()) return {sdk::outcome::unknown, "systemd did not tell the state of " + unit_};
         if (now.active == "activating" || now.active == "deactivating")
@@ -77,6 +93,29 @@ public:
     }
 
 private:
+    // With Restart= a unit that can't run any more may never be `failed`.
+    bool keeps_failing(const mainstay::systemd_unit::unit_state& now) {
+        auto before = std::exchange(restarts_, now.restarts);
+        bool again = before && now.restarts > *before;
+        if (!before || (now.active == "active" && !again)) restarts_when_well_ = now.restarts;
+        bool often = now.restarts > restarts_when_well_ + 1;
+        return now.detail.starts_with("auto-restart") ||
+               (often && (now.active == "active" || now.active == "activating"));
+    }
+
+    // A single part that is inactive may have done its work.
+    [[nodiscard]] std::string dead_part(unit_manager& systemd) const {
+        auto parts = parts_of(systemd, unit_);
+        bool any = parts.empty();
+        for (const auto& part : parts) {
+            auto now = systemd.look_at(part);
+            if (now.active == "failed" || now.detail.starts_with("auto-restart"))
+                return "its part " + part + " has failed";
+            any = any || now.active != "inactive";
+        }
+        return any ? "" : "its part " + parts.front() + " is inactive";
+    }
+
     // A unit that was seen running is watched from then on.
     sdk::answer running(std::string text = {}) {
         if (!watch_ || watch_->is_over()) watch_.emplace(unit_, host_);
@@ -96,6 +135,8 @@ private:
     sdk::values params_;
     sdk::host host_;
     std::string unit_;
+    std::optional<unsigned> restarts_;  // at the last status
+    unsigned restarts_when_well_ = 0;
     std::optional<mainstay::systemd_unit::unit_watch> watch_;
 };
 

@@ -159,9 +159,49 @@ std::string unit_manager::path_of(const std::string& unit) {
 unit_state unit_manager::look_at(const std::string& unit) {
     return over_upgrades([&]() -> unit_state {
         auto path = path_of(unit);
-        return {property(path, any, "LoadState"), property(path, any, "ActiveState"),
-                property(path, "org.freedesktop.systemd1.Service", "Result"), property(path, any, "UnitFileState")};
+        unsigned restarts = 0;
+        (void)sd_bus_get_property_trivial(bus_.get(), service, path.c_str(), "org.freedesktop.systemd1.Service",
+                                          "NRestarts", nullptr, 'u', &restarts);
+        return {property(path, any, "LoadState"),
+                property(path, any, "ActiveState"),
+                property(path, "org.freedesktop.systemd1.Service", "Result"),
+                property(path, any, "UnitFileState"),
+                property(path, any, "SubState"),
+                restarts};
     });
+}
+
+std::vector<std::string> unit_manager::related(const std::string& unit, std::initializer_list<const char*> lists) {
+    return over_upgrades([&] {
+        std::vector<std::string> names;
+        auto path = path_of(unit);
+        for (const char* list : lists) {
+            sd_bus_message* raw = nullptr;
+            check(sd_bus_get_property(bus_.get(), service, path.c_str(), any, list, nullptr, &raw, "as"), unit);
+            const message answer(raw, sd_bus_message_unref);
+            check(sd_bus_message_enter_container(raw, 'a', "s"), unit);
+            for (const char* name = nullptr; sd_bus_message_read(raw, "s", &name) > 0;) names.emplace_back(name);
+        }
+        return names;
+    });
+}
+
+bool unit_manager::has_processes(const std::string& unit) {
+    return over_upgrades([&] {
+        sd_bus_message* raw = nullptr;
+        int code = sd_bus_call_method(bus_.get(), service, root, manager, "GetUnitProcesses", nullptr, &raw, "s",
+                                      unit.c_str());
+        const message answer(raw, sd_bus_message_unref);
+        if (code == -ENOENT) return false;  // systemd forgets a stopped unit once it is empty
+        check(code, unit);
+        check(sd_bus_message_enter_container(raw, 'a', "(sus)"), unit);
+        return sd_bus_message_at_end(raw, 0) == 0;
+    });
+}
+
+void unit_manager::kill(const std::string& unit, int signal) {
+    (void)sd_bus_call_method(bus_.get(), service, root, manager, "KillUnit", nullptr, nullptr, "ssi", unit.c_str(),
+                             "all", signal);
 }
 
 // In the middle of a restart a unit is inactive too, but it has a job.

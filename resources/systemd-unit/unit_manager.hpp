@@ -6,14 +6,17 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace mainstay::systemd_unit {
 
 struct unit_state {
-    std::string load;    // loaded, not-found, masked
-    std::string active;  // active, activating, deactivating, inactive, failed, reloading
-    std::string result;  // why it has failed: exit-code, timeout, ...
-    std::string file;    // enabled, disabled, static
+    std::string load;       // loaded, not-found, masked
+    std::string active;     // active, activating, deactivating, inactive, failed, reloading
+    std::string result;     // why it has failed: exit-code, timeout, ...
+    std::string file;       // enabled, disabled, static
+    std::string detail;     // running, exited, auto-restart
+    unsigned restarts = 0;  // by its own Restart=
 };
 
 // Errors are exceptions with a sentence; the plugin boundary makes an answer of them.
@@ -22,6 +25,10 @@ public:
     unit_manager();
 
     [[nodiscard]] unit_state look_at(const std::string& unit);
+    // The units in these lists of its properties: "Wants", "ConsistsOf".
+    [[nodiscard]] std::vector<std::string> related(const std::string& unit, std::initializer_list<const char*> lists);
+    [[nodiscard]] bool has_processes(const std::string& unit);
+    void kill(const std::string& unit, int signal);
     // When the machine shuts down systemd leaves it alone until the cluster has halted its packages, in their order.
     // Until the next boot.
     void let_cluster_stop(const std::string& unit);

@@ -11,6 +11,11 @@ resource_name postgres
   resource_param unit postgresql@15-main
 """
 QUERY = "env -C / runuser -u postgres -- psql -Atc 'select 6 * 7'"
+UNITS = {
+    "app": "[Unit]\nAfter=multi-user.target\nWants=side.service\n[Service]\nKillMode=process\nRestart=always\n"
+           "RestartSec=3\nExecStart=/bin/sh -ec 'test ! -e /run/broken; sleep 1001 & exec sleep 1002'\n",
+    "side": "[Unit]\nPartOf=app.service\n[Service]\nExecStart=/bin/sleep 1003\n",
+}
 
 
 class SystemdUnit(MachinesCase):
@@ -52,3 +57,40 @@ class SystemdUnit(MachinesCase):
         self.assertIn("systemd reports that nginx.service has ended",
                       self.on("node1", "cat /var/log/mainstay/mainstayd.log"))
         self.until("node2", "curl -sf -m 1 10.77.0.100", "nginx")
+
+    def form_with(self, unit):
+        self.form_as_the_readme_says()
+        for node in self.machines.names:
+            for name, text in UNITS.items():
+                self.machines.write(node, f"/etc/systemd/system/{name}.service", text)
+        text = DB.replace("postgresql@15-main", unit) + "resource_check_interval 1\n"
+        self.machines.write("node1", "/root/db.conf", text)
+        self.on("node1", "hactl package add db.conf")
+
+    def test_nothing_of_a_unit_stays_behind(self):
+        self.form_with("app")
+        self.until("node1", "pgrep -cx sleep", "3")
+        self.on("node1", "hactl package move db node2")
+        self.refused("node1", "pgrep -x sleep")
+        self.on("node1", "systemctl mask nginx; hactl package move web node2")
+        self.on("node1", "systemctl reload mainstay")  # it looks soon after its start, then once a minute
+        self.until("node2", "hactl status", "masked")
+
+    def test_a_crash_loop_fails_over(self):
+        self.form_with("app")
+        self.on("node1", "touch /run/broken; systemctl kill app")
+        self.runs_on("node2", "db")
+
+    def test_a_late_unit_does_not_break_the_shutdown(self):
+        self.form_with("app")
+        self.on("node1", "systemctl poweroff", check=False)
+        self.runs_on("node2", "db")
+        self.runs_on("node2")
+        self.assertNotRegex(self.on("node2", "hactl history"), "halt_exit|is gone|fence")
+
+    def test_a_unit_that_only_has_parts(self):
+        self.form_with("postgresql")
+        self.on("node1", "hactl package move db node2")
+        self.refused("node1", QUERY)
+        self.on("node2", "systemctl kill -s KILL postgresql@15-main")
+        self.until("node1", QUERY, "42")
