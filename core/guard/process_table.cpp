@@ -60,6 +60,21 @@ bool is_of_somebody_else(std::string_view group, std::string_view own) {
     return !has("/mainstay") && (has(".service") || (has("/session-") && !has("/session-c")));
 }
 
+// The user of a service can give his processes the marks of another package, but he can't leave the control group of
+// his own. `group` is "GUARD-PACKAGE", and either name may hold a hyphen.
+void drop_foreign_marks(std::string_view group, process_info& process) {
+    bool mark_fits = false;
+    bool its_brand_fits = false;
+    for (auto at = group.find('-'); at != std::string_view::npos; at = group.find('-', at + 1)) {
+        auto own = package_mark(group.substr(0, at), group.substr(at + 1));
+        mark_fits = mark_fits || process.mark.starts_with(own);
+        its_brand_fits = its_brand_fits || brand_fits(process.brand, brand_of(own));
+    }
+    if (!mark_fits) process.mark.clear();
+    if (!its_brand_fits) process.brand = 0;
+    process.call.clear();
+}
+
 }  // namespace
 
 void read_marks(std::string_view environment, process_info& out) {
@@ -185,8 +200,6 @@ bool process_table::read_environments(const std::vector<process_info*>& processe
     for (std::size_t i = 0; i < processes.size(); ++i) {
         if (is_our_trouble((*found)[i].error)) return false;
         read_marks((*found)[i].text, *processes[i]);
-        // Another mark is another one's, whatever brand it has inherited.
-        if (!processes[i]->mark.empty()) processes[i]->brand = 0;
     }
     return true;
 }
@@ -200,8 +213,8 @@ std::optional<std::vector<process_info>> process_table::look() {
         if (!process.zombie && process.parent != kernel_threads)
             process.brand = read_brand(read_short(path_of(proc_, process.pid, "limits"), blind));
     };
+    auto own_groups = read_short(path_of(proc_, root_, "cgroup"), blind);
     if (took_over_) {
-        auto own_groups = read_short(path_of(proc_, root_, "cgroup"), blind);
         for (auto& process : *all) {
             read_its_brand(process);
             auto groups = process.brand == 0 ? "" : read_short(path_of(proc_, process.pid, "cgroup"), blind);
@@ -210,6 +223,18 @@ std::optional<std::vector<process_info>> process_table::look() {
     }
     for (auto* process : own) read_its_brand(*process);
     if (blind || !read_environments(own)) return std::nullopt;
+    std::string of_packages(unified_group(own_groups));
+    of_packages += of_packages.ends_with('/') ? "mainstay-" : "/mainstay-";
+    for (auto& process : *all) {
+        if (process.mark.empty() && process.brand == 0) continue;
+        auto groups = read_short(path_of(proc_, process.pid, "cgroup"), blind);
+        auto group = unified_group(groups);
+        // Only root makes groups further down, and nobody lists their members.
+        if (group.starts_with(of_packages) && group.find('/', of_packages.size()) == std::string_view::npos)
+            drop_foreign_marks(group.substr(of_packages.size()), process);
+        // Another mark is another one's, whatever brand it has inherited.
+        if (!process.mark.empty()) process.brand = 0;
+    }
     return all;
 }
 

@@ -69,6 +69,15 @@ std::string interpreter_of(const std::string& path) {
 
 std::vector<std::string> files_of_line(const std::string& line) {
     auto files = files_run_by(line);
+    // The directories of a PATH= in the line are among `more`.
+    auto folders = files.more;
+    folders.insert(folders.end(), {"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"});
+    for (const auto& name : files.names)
+        for (const auto& folder : folders) {
+            auto path = fs::path(folder) / name;
+            if (struct stat info{}; ::lstat(path.c_str(), &info) == 0 && !S_ISDIR(info.st_mode))
+                files.more.push_back(path);
+        }
     files.more.insert(files.more.begin(), {files.program, files.script});
     return std::move(files.more);
 }
@@ -89,9 +98,10 @@ std::string other_writer(const std::string& path) {
 }
 
 std::string against_running(const std::vector<std::string>& argv) {
-    auto files = files_of_line(argv.size() > 2 && argv[0] == "/bin/sh" && argv[1] == "-c" ? argv[2] : "");
+    bool by_shell = argv.size() > 2 && argv[0] == "/bin/sh" && argv[1] == "-c";
+    bool by_env = argv.size() > 1 && argv[0] == "/usr/bin/env";
+    auto files = files_of_line(by_shell ? argv[2] : by_env ? argv[1] : "");
     if (!argv.empty()) files.push_back(argv[0]);
-    if (argv.size() > 1 && argv[0] == "/usr/bin/env") files.push_back(argv[1]);
     for (auto& file : files)
         if (auto who = other_writer(file); !who.empty())
             return file.append(" is not run as root, because ").append(who).append(" may change it");

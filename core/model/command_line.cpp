@@ -17,6 +17,11 @@ constexpr auto nowhere = std::string::npos;
 // `list` begins and ends with a blank.
 bool is_among(std::string_view list, const std::string& word) { return list.find(' ' + word + ' ') != nowhere; }
 
+// Also as --name=VALUE, or -xVALUE.
+bool has_option(std::string_view list, const std::string& word) {
+    return is_among(list, word.substr(0, word.find('='))) || is_among(list, word.substr(0, 2));
+}
+
 // Cuts a line into its simple commands, and those into words without quotes.
 class line_cutter {
 public:
@@ -69,7 +74,8 @@ private:
 struct wrapper {
     std::string_view names;
     std::string_view options_with_value;
-    std::size_t operands = 0;  // between the options and the command
+    std::size_t operands = 0;         // between the options and the command
+    std::string_view changes_user{};  // options
 };
 constexpr std::array wrappers{
     wrapper{" ! { if then elif else while until do command nohup setsid busybox prlimit unshare ", ""},
@@ -79,6 +85,8 @@ constexpr std::array wrappers{
     wrapper{" stdbuf time ", " -i -o -e -f "},
     wrapper{" numactl ", " -N -C -m -i -p "},
     wrapper{" systemd-cat ", " -t -p "},
+    wrapper{" setpriv ", " --regid --groups --inh-caps --ambient-caps --bounding-set --pdeathsig ", 0, " --reuid "},
+    wrapper{" sudo ", " -g ", 0, " -u -iu -Eu -Hu -nu --user "},
     wrapper{" chrt taskset ", "", 1},
     wrapper{" timeout ", " -s -k --signal --kill-after ", 1},
     wrapper{" flock ", " -w -E --timeout --wait ", 1},
@@ -109,7 +117,8 @@ private:
         if (words.empty()) return;
         auto name = plain_name(words.front());
         auto arguments = words.subspan(1);
-        if (words.front().find('/') != nowhere) add(words.front(), first ? &found.program : nullptr);
+        add_program(words.front(), first ? &found.program : nullptr);
+        if (name == "start-stop-daemon") started_daemon(arguments);
         if (name == "cd" && !arguments.empty()) directory_ = absolute(arguments.back()) + '/';
         if (name == "eval" && !arguments.empty()) line(arguments.front());
         if (is_among(shells, name) || is_among(interpreters, name))
@@ -123,6 +132,7 @@ private:
             auto known = std::find_if(wrappers.begin(), wrappers.end(),
                                       [&word](const auto& item) { return is_among(item.names, plain_name(word)); });
             if (word.starts_with('-') && words.size() > 1) {
+                if (has_option(open.changes_user, word)) return {};
                 if (word == "-S" || (word == "-c" && open.names == " flock ")) return line(words[1]), rest_of_command();
                 if (word == "-C" && open.names == " env ") directory_ = absolute(words[1]) + '/';
                 if (is_among(open.options_with_value, word)) words = words.subspan(1);
@@ -132,12 +142,19 @@ private:
                 assignment(word);
             } else if (known != wrappers.end()) {
                 open = *known;
-                if (word.find('/') != nowhere) add(word);
+                add_program(word);
             } else if (word != "export") {
                 break;
             }
         }
         return words;
+    }
+
+    void started_daemon(rest_of_command words) {
+        for (const auto& word : words)
+            if (has_option(" -c --chuid -K --stop -T --status ", word)) return;
+        for (std::size_t i = 1; i < words.size(); ++i)
+            if (is_among(" -x --exec -a --startas ", words[i - 1])) add(words[i]);
     }
 
     void assignment(const std::string& word) {
@@ -165,6 +182,10 @@ private:
 
     [[nodiscard]] std::string absolute(const std::string& word) const {
         return word.find_first_of("/$~") == 0 ? word : directory_ + word.substr(word.starts_with("./") ? 2 : 0);
+    }
+
+    void add_program(const std::string& word, std::string* own_place = nullptr) {
+        word.find('/') == nowhere ? found.names.push_back(word) : add(word, own_place);
     }
 
     void add_list(const std::string& paths) {

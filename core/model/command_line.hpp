@@ -12,6 +12,7 @@ struct files_run {
     std::string script;   // if that program is a shell or another interpreter; or empty
     // Programs and scripts of the other commands, and the places that code is loaded from (PATH=, /opt/app/$NAME).
     std::vector<std::string> more;
+    std::vector<std::string> names;  // of programs that are looked up in PATH
 };
 
 // The arguments of any other program are its own affair. So what `runuser` starts is not named.

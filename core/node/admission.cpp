@@ -22,6 +22,9 @@ struct cutter {
         // What scripts and plugins say is shown on terminals.
         std::replace_if(
             text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; }, ' ');
+        // U+0080 to U+009F are controls too.
+        for (std::size_t i = 1; i < text.size(); ++i)
+            if (text[i - 1] == '\xc2' && static_cast<unsigned char>(text[i]) < 0xa0) text[i - 1] = text[i] = ' ';
         cut_to_size(text);
     }
     template <class A, class B>

@@ -45,7 +45,8 @@ std::string node::has_old_configuration() const {
     return other +
            " has the key of this cluster, and the configuration here does not know it. Nodes were added while " +
            name_ + " was off: copy cluster.conf from " + other +
-           " and restart the service here. Or it was taken out: stop the service on " + other;
+           " and restart the service here. Or it was taken out: stop the service on " + other +
+           ", or use a new key here";
 }
 
 // An alarm of the cluster, which hears of it when this node is back: until then its own journal and status tell.

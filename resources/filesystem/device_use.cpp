@@ -72,6 +72,16 @@ std::string users_of(const std::string& device) {
     return "mounted on " + there + " by " + kit::list_of(others);
 }
 
+std::vector<kit::process> users_with_copies(const std::string& device) {
+    if (!places_in("/proc/self/mountinfo", device).empty()) return {};
+    auto list = kit::processes_that([&device](const std::string& process) {
+        return kit::link_target(process + "/ns/user") != kit::link_target("/proc/self/ns/user") &&
+               !places_in(process + "/mountinfo", device).empty();
+    });
+    std::erase_if(list, [](const auto& item) { return item.of_root; });
+    return list;
+}
+
 bool has_other_subvolumes(const std::string& device) {
     auto list = mounts_in("/proc/self/mountinfo");
     return std::any_of(list.begin(), list.end(), [&device](const auto& item) {

@@ -4,6 +4,9 @@
 #pragma once
 
 #include <string>
+#include <vector>
+
+#include "common/processes.hpp"
 
 namespace mainstay::filesystem {
 
@@ -15,6 +18,9 @@ namespace mainstay::filesystem {
 
 // By whom, as far as mounts tell: "mounted on /export", "mounted on /data by cat (pid 4711)".
 [[nodiscard]] std::string users_of(const std::string& device);
+
+// Any user can keep a copy of all mounts (unshare -Urm). These are such processes, once the disk is unmounted here.
+[[nodiscard]] std::vector<kit::process> users_with_copies(const std::string& device);
 
 // Subvolumes of one btrfs are mounted side by side, and each may be unmounted alone.
 [[nodiscard]] bool has_other_subvolumes(const std::string& device);

@@ -64,7 +64,7 @@ public:
                            "run_script_timeout alone"}};
 
     explicit filesystem(const sdk::setup& setup)
-        : params_(setup.params), directory_(params_.text("directory")), type_(params_.text("type")) {
+        : params_(setup.params), host_(setup.host), directory_(params_.text("directory")), type_(params_.text("type")) {
         source_ = params_.text("device");
         if (auto server = params_.text("server"); !server.empty()) source_ = server + ":" + source_;
         if (directory_.front() != '/') throw sdk::refused("directory '" + directory_ + "' is no absolute path");
@@ -114,9 +114,11 @@ public:
         auto retries = params_.integer("umount_retries");
         for (std::int64_t tried = 0;; ++tried) {
             auto now = mounted();
+            bool elsewhere = !now && last_seen_;
+            if (elsewhere) now = fs::moved(*last_seen_);
             if (!now) return released(sdk::outcome::ok, {});
             // Where a start found it in its way: that is nobody's to take away, nor whoever works there to end.
-            if (is_ours(*now) == fs::same_source::no)
+            if (!elsewhere && is_ours(*now) == fs::same_source::no)
                 return released(sdk::outcome::not_running,
                                 now->source + " is mounted on " + directory_ + ", and stays");
             auto wrong = unmount(now->directory);
@@ -125,7 +127,7 @@ public:
             if (tried >= retries)
                 return {sdk::outcome::failed,
                         "umount of " + directory_ + ": " + wrong + kept_busy_by(busy) + inside_of(now->directory)};
-            kit::end_processes([&now] { return fs::holders_of(now->directory); }, 1s);
+            end_holders([&now] { return fs::holders_of(now->directory); });
         }
     }
 
@@ -134,6 +136,8 @@ public:
         if (!now) return {sdk::outcome::not_running, directory_ + " is no mount point"};
         if (is_ours(*now) != fs::same_source::yes && now->type != type_)
             return {sdk::outcome::not_running, now->source + " is mounted on " + directory_};
+        bool knows = last_seen_ || fs::has_mount_helper(type_) || is_ours(*now) != fs::same_source::yes;
+        if (!knows && !fs::mover_of(now->directory).empty()) last_seen_ = now;
         if (now->read_only && !may_be_read_only())
             return {sdk::outcome::not_running,
                     directory_ + " can only be read any more: the kernel does that when the disk fails (dmesg)"};
@@ -149,11 +153,12 @@ private:
         for (std::int64_t tried = 0;; ++tried) {
             if (auto busy = fs::hidden_by_mount(point.path); !busy.empty()) {
                 if (tried >= retries) return {sdk::outcome::failed, directory_ + " is in use" + kept_busy_by(busy)};
-                kit::end_processes([&point] { return fs::hidden_by_mount(point.path); }, 1s);
+                end_holders([&point] { return fs::hidden_by_mount(point.path); });
                 continue;
             }
             auto end = run("mount", params_.text("mount_options"), {"-t", type_}, target, params_.duration("timeout"));
             if (end.exited_with(0)) {
+                if (!point.mover.empty()) last_seen_ = fs::mounted_at(kit::link_target(fs::fixed_name(point.held)));
                 started_ = true;
                 return {sdk::outcome::ok, {}};
             }
@@ -161,6 +166,13 @@ private:
             bool again = tried < retries && !busy.empty();
             if (!again) return {sdk::outcome::failed, "mount of " + source_ + ": " + end.text() + kept_busy_by(busy)};
         }
+    }
+
+    void end_holders(const std::function<std::vector<kit::process>()>& find) const {
+        auto list = find();
+        if (list.empty()) return;
+        host_.log(sdk::severity::warning, "ends what keeps " + directory_ + " busy: " + kit::list_of(list));
+        kit::end_processes(find, 1s);
     }
 
     // Why it has failed, or an empty text.
@@ -173,10 +185,12 @@ private:
     // Who may write an image can put a set-user-id shell into it. Who may replace the source of a bind mount can name
     // any directory.
     [[nodiscard]] std::string against_source() const {
-        if (!source_.starts_with('/') || source_.starts_with("/dev/")) return {};
+        if (!source_.starts_with('/') || (source_.starts_with("/dev/") && !source_.starts_with("/dev/shm/"))) return {};
         std::error_code none;
         bool folder = std::filesystem::is_directory(source_, none);
-        auto who = folder ? fs::mover_of(source_) : mainstay::guard::other_writer(source_);
+        auto place = fs::find_mount_point(source_);
+        if (folder && !place) return place.error().message;
+        auto who = place ? place->mover : mainstay::guard::other_writer(source_);
         return who.empty() ? who : source_ + " is not mounted, because " + who + " may replace it (namei -l shows how)";
     }
 
@@ -203,9 +217,11 @@ private:
             if (std::chrono::steady_clock::now() >= until)
                 return {sdk::outcome::failed, source_ + " is not mounted on " + directory_ +
                                                   " any more, and still in use on this node: " + fs::users_of(device)};
+            end_holders([&device] { return fs::users_with_copies(device); });
             std::this_thread::sleep_for(50ms);
         }
         started_ = false;
+        last_seen_.reset();
         return {outcome, std::move(text)};
     }
 
@@ -270,11 +286,13 @@ private:
     }
 
     sdk::values params_;
+    sdk::host host_;
     std::string directory_;
     std::string type_;
     std::string source_;
-    bool checked_ = false;  // by prepare(), for the start that comes next
-    bool started_ = false;  // and not stopped since
+    std::optional<fs::mount_entry> last_seen_;  // only where a user may rename a directory above
+    bool checked_ = false;                      // by prepare(), for the start that comes next
+    bool started_ = false;                      // and not stopped since
 };
 
 }  // namespace

@@ -109,7 +109,7 @@ std::vector<mount_entry> mounts_in(const std::string& mountinfo) {
         auto options = dash + 3 < list.size() ? ',' + list[dash + 3] + ',' : std::string();
         bool read_only =
             options.find(",ro,") != std::string::npos || options.find(",emergency_ro,") != std::string::npos;
-        found.push_back({plain(list[dash + 2]), list[dash + 1], plain(list[4]), plain(list[3]), read_only});
+        found.push_back({plain(list[dash + 2]), list[dash + 1], plain(list[4]), plain(list[3]), read_only, list[0]});
     }
     return found;
 }
@@ -119,6 +119,14 @@ std::optional<mount_entry> mounted_at(const std::string& directory) {
     for (auto& item : mounts_in("/proc/self/mountinfo"))
         if (item.directory == directory) found = std::move(item);
     return found;
+}
+
+std::optional<mount_entry> moved(const mount_entry& was) {
+    auto name = was.directory.substr(was.directory.rfind('/'));  // a mount point itself can't be renamed
+    for (auto& item : mounts_in("/proc/self/mountinfo"))
+        if (item.id == was.id && item.source == was.source && item.root == was.root && item.directory.ends_with(name))
+            return std::move(item);
+    return std::nullopt;
 }
 
 std::string mounted_below(const std::string& directory) {

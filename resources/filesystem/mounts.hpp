@@ -13,6 +13,7 @@ struct mount_entry {
     std::string directory;
     std::string root;        // which part of the file system is there: / or a directory or subvolume of it
     bool read_only = false;  // the whole file system, as the kernel turns it after an I/O error
+    std::string id;          // stays when a directory above is renamed; is used again after the unmount
 };
 
 // As /proc/PID/mountinfo has them, in the order in which they were mounted.
@@ -27,6 +28,9 @@ enum class same_source { yes, no, unknown };
 
 // The topmost mount at exactly this directory; nothing when it is no mount point.
 [[nodiscard]] std::optional<mount_entry> mounted_at(const std::string& directory);
+
+// Where this mount is now, if a directory above it was renamed.
+[[nodiscard]] std::optional<mount_entry> moved(const mount_entry& was);
 
 // What is mounted inside of this directory, with blanks between; empty = nothing.
 [[nodiscard]] std::string mounted_below(const std::string& directory);

@@ -31,6 +31,7 @@ class Doors(MachinesCase):
         self.a_log_in_a_sticky_directory_leads_nowhere()
         self.on("node1", f"cp /opt/good /opt/script; {USER} ln -s /etc/made /srv/app/app.log")
         self.on("node1", "hactl package add app.conf; test ! -e /etc/made")
+        self.a_forged_mark_counts_for_nothing()
         self.a_copied_brand_counts_for_nothing()
         # The owner changes after the check.
         self.on("node1", "chown postgres /opt/script; echo 'touch /etc/made' >>/opt/script")
@@ -47,6 +48,7 @@ class Doors(MachinesCase):
         for made in ("install -g postgres -m 775 /opt/good /opt/script",
                      "ln -s /opt/good /srv/app/now; ln -s /srv/app/now /opt/script",
                      "cp /bin/sh /srv/app/sh; echo '#!/srv/app/sh' >/opt/script; chmod 755 /opt/script",
+                     "ln -s /srv/app/sh /usr/local/bin/his; echo '#!/bin/env his' >/opt/script; chmod 755 /opt/script",
                      "cp /opt/good /opt/script; chown postgres /opt/serve"):
             self.assertIn("runs as root, and", self.refused("node1", f"{made}; hactl package add app.conf"))
             self.on("node1", "rm /opt/script; chown root /opt/serve")
@@ -74,3 +76,10 @@ class Doors(MachinesCase):
                                                        "script_log_file /var/log/postgresql/package.log\n")
         self.on("node1", "hactl package add log.conf")
         self.assertEqual(self.on("node1", "cat /run/told"), "/dev/stderr\n")
+
+    def a_forged_mark_counts_for_nothing(self):
+        self.machines.write("node1", "/root/liar.conf", "package_name liar\nnode_name node1\nservice_name liar_s\n"
+                            "service_cmd /bin/env MAINSTAY_PROCESS=${MAINSTAY_PROCESS%%/*}/log/1 sleep 3000\n")
+        self.on("node1", "hactl package add liar.conf; hactl package halt log; pgrep -xf 'sleep 3000'")
+        self.on("node1", "hactl package halt liar")
+        self.refused("node1", "pgrep -xf 'sleep 3000'")

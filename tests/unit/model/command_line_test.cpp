@@ -19,6 +19,9 @@ TEST_CASE("a program is found wherever it stands in the line") {
                              "/bin/true&&/srv/p",
                              "/bin/cat x | '/srv'/p",
                              "(/srv/p)",
+                             "setpriv --no-new-privs /srv/p",
+                             "sudo /srv/p",
+                             "start-stop-daemon -S --exec /srv/p",
                              "/srv/p>/dev/null",
                              "2>&1 >/x /srv/p",
                              "/usr/bin/env -i A='b c' /srv/p",
@@ -47,9 +50,11 @@ TEST_CASE("a program is found wherever it stands in the line") {
 }
 
 TEST_CASE("arguments, and what another user runs, are no programs of root") {
-    for (const char* line : {"runuser -u app -- /srv/p", "su app -c '/bin/x; /srv/p'", "nice x -D /srv/p",
-                             "/bin/sh /opt/x /srv/p", "flock /srv/p /bin/x", "HOME=/srv/p /bin/x", "/bin/x >>/srv/p",
-                             "python3 -m http.server -d /srv/p", "/bin/x '$(/srv/p)'", "", "$(", "`", "'", "\\"}) {
+    for (const char* line :
+         {"runuser -u app -- /srv/p", "su app -c '/bin/x; /srv/p'", "nice x -D /srv/p",
+          "setpriv --regid a --reuid=a /srv/p", "sudo -u a /srv/p", "start-stop-daemon -S -x /srv/p -c a",
+          "/bin/sh /opt/x /srv/p", "flock /srv/p /bin/x", "HOME=/srv/p /bin/x", "/bin/x >>/srv/p",
+          "python3 -m http.server -d /srv/p", "/bin/x '$(/srv/p)'", "", "$(", "`", "'", "\\"}) {
         CAPTURE(line);
         CHECK_FALSE(line_runs(line, "/srv/p"));
     }

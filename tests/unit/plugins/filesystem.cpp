@@ -319,3 +319,32 @@ TEST_CASE(
         CHECK(host.call(what).outcome == outcome::ok);
     }
 }
+
+TEST_CASE("filesystem: a mount is found after a user has renamed a directory above it") {
+    const test::scratch dir;
+    test::shell("cd " + dir.path() + "; install -d -o 4711 his his/x his/x/data");
+    test::host_process host(mounting("tmpfs", dir / "his/x/data", "tmpfs"), nullptr, own_mounts);
+    REQUIRE(host.call(verb::start).outcome == outcome::ok);
+    test::shell("cd " + dir.path() + "; mv his/x his/y");
+    CHECK(host.call(verb::stop).outcome == outcome::ok);
+    CHECK_THAT(test::read_file("/proc/" + std::to_string(host.process().pid()) + "/mounts"), !Contains(dir.path()));
+}
+
+TEST_CASE("filesystem: root's link into a user's directory is no source of a bind mount") {
+    const test::scratch dir;
+    test::shell("cd " + dir.path() + "; install -d -o 4711 his his/x; mkdir data; ln -s his/x link");
+    test::host_process host(mounting(dir / "link", dir / "data", "none", {{"mount_options", "-o bind"}}), nullptr,
+                            own_mounts);
+    CHECK_THAT(host.call(verb::start).text, Contains("uid 4711 may replace it"));
+}
+
+TEST_CASE("filesystem: a user's copy of the mount does not keep the disk") {
+    const test::scratch dir;
+    test::shell("cd " + dir.path() + "; mkdir data; truncate -s 8M image; mkfs.ext4 -q image");
+    test::host_process host(mounting(dir / "image", dir / "data", "ext4"), nullptr, own_mounts);
+    REQUIRE(host.call(verb::start).outcome == outcome::ok);
+    test::child user(beside(host, "exec setpriv --reuid 4711 unshare -Urm sleep 1000"));
+    REQUIRE(test::eventually(
+        [&] { return test::read_file("/proc/" + std::to_string(user.pid()) + "/comm") == "sleep\n"; }));
+    CHECK(host.call(verb::stop).text.empty());
+}
