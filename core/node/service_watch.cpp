@@ -150,8 +150,14 @@ service_watch::verdict service_watch::check(const terms& now, time_point at, eff
     if (now.probes.check_command.empty() || now.starting || !now.judged) {
         end_command(out);
         failed_ = 0;
+        unproven_ = unproven_ && !now.probes.check_command.empty();
         take_back_warning("is not checked now");
         return verdict::nothing;
+    }
+    // At once, because the next daemon goes by this warning.
+    if (unproven_ && !command_ && due_ == never && standing_.text.find(never_passed) == std::string::npos) {
+        warn("service_in_doubt", never_passed);
+        due_ = at;
     }
     if (!command_) due_ = std::min(due_, at + now.probes.interval);
     if (at < due_) return verdict::nothing;
@@ -170,7 +176,7 @@ service_watch::verdict service_watch::check_ended(const process_exited& item, co
                  : at - asked_at_ > now.probes.timeout / 2 ? finding::slow
                                                            : finding::well;
     count(found);
-    if (found == finding::failed) return check_failed(how, now);
+    if (found == finding::failed || (found == finding::unknown && unproven_)) return check_failed(how, now);
     // One event for as long as the state lasts, whatever the command prints each time.
     auto warn_once = [this](const char* event, std::string text) {
         if (!flaps() && (standing_.event != event || standing_.text == flapping)) warn(event, std::move(text));
@@ -183,7 +189,7 @@ service_watch::verdict service_watch::check_ended(const process_exited& item, co
     if (found == finding::slow)
         warn_once("service_slow", "needs more than half of service_check_timeout (" +
                                       duration_text(now.probes.timeout) + ") to answer");
-    if (found == finding::well && !flaps()) take_back_warning("answers again");
+    if (found == finding::well && !flaps()) take_back_warning(unproven_ ? "has passed its check" : "answers again");
     unproven_ = false;
     failed_ = 0;
     return verdict::nothing;
@@ -200,7 +206,7 @@ bool service_watch::flaps() const { return changes_ >= changes_told && !unproven
 
 service_watch::verdict service_watch::check_failed(const std::string& how, const terms& now) {
     if (unproven_) {
-        if (!standing_.text.starts_with(never_passed))
+        if (standing_.text == never_passed || !standing_.text.starts_with(never_passed))
             warn("service_in_doubt",
                  never_passed + (", and is not ended for it. Mend that before its next start: " + how));
         return verdict::nothing;

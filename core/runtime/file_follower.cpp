@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include <ctime>
+#include <limits>
 #include <utility>
 
 #include "runtime/clock.hpp"
@@ -68,9 +69,9 @@ void file_follower::follow(const std::string& in_force) {
     if (busy_ || boot_now() < due_) return;
     due_ = never;
     auto found = std::make_shared<followed>();
-    auto work = [found, places = places_, in_force, since = changed_ns_] {
-        *found = follow_on_disk(places, in_force, since);
-    };
+    // After a failed attempt, a newer file is an edit of the old text.
+    auto since = trouble_.empty() ? changed_ns_ : std::numeric_limits<std::int64_t>::max();
+    auto work = [found, places = places_, in_force, since] { *found = follow_on_disk(places, in_force, since); };
     busy_ = beside_.run(std::move(work), [this, found] {
         constexpr duration next_try{5'000'000};
         busy_ = false;

@@ -62,7 +62,7 @@ class OneChange(MainstayCase):
         self.lab.wait("node3 has it", lambda: "log_level" in self.hactl("node3", "cluster", "check"))
         self.assertIn("may lack the newest", self.hactl("node3", "cluster", "apply", "--wait", "1s", code=1))
         self.lab.wait("its status says so", lambda: "not what is in force" in str(self.lab.status("node3")["hints"]))
-        self.lab.run("node3", "umount", PACKAGES)
+        self.lab.run("node3", "sh", "-c", f"umount {PACKAGES}; echo '# A note.' >>{PACKAGES}/mail.conf")
         self.hactl("node3", "cluster", "apply", "--exit-code")
 
     def an_add_is_finished_by_the_next(self):

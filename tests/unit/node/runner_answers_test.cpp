@@ -212,7 +212,9 @@ TEST_CASE("a check that is changed while the service runs ends nothing until it 
     auto changed = db_package();
     changed.services[0].probes.check_command = "/typo";
     lab.item.take_config(changed, {}, lab.out);
-    lab.pass(0);
+    CHECK(lab.pass(0) == words{"run check:s"});
+    CHECK_THAT(lab.told(), Contains("has not passed its check"));  // before any has ended: the daemon may end now
+    lab.ends("run check:s", 2);
     for (int i = 0; i < 5; ++i) CHECK(lab.check(2).empty());
     CHECK_THAT(lab.told(), Contains("has not passed its check"));
     for (int code : {0, 1, 1}) CHECK(lab.check(code).empty());
