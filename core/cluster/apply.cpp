@@ -232,6 +232,7 @@ void fold::on(const fence_request& body) {
 void fold::on(const fence_result& body) {
     for (auto& [target, fence] : state_.fences) {
         if (fence.request.id != body.id) continue;
+        if (fence.done && !fence.request.executor) return;  // it has broken a tie meanwhile
         if (fence.done) return refuse("that fence request has its result already");
         fence.done = true;
         fence.result = body;
@@ -550,7 +551,15 @@ void note_tie_fence(state& current, const consensus::voter_set& body) {
     off.result.device = proof.device;
     off.result.detail = proof.detail;
     off.requested = off.confirmed = body.when;
-    current.fences[proof.node] = std::move(off);
+    // An administrator has fenced the leader of two. The proof comes before the result, and shows the same time.
+    auto& asked = current.fences[proof.node];
+    if (asked.request.id != 0 && !asked.done && asked.request.boot == proof.boot) {
+        off.request.id = asked.request.id;
+        auto took = between(asked.requested, body.when);
+        if (took && current.off_times.request == asked.request.id)
+            current.off_times.longest = std::max(current.off_times.longest, *took);
+    }
+    asked = std::move(off);
 }
 
 void apply_voters(state& current, const consensus::voter_set& body, log_index index, applied& outcome) {

@@ -84,7 +84,8 @@ json welcome(const context& c, const configuration& config, const std::string& n
     for (const auto& package : config.packages)
         if (!package.may_run_on(name)) without += (without.empty() ? "" : ", ") + package.name;
     if (!without.empty()) notes += name + " is not in the node list of " + without + ": hactl edit PACKAGE adds it.\n";
-    if (auto bmc = bmc_of(config.cluster, name); !bmc.empty()) notes += "The BMC " + bmc + " switches " + name + ".\n";
+    if (auto bmc = bmc_of(config.cluster, name); !bmc.empty())
+        notes += "The BMC " + bmc + " is to switch " + name + ": hactl node fence " + name + " tries that.\n";
     return {{"cluster", config.cluster.name}, {"files", std::move(files)}, {"notes", notes}};
 }
 

@@ -153,6 +153,9 @@ std::string fencing_text(const json& status, const console& to, std::int64_t now
     if (state == "none") return to.paint("FENCING NONE", tone::bad);
     if (state == "failed") return to.paint("fencing FAILED", tone::bad);
     auto at = number_of(fencing, "verified_at");
+    auto nodes = member(status, "nodes").size();
+    if (auto untested = member(fencing, "untested").size(); state == "verified" && untested > 0)
+        return fmt::format("fencing verified for {} of {}", nodes - untested, nodes);
     if (state == "verified" && at) return "fencing verified " + age_text(now - *at) + " ago";
     return state == "answers" ? "fencing answers" : "fencing not tried yet";
 }
@@ -256,12 +259,15 @@ std::string freshness_note(const json& status) {
 std::string more_protection(const json& status, bool gaps) {
     const auto& nodes = member(status, "nodes");
     if (nodes.size() == 1) return "For more: a second node (hactl cluster invite)\n";
-    std::vector<std::string_view> missing;
+    std::vector<std::string> missing;
     if (gaps &&
         std::all_of(nodes.begin(), nodes.end(), [](const json& node) { return member(node, "links").size() == 1; }))
         missing.emplace_back("a second heartbeat link (hactl edit)");
     if (text_of(member(status, "fencing"), "state") == "answers")
         missing.emplace_back("a test of the fencing (hactl node fence NODE)");
+    auto untested = joined(member(member(status, "fencing"), "untested"), " and ");
+    if (text_of(member(status, "fencing"), "state") == "verified" && !untested.empty())
+        missing.push_back("a test of the fencing of " + untested + " (hactl node fence NODE)");
     if (gaps && std::any_of(nodes.begin(), nodes.end(), [](const json& node) {
             const auto& devices = member(node, "stonith");
             auto works = [](const json& device) { return text_of(device, "state") != "failed"; };

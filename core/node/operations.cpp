@@ -181,7 +181,8 @@ public:
         auto id = state_.find_node(asked.node);
         auto found = state_.nodes.find(id);
         if (found == state_.nodes.end()) return failed("node " + asked.node + " was removed");
-        if (found->second.status == cluster::node_status::fenced) return done("node " + asked.node + " is off");
+        if (found->second.status == cluster::node_status::fenced)
+            return done("node " + asked.node + " was switched off");
         if (!found->second.fence_asked_by.empty()) return {};
         auto fence = state_.fences.find(id);
         bool off = fence != state_.fences.end() && fence->second.done &&

@@ -3,6 +3,7 @@
 
 #include "cluster/configuration.hpp"
 #include "cluster/fail_fast.hpp"
+#include "cluster/lacking_programs.hpp"
 #include "cluster/tie_preference.hpp"
 #include "consensus/voters.hpp"
 #include "policy/forecaster.hpp"
@@ -183,6 +184,9 @@ void forecaster::work_ends(const pending& item) {
 // As it should, or as script_ends wants it.
 void forecaster::ends(const std::string& package, report as_it_should) {
     auto wanted = script_ends_.extract({package, as_it_should == report::running});
+    bool in_vain =
+        as_it_should == report::running && cluster::lacks_program(state_, package, state_.packages.at(package).owner);
+    if (wanted.empty() && in_vain) return says(package, report::start_exit_2, "the node lacks a program");
     if (wanted.empty()) return says(package, as_it_should, "");
     auto how = wanted.mapped();
     const auto& config = *state_.find_package(package);

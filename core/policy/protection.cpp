@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/apply.hpp"
+#include "cluster/lacking_programs.hpp"
 #include "model/print.hpp"
 #include "model/timing.hpp"
 #include "policy/decide.hpp"
@@ -285,6 +286,8 @@ private:
         for (auto& [name, item] : after.packages) {
             if (!item.active() || left.contains(item.owner)) continue;
             item.phase = cluster::package_phase::down;
+            for (node_id id : left)
+                if (cluster::lacks_program(state_, name, id)) item.node_off[id].reason = "it lacks a program";
             // An instance of a multi-node package belongs to its node; what waits already is not this fault's doing.
             if (name.find('@') != std::string::npos || !now_.present.contains(item.owner)) continue;
             auto owner = state_.node_name(item.owner);

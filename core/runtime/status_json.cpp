@@ -270,6 +270,18 @@ private:
         });
     }
 
+    // A test of one node says nothing about the address or the outlet of another.
+    [[nodiscard]] std::vector<std::string> never_switched() const {
+        std::vector<std::string> names;
+        for (const auto& [id, item] : state_.nodes) {
+            auto fence = state_.fences.find(id);
+            bool seen = fence != state_.fences.end() && fence->second.done && !fence->second.result.device.empty() &&
+                        fence->second.result.outcome == cluster::fence_outcome::off_confirmed;
+            if (!seen) names.push_back(item.name);
+        }
+        return names;
+    }
+
     void add_fencing(json& out) const {
         bool none = state_.config.cluster.fencing == cluster_config::fencing_mode::none;
         wall_time verified;
@@ -302,7 +314,8 @@ private:
                                     : verified.us > 0 ? "verified"
                                     : answers         ? "answers"
                                                       : "unverified"},
-                          {"verified_at", verified.us > 0 ? json(verified.us) : json(nullptr)}};
+                          {"verified_at", verified.us > 0 ? json(verified.us) : json(nullptr)},
+                          {"untested", never_switched()}};
     }
 
     void add_protection(json& out) const {

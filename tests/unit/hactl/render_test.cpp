@@ -120,6 +120,12 @@ TEST_CASE("what one more fault may be stands in the first lines, as short as it 
     CHECK(render_status(status, plain).find("Protection") == std::string::npos);
 }
 
+TEST_CASE("the test of one node's fencing does not count for the others") {
+    auto status = portal();
+    status["fencing"]["untested"] = {"node1", "node3"};
+    CHECK_THAT(render_status(status, plain), Catch::Contains("fencing verified for 1 of 3"));
+}
+
 TEST_CASE("where there is a watchdog the node's fencing says whether it is armed") {
     auto status = portal();
     status["nodes"][0]["watchdog"] = {{"device", "/dev/watchdog"}, {"timeout_us", 10 * second}};

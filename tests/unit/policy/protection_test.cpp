@@ -314,3 +314,9 @@ TEST_CASE("an arbitrator that no voter set names yet breaks no tie") {
     s.now.no_arbitrator_named = true;
     CHECK(s.told().find("n1: 1 of 2 voters would be left\n") == 0);
 }
+
+TEST_CASE("a standby that lacks a program of the package is no protection") {
+    situation s(text(two_strips));
+    s.lab.state.alarms["web program_missing n2"].text = "nginx.service is masked";
+    CHECK(s.told().starts_with("n1: "));
+}
