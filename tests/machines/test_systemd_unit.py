@@ -83,6 +83,8 @@ class SystemdUnit(MachinesCase):
 
     def test_a_late_unit_does_not_break_the_shutdown(self):
         self.form_with("app")
+        # systemd would break the cycle at a job of its own choice, which is not always ours.
+        self.assertNotIn("mainstay.service", self.on("node1", "systemctl show -p After multi-user.target"))
         self.on("node1", "systemctl poweroff", check=False)
         self.runs_on("node2", "db")
         self.runs_on("node2")
