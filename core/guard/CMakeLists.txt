@@ -14,6 +14,7 @@ mainstay_library(guard
   log_file.cpp
   package_end.cpp
   package_groups.cpp
+  pipe_reader.cpp
   process.cpp
   process_table.cpp
   process_tree.cpp

@@ -87,6 +87,8 @@ void guard::leave_to_keeper() {
     if (now_us_ < keeper_again_us_) return;
     keeper_again_us_ = now_us_ + 5 * 1'000'000;
     shutdown_kill_us_ = keeper_again_us_;
+    for (auto& [request, process] : processes_) process->read_all_output();
+    for (auto& item : strays_) item.reader.finish(*item.log, nullptr);
     auto door = keeper::open(options_.run_dir);
     int ends[2] = {-1, -1};
     bool piped = ::pipe2(ends, O_CLOEXEC) == 0;
@@ -122,6 +124,7 @@ void guard::be_keeper(keeper& door) {
     std::map<std::string, std::shared_ptr<log_file>> logs;
     for (auto& item : all.outputs) {
         open.insert(item.pipe.get());
+        item.reader = {};  // its thread has stayed with the guard
         // Anew: what the guard has open is closed below.
         auto& log = logs[item.log->path()];
         if (!log) log = std::make_shared<log_file>(item.log->path(), options_.log_bytes_max);

@@ -137,7 +137,7 @@ void guard::wait_for_something() {
     }
     if (daemon_.running) daemon_.running->add_polls(polls);
     for (const auto& [request, process] : processes_) process->add_polls(polls);
-    for (const auto& stray : strays_) polls.push_back({stray.pipe.get(), POLLIN, 0});
+    for (const auto& stray : strays_) polls.push_back({stray.reader.awaited(stray.pipe.get()), POLLIN, 0});
     resetter_.add_polls(polls);
 
     auto due = next_due_us();
@@ -426,11 +426,12 @@ void guard::finish(process& ended) {
     if (unacknowledged_.size() > unacknowledged_max) unacknowledged_.erase(unacknowledged_.begin());
     if (!ended.log()->trouble().empty()) log("output of " + ended.what().label + " is lost: " + ended.log()->trouble());
     // A server that a script left behind keeps its log.
-    if (auto pipe = ended.take_output()) strays_.push_back({std::move(pipe), ended.log()});
+    if (auto output = ended.take_kept(); output.pipe) strays_.push_back(std::move(output));
 }
 
 void guard::read_strays() {
-    std::erase_if(strays_, [](kept_output& stray) { return !drain(stray.pipe.get(), *stray.log, nullptr); });
+    std::erase_if(strays_,
+                  [](kept_output& stray) { return !stray.reader.read(stray.pipe.get(), *stray.log, nullptr); });
 }
 
 // Orphans of our processes are our children now; somebody has to collect them.

@@ -151,10 +151,10 @@ void keeper::run(kept& what) {
             polls.push_back(
                 {successor->fd(), static_cast<short>(successor->wants_write() ? POLLIN | POLLOUT : POLLIN), 0});
         for (const auto& item : what.outputs)
-            if (item.pipe) polls.push_back({item.pipe.get(), POLLIN, 0});
+            if (item.pipe) polls.push_back({item.reader.awaited(item.pipe.get()), POLLIN, 0});
         (void)::poll(polls.data(), polls.size(), -1);
         for (auto& item : what.outputs)
-            if (item.pipe && !drain(item.pipe.get(), *item.log, nullptr)) item.pipe.reset();
+            if (item.pipe && !item.reader.read(item.pipe.get(), *item.log, nullptr)) item.pipe.reset();
         if (unique_fd came(::accept4(door_.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK)); came)
             successor.emplace(std::move(came));
         if (!successor) continue;
@@ -163,6 +163,7 @@ void keeper::run(kept& what) {
         bool told_all = true;
         while (told_all && successor->receive(asked)) {
             if (std::holds_alternative<have_all>(asked.message)) {
+                for (auto& item : what.outputs) item.reader.finish(*item.log, nullptr);
                 ::unlink(path_.c_str());
                 return;
             }

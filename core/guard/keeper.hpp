@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "guard/log_file.hpp"
+#include "guard/pipe_reader.hpp"
 #include "guard/protocol.hpp"
 #include "guard/unique_fd.hpp"
 #include "model/result.hpp"
@@ -46,6 +47,7 @@ struct kept_process {
 struct kept_output {
     unique_fd pipe;
     std::shared_ptr<log_file> log;
+    pipe_reader reader{};
 };
 
 struct kept {

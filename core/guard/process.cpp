@@ -15,8 +15,6 @@ namespace mainstay::guard {
 
 namespace {
 constexpr std::int64_t kill_again_us = 100'000;
-constexpr int drain_rounds = 16;
-constexpr std::size_t drain_bytes = 64U << 10U;
 
 bool is_readable(int fd) {
     pollfd one{fd, POLLIN, 0};
@@ -24,21 +22,6 @@ bool is_readable(int fd) {
 }
 
 }  // namespace
-
-bool drain(int fd, log_file& log, tail_buffer* tail) {
-    static_assert(drain_bytes <= 128U << 10U, "lives on the stack");
-    char buffer[drain_bytes];
-    for (int round = 0; round < drain_rounds; ++round) {
-        auto got = ::read(fd, buffer, sizeof buffer);
-        if (got < 0 && errno == EINTR) continue;
-        if (got < 0) return errno == EAGAIN || errno == EWOULDBLOCK;
-        if (got == 0) return false;
-        std::string_view text(buffer, static_cast<std::size_t>(got));
-        log.write(text);
-        if (tail != nullptr) tail->append(text);
-    }
-    return true;
-}
 
 process::process(start_process what, launched child, std::string mark, std::shared_ptr<log_file> log,
                  process_table& table, std::int64_t now_us)
@@ -98,12 +81,21 @@ void process::signal(int number) const {
 
 void process::add_polls(std::vector<pollfd>& polls) const {
     if (child_.exec_error) polls.push_back({child_.exec_error.get(), POLLIN, 0});
-    if (child_.output) polls.push_back({child_.output.get(), POLLIN, 0});
+    if (child_.output) polls.push_back({reader_.awaited(child_.output.get()), POLLIN, 0});
     if (!ended_) polls.push_back({child_.handle.get(), POLLIN, 0});
 }
 
 void process::read_output() {
-    if (child_.output && !drain(child_.output.get(), *log_, &tail_)) child_.output.reset();
+    if (!child_.output) return;
+    int pipe = child_.output.get();
+    if (!(what_.package.empty() ? drain(pipe, *log_, &tail_) : reader_.read(pipe, *log_, &tail_)))
+        child_.output.reset();
+}
+
+void process::read_all_output() {
+    reader_.finish(*log_, &tail_);
+    read_output();
+    reader_.finish(*log_, &tail_);
 }
 
 bool process::read_exec_result() {
@@ -192,13 +184,16 @@ process::news process::step(std::int64_t now_us) {
     read_output();
     look_at_end();
     if (child_.exec_error && read_exec_result()) {
-        if (exec_errno_ != 0) return news::start_failed;
+        if (exec_errno_ != 0) {
+            read_all_output();
+            return news::start_failed;
+        }
         if (phase_ == phase::starting) phase_ = phase::running;
         return news::started;
     }
     if (ended_) {
         if (!is_over(now_us)) return news::none;
-        read_output();
+        read_all_output();
         return news::exited;
     }
     if (now_us < due_us_) return news::none;

@@ -31,7 +31,7 @@ public:
     process(const kept_process& known, kept_output output, process_table& table);
     // For the next guard: what it is, and what it writes to.
     [[nodiscard]] kept_process keep() const;
-    [[nodiscard]] kept_output take_kept() { return {std::move(child_.output), log_}; }
+    [[nodiscard]] kept_output take_kept() { return {std::move(child_.output), log_, std::move(reader_)}; }
 
     void add_polls(std::vector<pollfd>& polls) const;
     // After poll(): reads what is there. `now_us` is CLOCK_BOOTTIME.
@@ -49,8 +49,8 @@ public:
     [[nodiscard]] std::string failure() const;  // after start_failed
     [[nodiscard]] exited result() const;        // after exited
     [[nodiscard]] unique_fd take_socket() { return std::move(child_.socket); }
-    // What it left behind may go on writing: the pipe, or an empty one.
-    [[nodiscard]] unique_fd take_output() { return std::move(child_.output); }
+    // All that it has written until now.
+    void read_all_output();
     [[nodiscard]] const std::shared_ptr<log_file>& log() const { return log_; }
     // Collects the dead process; its number is free from then on.
     void collect();
@@ -72,6 +72,7 @@ private:
     launched child_;
     std::string mark_;
     std::shared_ptr<log_file> log_;
+    pipe_reader reader_;
     tail_buffer tail_{tail_bytes_max};
     phase phase_ = phase::starting;
     ending_tree tree_;
@@ -88,9 +89,5 @@ private:
     std::int64_t due_us_;
     std::int64_t kill_at_us_ = 0;
 };
-
-// Moves what a pipe holds into the log; false at its end. Bounded, so that one process that prints
-// without end does not keep the guard from the others.
-bool drain(int fd, log_file& log, tail_buffer* tail);
 
 }  // namespace mainstay::guard

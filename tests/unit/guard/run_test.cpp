@@ -1,5 +1,6 @@
 // Processes under the real guard.
 #include <signal.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <catch2/catch.hpp>
@@ -251,4 +252,21 @@ TEST_CASE("whoever is told to end just after it has begun hears of it") {
         CAPTURE(i);
         REQUIRE(end.signal == SIGTERM);
     }
+}
+
+TEST_CASE("a process that holds the lock of its output does not hold up the guard") {
+    real_guard g;
+    g.connect();
+    line_pipe told(g.path("told"));
+    auto holder = g.run("exec perl -MSocket -e 'alarm 100; socketpair(A, B, AF_UNIX, SOCK_STREAM, 0); open(T, q(>" +
+                            told.path() + ")); syswrite(T, qq(now\\n)); syswrite(STDOUT, q(x)); syscall(" +
+                            std::to_string(SYS_splice) + ", fileno(A), 0, 1, 0, 10, 0)'",
+                        {.package = "web"});
+    (void)told.read_line();
+    for (int i = 0; i < 20; ++i) {
+        g.run("echo other", {.package = "db"});
+        REQUIRE(g.expect<exited>().tail == "other\n");
+    }
+    g.send(kill_process{holder});
+    CHECK(g.expect<exited>().request == holder);
 }

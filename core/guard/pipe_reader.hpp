@@ -1,0 +1,31 @@
+// Moves the output of a package's process into its log. A writer can hold the kernel's lock of a pipe for ever (with
+// splice), and then even a read with O_NONBLOCK waits. So a thread reads, as long as the pipe has a writer.
+#pragma once
+
+#include <memory>
+
+#include "guard/log_file.hpp"
+
+namespace mainstay::guard {
+
+class pipe_reader {
+public:
+    // Does not wait. False at the end of the pipe.
+    bool read(int pipe, log_file& log, tail_buffer* tail);
+    // Waits a moment for the read that is under way.
+    void finish(log_file& log, tail_buffer* tail);
+    // What to poll before the next read().
+    [[nodiscard]] int awaited(int pipe) const;
+
+private:
+    struct reading;
+    void collect(int patience_ms, log_file& log, tail_buffer* tail);
+
+    std::shared_ptr<reading> under_way_;
+};
+
+// For a pipe that only Mainstay's own programs write; false at its end. Bounded, so that one process that prints
+// without end does not keep the guard from the others.
+bool drain(int fd, log_file& log, tail_buffer* tail);
+
+}  // namespace mainstay::guard
