@@ -11,6 +11,7 @@
 
 #include "common/text.hpp"
 #include "common/unique_fd.hpp"
+#include "relay.hpp"
 
 namespace mainstay::ipmi {
 
@@ -80,18 +81,21 @@ bmc::reply bmc::power(const std::string& action, clock::time_point deadline) {
         std::swap(ciphers_.front(), ciphers_.back());
         end = run(action, deadline);
     }
-    return {end.output, end.exited_with(0) ? std::string() : explain(end), says(end, no_session)};
+    bool no_login = says(end, no_session) || end.what == kit::command_end::how::not_started;
+    return {end.output, end.exited_with(0) ? std::string() : explain(end), no_login};
 }
 
 kit::command_end bmc::run(const std::string& action, clock::time_point deadline) const {
     // Only -v tells why a login has failed. A lost datagram is sent again after a second.
     std::vector<std::string> argv{find_ipmitool(), "-v", "-I", "lanplus", "-N", "1", "-R", "2", "-C", ciphers_.front()};
-    constexpr std::array options{std::pair{"-H", "host"}, std::pair{"-p", "port"}, std::pair{"-U", "user"},
-                                 std::pair{"-f", "password_file"}, std::pair{"-L", "privilege"}};
+    constexpr std::array options{std::pair{"-U", "user"}, std::pair{"-f", "password_file"},
+                                 std::pair{"-L", "privilege"}};
     for (const auto& [option, name] : options) argv.insert(argv.end(), {option, node_.params.text(name)});
-    argv.insert(argv.end(), {"chassis", "power", action});
-    return kit::run_command(
-        {.argv = std::move(argv), .timeout = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock::now())});
+    return through_relay(node_.params.text("host"), node_.params.text("port"), [&](const std::string& port) {
+        argv.insert(argv.end(), {"-H", "127.0.0.1", "-p", port, "chassis", "power", action});
+        return kit::run_command({.argv = std::move(argv),
+                                 .timeout = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock::now())});
+    });
 }
 
 std::string bmc::explain(const kit::command_end& end) const {

@@ -133,6 +133,30 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a cipher suite that signs nothing is re
     CHECK_THAT(test::host_process(config({{"cipher", "1"}})).refusal(), Contains("does not sign"));
 }
 
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: an unsigned answer proves nothing") {
+    // Somebody on the way passes the login on, and answers each command after it with "off", in every numbering.
+    test::child forger({"/usr/bin/python3", "-c", R"(
+import socket, struct
+near, far = socket.socket(type=socket.SOCK_DGRAM), socket.socket(type=socket.SOCK_DGRAM)
+near.bind(("127.0.0.1", 624))
+far.connect(("127.0.0.1", 623))
+while True:
+    data, asker = near.recvfrom(2048)
+    if data[4:6] != b"\x06\xc0":
+        far.send(data)
+        near.sendto(far.recv(2048), asker)
+        continue
+    for number in range(12):
+        for command, code in (0x3b, 0), (0x3c, 0), (1, 0), (2, 0), (0, 0xc1), (0x3e, 0xc1):
+            body = bytes([0x81, 4, 0x7b, 0x20, number << 2, command, code]) + bytes(16)
+            near.sendto(struct.pack("<6BIIH", 6, 0, 255, 7, 6, 0, 0xa0a2a3a4, 1, len(body)) + body, asker)
+)"},
+                       [this] { net.enter(); });
+    REQUIRE(test::eventually([this] { return net.shell("ss -Hlun").find(":624") != std::string::npos; }));
+    test::host_process host(config({{"port", "624"}, {"cipher", "3"}, {"timeout", "2s"}}), &net);
+    CHECK(host.call(verb::status, "b").outcome == outcome::unknown);
+}
+
 // Runs only when it is asked for. It gives the figures in docs/measured.md, and needs Debian's fence-agents.
 TEST_CASE_METHOD(bmc_lab, "the time of an off, beside fence_ipmilan", "[.measure]") {
     test::write_file(
