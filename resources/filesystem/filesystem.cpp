@@ -114,8 +114,8 @@ public:
         auto retries = params_.integer("umount_retries");
         for (std::int64_t tried = 0;; ++tried) {
             auto now = mounted();
-            bool elsewhere = !now && last_seen_;
-            if (elsewhere) now = fs::moved(*last_seen_);
+            bool elsewhere = !now;
+            if (elsewhere) now = fs::moved_from(directory_);
             if (!now) return released(sdk::outcome::ok, {});
             // Where a start found it in its way: that is nobody's to take away, nor whoever works there to end.
             if (!elsewhere && is_ours(*now) == fs::same_source::no)
@@ -136,8 +136,6 @@ public:
         if (!now) return {sdk::outcome::not_running, directory_ + " is no mount point"};
         if (is_ours(*now) != fs::same_source::yes && now->type != type_)
             return {sdk::outcome::not_running, now->source + " is mounted on " + directory_};
-        bool knows = last_seen_ || fs::has_mount_helper(type_) || is_ours(*now) != fs::same_source::yes;
-        if (!knows && !fs::mover_of(now->directory).empty()) last_seen_ = now;
         if (now->read_only && !may_be_read_only())
             return {sdk::outcome::not_running,
                     directory_ + " can only be read any more: the kernel does that when the disk fails (dmesg)"};
@@ -147,24 +145,25 @@ public:
 private:
     sdk::answer mount_on(const fs::mount_point& point) {
         auto retries = params_.integer("mount_retries");
-        auto target = point.mover.empty() ? std::vector{source_, point.path}
-                                          : std::vector<std::string>{"--no-canonicalize", fs::device_path(source_),
-                                                                     fs::fixed_name(point.held)};
+        auto mount = [this](const std::string& place) {
+            auto end = run("mount", params_.text("mount_options"), {"-t", type_}, {source_, place},
+                           params_.duration("timeout"));
+            return end.exited_with(0) ? std::string() : end.text();
+        };
         for (std::int64_t tried = 0;; ++tried) {
             if (auto busy = fs::hidden_by_mount(point.path); !busy.empty()) {
                 if (tried >= retries) return {sdk::outcome::failed, directory_ + " is in use" + kept_busy_by(busy)};
                 end_holders([&point] { return fs::hidden_by_mount(point.path); });
                 continue;
             }
-            auto end = run("mount", params_.text("mount_options"), {"-t", type_}, target, params_.duration("timeout"));
-            if (end.exited_with(0)) {
-                if (!point.mover.empty()) last_seen_ = fs::mounted_at(kit::link_target(fs::fixed_name(point.held)));
+            auto wrong = point.mover.empty() ? mount(point.path) : fs::mount_exactly(directory_, point, mount);
+            if (wrong.empty()) {
                 started_ = true;
                 return {sdk::outcome::ok, {}};
             }
             auto busy = fs::hidden_by_mount(point.path);
             bool again = tried < retries && !busy.empty();
-            if (!again) return {sdk::outcome::failed, "mount of " + source_ + ": " + end.text() + kept_busy_by(busy)};
+            if (!again) return {sdk::outcome::failed, "mount of " + source_ + ": " + wrong + kept_busy_by(busy)};
         }
     }
 
@@ -210,6 +209,7 @@ private:
 
     // What stop() answers once nothing of it is mounted there, unless the disk is in use all the same.
     sdk::answer released(sdk::outcome outcome, std::string text) {
+        fs::forget_mount(directory_);
         constexpr auto patience = 3s;  // the kernel may take a moment after the unmount
         auto until = std::chrono::steady_clock::now() + patience;
         auto device = is_local() ? fs::block_device_of(source_) : std::string();
@@ -221,7 +221,6 @@ private:
             std::this_thread::sleep_for(50ms);
         }
         started_ = false;
-        last_seen_.reset();
         return {outcome, std::move(text)};
     }
 
@@ -252,7 +251,7 @@ private:
         if (auto point = fs::find_mount_point(directory_)) return fs::mounted_at(point->path);
         // It is missing, or behind a user's link. After any other error nobody knows.
         (void)std::filesystem::exists(directory_, wrong);
-        if (wrong) throw std::runtime_error(directory_ + ": " + wrong.message());
+        if (wrong && fs::mover_of(directory_).empty()) throw std::runtime_error(directory_ + ": " + wrong.message());
         return std::nullopt;
     }
 
@@ -290,9 +289,8 @@ private:
     std::string directory_;
     std::string type_;
     std::string source_;
-    std::optional<fs::mount_entry> last_seen_;  // only where a user may rename a directory above
-    bool checked_ = false;                      // by prepare(), for the start that comes next
-    bool started_ = false;                      // and not stopped since
+    bool checked_ = false;  // by prepare(), for the start that comes next
+    bool started_ = false;  // and not stopped since
 };
 
 }  // namespace

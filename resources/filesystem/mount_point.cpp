@@ -5,12 +5,30 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <fstream>
 
 #include "common/processes.hpp"
 #include "common/text.hpp"
 #include "guard/writers.hpp"
 
 namespace mainstay::filesystem {
+
+namespace {
+
+// A name for the open directory that nobody can turn to another one.
+std::string fixed_name(const guard::unique_fd& directory) { return "/proc/self/fd/" + std::to_string(directory.get()); }
+
+// Not below /run/mainstay: whoever empties that must not find a package's data there.
+std::string own_folder(const std::string& directory) {
+    return "/run/mainstay-mount-" + std::to_string(std::hash<std::string>()(directory));
+}
+
+// The kernel uses an id again, so more is compared. A mount point itself can't be renamed.
+std::string identity_of(const mount_entry& item) {
+    return item.id + ' ' + item.source + ' ' + item.root + ' ' + item.directory.substr(item.directory.rfind('/') + 1);
+}
+
+}  // namespace
 
 result<mount_point> find_mount_point(const std::string& directory) {
     auto found = guard::place_of(directory + "/.");
@@ -22,8 +40,41 @@ result<mount_point> find_mount_point(const std::string& directory) {
     return mount_point{std::move(found->directory), path, mover_of(path)};
 }
 
-std::string fixed_name(const guard::unique_fd& directory) {
-    return "/proc/" + kit::link_target("/proc/self") + "/fd/" + std::to_string(directory.get());
+std::string mount_exactly(const std::string& directory, const mount_point& point,
+                          const std::function<std::string(const std::string&)>& mount) {
+    forget_mount(directory);
+    auto own = own_folder(directory);
+    auto first = own + "/mount";
+    // The kernel moves a mount only from below a private one.
+    if (::mkdir(own.c_str(), 0700) != 0 || ::mkdir(first.c_str(), 0700) != 0 ||
+        ::mount(own.c_str(), own.c_str(), nullptr, MS_BIND, nullptr) != 0 ||
+        ::mount(nullptr, own.c_str(), nullptr, MS_PRIVATE, nullptr) != 0)
+        return own + ": " + kit::error_text(errno);
+    auto wrong = mount(first);
+    if (auto made = wrong.empty() ? mounted_at(first) : std::nullopt) {
+        made->directory = point.path;
+        std::ofstream(own + "/identity") << identity_of(*made);
+        if (::mount(first.c_str(), fixed_name(point.held).c_str(), nullptr, MS_MOVE, nullptr) != 0)
+            wrong = kit::error_text(errno);
+    }
+    (void)::umount2(own.c_str(), MNT_DETACH);
+    return wrong;
+}
+
+std::optional<mount_entry> moved_from(const std::string& directory) {
+    std::string wanted;
+    if (std::ifstream in(own_folder(directory) + "/identity"); !std::getline(in, wanted, '\0')) return std::nullopt;
+    for (auto& item : mounts_in("/proc/self/mountinfo"))
+        if (identity_of(item) == wanted) return std::move(item);
+    return std::nullopt;
+}
+
+void forget_mount(const std::string& directory) {
+    auto own = own_folder(directory);
+    (void)::umount2(own.c_str(), MNT_DETACH);  // of a start that was broken off
+    (void)::unlink((own + "/identity").c_str());
+    (void)::rmdir((own + "/mount").c_str());
+    (void)::rmdir(own.c_str());
 }
 
 bool has_mount_helper(const std::string& type) {

@@ -1,9 +1,11 @@
 // Where a file system is mounted, when the directories above may belong to a user. He must not lead root elsewhere.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "guard/own_path.hpp"
+#include "mounts.hpp"
 
 namespace mainstay::filesystem {
 
@@ -16,10 +18,15 @@ struct mount_point {
 // Follows only the symbolic links that root alone can change.
 [[nodiscard]] result<mount_point> find_mount_point(const std::string& directory);
 
-// A name for the open directory that nobody can turn to another one. Our children can use it too.
-[[nodiscard]] std::string fixed_name(const guard::unique_fd& directory);
+// `mount` mounts on a directory of root's, and from there it is brought to `point`, the place of `directory`. Both
+// return why they have failed, or an empty text.
+[[nodiscard]] std::string mount_exactly(const std::string& directory, const mount_point& point,
+                                        const std::function<std::string(const std::string&)>& mount);
+// Where such a mount is now. The user may have renamed a directory above it, also while no plugin ran.
+[[nodiscard]] std::optional<mount_entry> moved_from(const std::string& directory);
+void forget_mount(const std::string& directory);
 
-// A helper such as mount.nfs looks the directory up again by its path.
+// A helper such as mount.nfs has to unmount too, and looks the directory up by its path.
 [[nodiscard]] bool has_mount_helper(const std::string& type);
 
 // Who other than root may rename what is at `path`; or empty.

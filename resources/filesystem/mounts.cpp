@@ -102,7 +102,7 @@ std::vector<mount_entry> mounts_in(const std::string& mountinfo) {
     for (std::string line; std::getline(in, line);) {
         std::istringstream words(line);
         std::vector<std::string> list;
-        for (std::string word; words >> word;) list.push_back(word);
+        for (std::string word; std::getline(words, word, ' ');) list.push_back(word);
         std::size_t dash = 6;
         while (dash < list.size() && list[dash] != "-") ++dash;
         if (dash + 2 >= list.size()) continue;
@@ -119,14 +119,6 @@ std::optional<mount_entry> mounted_at(const std::string& directory) {
     for (auto& item : mounts_in("/proc/self/mountinfo"))
         if (item.directory == directory) found = std::move(item);
     return found;
-}
-
-std::optional<mount_entry> moved(const mount_entry& was) {
-    auto name = was.directory.substr(was.directory.rfind('/'));  // a mount point itself can't be renamed
-    for (auto& item : mounts_in("/proc/self/mountinfo"))
-        if (item.id == was.id && item.source == was.source && item.root == was.root && item.directory.ends_with(name))
-            return std::move(item);
-    return std::nullopt;
 }
 
 std::string mounted_below(const std::string& directory) {

@@ -29,9 +29,6 @@ enum class same_source { yes, no, unknown };
 // The topmost mount at exactly this directory; nothing when it is no mount point.
 [[nodiscard]] std::optional<mount_entry> mounted_at(const std::string& directory);
 
-// Where this mount is now, if a directory above it was renamed.
-[[nodiscard]] std::optional<mount_entry> moved(const mount_entry& was);
-
 // What is mounted inside of this directory, with blanks between; empty = nothing.
 [[nodiscard]] std::string mounted_below(const std::string& directory);
 

@@ -1,3 +1,4 @@
+#include <fcntl.h>
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -323,10 +324,14 @@ TEST_CASE(
 TEST_CASE("filesystem: a mount is found after a user has renamed a directory above it") {
     const test::scratch dir;
     test::shell("cd " + dir.path() + "; install -d -o 4711 his his/x his/x/data");
-    test::host_process host(mounting("tmpfs", dir / "his/x/data", "tmpfs"), nullptr, own_mounts);
-    REQUIRE(host.call(verb::start).outcome == outcome::ok);
-    test::shell("cd " + dir.path() + "; mv his/x his/y");
-    CHECK(host.call(verb::stop).outcome == outcome::ok);
+    test::shell("mkdir " + dir / "source");
+    auto config = mounting(dir / "source", dir / "his/x/data", "none", {{"mount_options", "-o bind,ro,nosuid"}});
+    test::host_process host(config, nullptr, own_mounts);
+    REQUIRE(host.call(verb::start).text.empty());
+    test::shell("cd " + dir.path() + "; mv his/x 'his/y\ry'; ln -s x his/x");
+    auto mounts = "/proc/" + std::to_string(host.process().pid()) + "/ns/mnt";
+    test::host_process next(config, nullptr, [&mounts] { ::setns(::open(mounts.c_str(), O_RDONLY | O_CLOEXEC), 0); });
+    CHECK(next.call(verb::stop).outcome == outcome::ok);
     CHECK_THAT(test::read_file("/proc/" + std::to_string(host.process().pid()) + "/mounts"), !Contains(dir.path()));
 }
 

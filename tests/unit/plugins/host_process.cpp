@@ -32,6 +32,8 @@ host_process::host_process(plugin::instance_config config, const net_namespace* 
     REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) == 0);
     socket_.reset(ends[0]);
     const kit::unique_fd theirs(ends[1]);
+    REQUIRE(::pipe2(ends.data(), O_CLOEXEC) == 0);
+    const kit::unique_fd closed_by_exec(ends[0]);
     process_ = child({HOST_PROGRAM, "--fd", "3"}, [&] {
         if (where != nullptr) where->enter();
         if (before) before();
@@ -42,6 +44,10 @@ host_process::host_process(plugin::instance_config config, const net_namespace* 
             ::dup2(theirs.get(), 3);
         }
     });
+    // A test may enter its namespaces next, so they have to be there.
+    ::close(ends[1]);
+    char nothing = 0;
+    (void)!::read(closed_by_exec.get(), &nothing, 1);
 }
 
 bool host_process::pump(int patience) {
