@@ -7,6 +7,7 @@
 #include "model/limits.hpp"
 #include "model/mount_path.hpp"
 #include "model/programs.hpp"
+#include "model/unit_name.hpp"
 #include "model/value.hpp"
 
 namespace mainstay::checking {
@@ -255,7 +256,7 @@ void check_own_server(const package_config& package, const plugin_instance& reso
     auto path = resource.plugin == "init-script" ? init_script_of(resource, where) : std::string();
     for (const auto& param : resource.params) {
         if (resource.plugin != "systemd-unit" || param.name != "unit") continue;
-        path = param.value + (param.value.find('.') == std::string::npos ? ".service" : "");
+        path = full_unit_name(param.value);
         where = param.where;
     }
     if (path.empty()) return;

@@ -78,7 +78,7 @@ struct wrapper {
     std::string_view changes_user{};  // options
 };
 constexpr std::array wrappers{
-    wrapper{" ! { if then elif else while until do command nohup setsid busybox prlimit unshare ", ""},
+    wrapper{" ! { if then elif else while until do command nohup setsid busybox prlimit unshare nsenter ", ""},
     wrapper{" exec ", " -a "},
     wrapper{" env ", " -u --unset -C --chdir "},
     wrapper{" nice ionice ", " -n -c --adjustment --class --classdata "},
@@ -88,6 +88,8 @@ constexpr std::array wrappers{
     wrapper{" setpriv ", " --regid --groups --inh-caps --ambient-caps --bounding-set --pdeathsig ", 0, " --reuid "},
     wrapper{" sudo ", " -g ", 0, " -u -iu -Eu -Hu -nu --user "},
     wrapper{" chrt taskset ", "", 1},
+    wrapper{" chroot ", "", 1, " --userspec "},
+    wrapper{" systemd-run ", " -u -E --unit ", 0, " --uid -p --property "},
     wrapper{" timeout ", " -s -k --signal --kill-after ", 1},
     wrapper{" flock ", " -w -E --timeout --wait ", 1},
 };
@@ -103,7 +105,6 @@ std::string plain_name(const std::string& word) {
 class file_finder {
 public:
     void line(const std::string& text) {
-        constexpr int depth_max = 8;
         if (++depth_ <= depth_max)
             for (const auto& words : line_cutter().cut(text)) command(words);
         --depth_;
@@ -119,6 +120,7 @@ private:
         auto arguments = words.subspan(1);
         add_program(words.front(), first ? &found.program : nullptr);
         if (name == "start-stop-daemon") started_daemon(arguments);
+        if (name == "su" || name == "runuser") switched_to_root(arguments);
         if (name == "cd" && !arguments.empty()) directory_ = absolute(arguments.back()) + '/';
         if (name == "eval" && !arguments.empty()) line(arguments.front());
         if (is_among(shells, name) || is_among(interpreters, name))
@@ -153,8 +155,28 @@ private:
     void started_daemon(rest_of_command words) {
         for (const auto& word : words)
             if (has_option(" -c --chuid -K --stop -T --status ", word)) return;
-        for (std::size_t i = 1; i < words.size(); ++i)
-            if (is_among(" -x --exec -a --startas ", words[i - 1])) add(words[i]);
+        for (std::size_t i = 0; i < words.size(); ++i) {
+            if (!has_option(" -x --exec -a --startas ", words[i])) continue;
+            auto slash = words[i].find('/');
+            if (slash != nowhere || i + 1 < words.size()) add(slash != nowhere ? words[i].substr(slash) : words[i + 1]);
+        }
+    }
+
+    // su and runuser, when they name root or nobody at all.
+    void switched_to_root(rest_of_command words) {
+        std::string text;
+        for (; !words.empty() && words.front() != "--" && !words.front().starts_with('/'); words = words.subspan(1)) {
+            const auto& word = words.front();
+            if (is_among(" -c --command -s -g -G ", word) && words.size() > 1) {
+                if (word.find('c') != nowhere) text = words[1];
+                words = words.subspan(1);
+            } else if (!is_among(" root - -l -m -p -u --login --user ", word)) {
+                return;
+            }
+        }
+        if (!text.empty()) return words.empty() ? line(text) : void();
+        if (++depth_ <= depth_max) command(words);
+        --depth_;
     }
 
     void assignment(const std::string& word) {
@@ -203,6 +225,7 @@ private:
         if (!path.empty()) found.more.push_back(std::move(path));
     }
 
+    static constexpr int depth_max = 8;
     std::string directory_ = "/";
     bool begun_ = false;
     int depth_ = 0;

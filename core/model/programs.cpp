@@ -10,6 +10,7 @@
 #include "model/limits.hpp"
 #include "model/mount_path.hpp"
 #include "model/print.hpp"
+#include "model/unit_name.hpp"
 
 namespace mainstay {
 
@@ -118,8 +119,7 @@ private:
     void unit(const plugin_instance& item) {
         for (const auto& param : item.params) {
             if (param.name != "unit") continue;
-            auto path = std::string(unit_prefix) + param.value;
-            if (path.find('.') == std::string::npos) path += ".service";
+            auto path = std::string(unit_prefix) + full_unit_name(param.value);
             if (seen_.insert(path).second)
                 out_.push_back({path, package_->name, "resource_param", param.where, nodes_});
         }

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "model/unit_name.hpp"
 #include "unit_family.hpp"
 #include "unit_manager.hpp"
 #include "unit_watch.hpp"
@@ -42,8 +43,8 @@ public:
     explicit unit_resource(const sdk::setup& setup)
         : params_(setup.params), host_(setup.host), unit_(params_.text("unit")) {
         if (unit_.find('/') != std::string::npos) throw sdk::refused("unit '" + unit_ + "' is a path, and no name");
-        if (unit_.find('.') == std::string::npos) unit_ += ".service";
-        unit_manager();  // a machine without systemd is found before anything is started
+        unit_ = mainstay::full_unit_name(unit_);
+        (void)unit_manager().look_at(unit_);  // a bad name, or a machine without systemd, is found before any start
     }
 
     sdk::answer start() {
@@ -57,6 +58,7 @@ public:
         for (const auto& part : parts_of(systemd, unit_)) systemd.let_cluster_stop(part);
         restarts_ = restarts_when_well_ = 0;
         auto end = systemd.start(unit_, limit("start_timeout"));
+        if (end == "done") start_dependents(systemd);
         if (end == "done") return running(before.active == "active" ? unit_ + " was already running" : "");
         return {sdk::outcome::failed,
                 unit_ + " did not start: " + why(end) + "; journalctl -u " + unit_ + " says more"};
@@ -69,6 +71,10 @@ public:
             auto now = systemd.look_at(unit);
             if (now.active == "inactive" && (unit != unit_ || now.load != "loaded") && !systemd.has_processes(unit))
                 continue;
+            if (now.active == "active" && unit != unit_) {
+                host_.log(sdk::severity::info, unit + " is stopped together with " + unit_);
+                stopped_with_it_.push_back(unit);
+            }
             auto end = systemd.stop(unit, limit("stop_timeout"));
             if (end != "done") return {sdk::outcome::failed, unit + " did not stop: " + why(end)};
             if (!end_leftovers(systemd, unit))
@@ -93,6 +99,17 @@ public:
     }
 
 private:
+    // As after `systemctl restart`. A unit of another package is left to that one. The start does not wait for them.
+    void start_dependents(unit_manager& systemd) {
+        for (const auto& unit : std::exchange(stopped_with_it_, {})) {
+            try {
+                if (!unit_manager::is_of_cluster(unit)) (void)systemd.start(unit, 0ms);
+            } catch (const std::runtime_error& error) {
+                host_.log(sdk::severity::warning, error.what());
+            }
+        }
+    }
+
     // With Restart= a unit that can't run any more may never be `failed`.
     bool keeps_failing(const mainstay::systemd_unit::unit_state& now) {
         auto before = std::exchange(restarts_, now.restarts);
@@ -135,6 +152,7 @@ private:
     sdk::values params_;
     sdk::host host_;
     std::string unit_;
+    std::vector<std::string> stopped_with_it_;
     std::optional<unsigned> restarts_;  // at the last status
     unsigned restarts_when_well_ = 0;
     std::optional<mainstay::systemd_unit::unit_watch> watch_;

@@ -37,6 +37,8 @@ void check(int code, const std::string& what, const sd_bus_error* told = nullptr
     throw std::runtime_error(what + ": " + (said ? told->message : std::strerror(-code)));
 }
 
+std::string drop_in_of(const std::string& unit) { return "/run/systemd/system/" + unit + ".d/50-mainstay.conf"; }
+
 }  // namespace
 
 unit_manager::unit_manager() : bus_(nullptr, sd_bus_flush_close_unref) {
@@ -115,12 +117,17 @@ std::string unit_manager::start(const std::string& unit, std::chrono::millisecon
     return over_upgrades([&] { return run("StartUnit", unit, "replace", limit); });
 }
 
-void unit_manager::let_cluster_stop(const std::string& unit) {
-    auto folder = "/run/systemd/system/" + unit + ".d";
-    auto file = folder + "/50-mainstay.conf";
+bool unit_manager::is_of_cluster(const std::string& unit) {
     std::error_code wrong;
-    if (std::filesystem::exists(file, wrong)) return;
-    std::filesystem::create_directories(folder, wrong);
+    auto size = std::filesystem::file_size(drop_in_of(unit), wrong);
+    return !wrong && size > 0;  // a full /run leaves it empty
+}
+
+void unit_manager::let_cluster_stop(const std::string& unit) {
+    if (is_of_cluster(unit)) return;
+    auto file = drop_in_of(unit);
+    std::error_code wrong;
+    std::filesystem::create_directories(std::filesystem::path(file).parent_path(), wrong);
     std::ofstream out(file);
     out << "[Unit]\nBefore=mainstay.service\n";
     out.close();

@@ -12,9 +12,9 @@ resource_name postgres
 """
 QUERY = "env -C / runuser -u postgres -- psql -Atc 'select 6 * 7'"
 UNITS = {
-    "app": "[Unit]\nAfter=multi-user.target\nWants=side.service\n[Service]\nKillMode=process\nRestart=always\n"
+    "app1.2": "[Unit]\nAfter=multi-user.target\nWants=side.service\n[Service]\nKillMode=process\nRestart=always\n"
            "RestartSec=3\nExecStart=/bin/sh -ec 'test ! -e /run/broken; sleep 1001 & exec sleep 1002'\n",
-    "side": "[Unit]\nPartOf=app.service\n[Service]\nExecStart=/bin/sleep 1003\n",
+    "side": "[Unit]\nPartOf=app1.2.service\n[Service]\nExecStart=/bin/sleep 1003\n",
 }
 
 
@@ -58,17 +58,17 @@ class SystemdUnit(MachinesCase):
                       self.on("node1", "cat /var/log/mainstay/mainstayd.log"))
         self.until("node2", "curl -sf -m 1 10.77.0.100", "nginx")
 
-    def form_with(self, unit):
+    def form_with(self, unit, more=""):
         self.form_as_the_readme_says()
         for node in self.machines.names:
             for name, text in UNITS.items():
                 self.machines.write(node, f"/etc/systemd/system/{name}.service", text)
-        text = DB.replace("postgresql@15-main", unit) + "resource_check_interval 1\n"
+        text = DB.replace("postgresql@15-main", unit) + "resource_check_interval 1\n" + more
         self.machines.write("node1", "/root/db.conf", text)
         self.on("node1", "hactl package add db.conf")
 
     def test_nothing_of_a_unit_stays_behind(self):
-        self.form_with("app")
+        self.form_with("app1.2")
         self.until("node1", "pgrep -cx sleep", "3")
         self.on("node1", "hactl package move db node2")
         self.refused("node1", "pgrep -x sleep")
@@ -77,12 +77,12 @@ class SystemdUnit(MachinesCase):
         self.until("node2", "hactl status", "masked")
 
     def test_a_crash_loop_fails_over(self):
-        self.form_with("app")
-        self.on("node1", "touch /run/broken; systemctl kill app")
+        self.form_with("app1.2")
+        self.on("node1", "touch /run/broken; systemctl kill app1.2")
         self.runs_on("node2", "db")
 
     def test_a_late_unit_does_not_break_the_shutdown(self):
-        self.form_with("app")
+        self.form_with("app1.2")
         # systemd would break the cycle at a job of its own choice, which is not always ours.
         self.assertNotIn("mainstay.service", self.on("node1", "systemctl show -p After multi-user.target"))
         self.on("node1", "systemctl poweroff", check=False)
@@ -96,3 +96,11 @@ class SystemdUnit(MachinesCase):
         self.refused("node1", QUERY)
         self.on("node2", "systemctl kill -s KILL postgresql@15-main")
         self.until("node1", QUERY, "42")
+
+    def test_a_restart_in_place_brings_back_what_needs_the_unit(self):
+        self.form_with("postgresql@15-main", "resource_restart 1\n")
+        self.machines.write("node1", "/etc/systemd/system/user.service",
+                            "[Unit]\nRequires=postgresql@15-main.service\n[Service]\nExecStart=/bin/sleep 1004\n")
+        self.on("node1", "systemctl start user; systemctl kill -s KILL postgresql@15-main")
+        self.until("node1", QUERY, "42")
+        self.until("node1", "pgrep -ax sleep", "1004")

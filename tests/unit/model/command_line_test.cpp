@@ -19,6 +19,12 @@ TEST_CASE("a program is found wherever it stands in the line") {
                              "/bin/true&&/srv/p",
                              "/bin/cat x | '/srv'/p",
                              "(/srv/p)",
+                             "start-stop-daemon --exec=/srv/p",
+                             "su -c /srv/p",
+                             "runuser -u root -- /srv/p",
+                             "chroot / /srv/p",
+                             "systemd-run --scope /srv/p",
+                             "nsenter --net=/x /srv/p",
                              "setpriv --no-new-privs /srv/p",
                              "sudo /srv/p",
                              "start-stop-daemon -S --exec /srv/p",
@@ -51,7 +57,7 @@ TEST_CASE("a program is found wherever it stands in the line") {
 
 TEST_CASE("arguments, and what another user runs, are no programs of root") {
     for (const char* line :
-         {"runuser -u app -- /srv/p", "su app -c '/bin/x; /srv/p'", "nice x -D /srv/p",
+         {"runuser -u app -- /srv/p", "su app -c '/bin/x; /srv/p'", "nice x -D /srv/p", "su -c /srv/p app",
           "setpriv --regid a --reuid=a /srv/p", "sudo -u a /srv/p", "start-stop-daemon -S -x /srv/p -c a",
           "/bin/sh /opt/x /srv/p", "flock /srv/p /bin/x", "HOME=/srv/p /bin/x", "/bin/x >>/srv/p",
           "python3 -m http.server -d /srv/p", "/bin/x '$(/srv/p)'", "", "$(", "`", "'", "\\"}) {

@@ -1,0 +1,16 @@
+// The name of a unit as systemctl reads it.
+#pragma once
+
+#include <string>
+
+namespace mainstay {
+
+// "nginx" and "php8.2-fpm" are services.
+[[nodiscard]] inline std::string full_unit_name(const std::string& name) {
+    for (const char* kind :
+         {".service", ".socket", ".target", ".mount", ".automount", ".swap", ".timer", ".path", ".slice"})
+        if (name.ends_with(kind)) return name;
+    return name + ".service";
+}
+
+}  // namespace mainstay
