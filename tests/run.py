@@ -22,6 +22,7 @@ COUNTS = re.compile(r"(\d+) passed, (\d+) failed(?:, (\d+) skipped)?")
 SEEDS = {"quick": (40, 10), "normal": (900, 100), "full": (100, 10_000)}
 SANITIZED_SEEDS = (60, 20)
 MUTATION_SEEDS = 150
+TIDY_FILES = 25  # of the changed ones; each takes a quarter of a minute
 
 
 def build(directory, targets=()):
@@ -124,7 +125,8 @@ def suites(level):
 # Of the full tests, beside those above. The long ones are first, so that their limits have room for the waiting.
 IN_SPARE_TIME = {
     "simulator": lambda: long_simulator(*SEEDS["full"], 3000),
-    "checks": lambda: counted(["tests/checks/run.py"], 2400),
+    f"checks, with clang-tidy on {TIDY_FILES} files at most":
+        lambda: counted(["/usr/bin/env", f"MAINSTAY_TIDY_MAX={TIDY_FILES}", "tests/checks/run.py"], 2400),
     "every deliberate breakage is found": mutations,
     "address and undefined-behaviour sanitizers": with_sanitizers,
     "fuzz": lambda: counted(["tests/fuzz/run.py", "4"], 1200),

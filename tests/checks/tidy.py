@@ -70,6 +70,11 @@ def problems(everything=False):
         stamp = os.path.join(seen, fingerprint(dependencies(name), entry))
         if not os.path.exists(stamp):
             todo.append((name, stamp))
+    # The full tests have to end within the hour, however many files have changed.
+    most = int(os.environ.get("MAINSTAY_TIDY_MAX", len(todo)))
+    if len(todo) > most:
+        print(f"tidy looks at {most} of {len(todo)} changed files; ./dev check tidy looks at all", flush=True)
+        todo = sorted(todo, key=lambda item: item[1])[:most]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         for (_, stamp), problem in zip(todo, pool.map(lambda t: run_tidy(t[0]), todo)):
             if problem:
