@@ -48,4 +48,5 @@ mainstay_library(node
   validation.cpp
   waiting.cpp
   wire.cpp
+  fork.cpp
   LINK mainstay_policy mainstay_cluster mainstay_consensus mainstay_model)

@@ -3,6 +3,7 @@
 
 #include "model/limits.hpp"
 #include "model/mutation.hpp"
+#include "node/fork.hpp"
 #include "node/node.hpp"
 
 namespace mainstay::node {
@@ -117,6 +118,9 @@ void node::receive(const opened& item, const std::string& link) {
     if (const auto* heard = std::get_if<beat>(&message.body)) {
         on_beat(message.from, *heard, item.sent);
     } else if (const auto* said = std::get_if<consensus::message>(&message.body)) {
+        if (foreign_lineage_ == 0 && message.lineage == state_.lineage() &&
+            shows_fork(state_, raft_, message.from, *said))
+            note_lineage(lineage_of_a_fork);
         if (!asks_in_vain(message.from, *said)) raft_.receive(message.from, *said, at_.now);
     } else if (const auto* asked = std::get_if<submit>(&message.body)) {
         if (raft_.leads()) accept(asked->commands, asked->sent);
@@ -183,6 +187,7 @@ void node::note_lineage(std::uint64_t heard) {
     if (known(heard) || heard == foreign_lineage_ || !state_.formed()) return;
     foreign_lineage_ = heard;
     foreign_since_ = at_.now;
+    if (heard == lineage_of_a_fork) return out_.say("error", fork_text);
     out_.say("error",
              "a history certified without this node is heard: it has no vote until it has caught up, or an "
              "administrator resets it (hactl node reset)");

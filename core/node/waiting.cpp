@@ -1,6 +1,7 @@
 // What a node without a leader waits for, as a person would want to hear it at 3 a.m.
 #include <algorithm>
 
+#include "node/fork.hpp"
 #include "node/node.hpp"
 
 namespace mainstay::node {
@@ -91,6 +92,7 @@ std::string node::waiting_for(time_point now) const {
                "hactl node reset, systemctl start mainstay";
     }
     if (stopped_applying_) return "a newer version of Mainstay: the log has entries that this one can't read";
+    if (foreign_lineage_ == lineage_of_a_fork) return std::string("an administrator: ") + fork_text;
     if (foreign_lineage_ != 0)
         return "an administrator: others go on with a history that was certified without this node. Where hactl status "
                "there shows a leader, its packages run there. To take this node in again, here: systemctl stop "

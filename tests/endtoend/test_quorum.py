@@ -178,6 +178,19 @@ class TwoNodesColdStart(QuorumCase):
                       "certified without this node" in ((self.lab.status("node1") or {}).get("waiting") or ""))
         self.assertNotEqual(self.lab.processes("node2", "echo_service"), [])
 
+    def test_after_two_false_proofs_one_of_them_gives_way(self):
+        def owners():
+            return [name for name in self.lab.names if self.lab.processes(name, "echo_service")]
+        for name in self.lab.names:
+            self.lab.wait("its device has answered", lambda: self.lab.status(name)["fencing"]["state"] == "answers")
+        for name in self.lab.names:
+            self.lab.fault(name, "forge")
+        self.lab.split(["node1"], ["node2"])
+        self.lab.wait("both run it", lambda: len(owners()) == 2)
+        self.lab.split()
+        self.lab.wait("one has ended it, and says why", lambda: len(owners()) == 1 and any(
+            "have run twice" in str(self.lab.status(name)) for name in self.lab.names))
+
     def test_both_come_back_in_any_order(self):
         before = self.prober.answered_by()
         for name in self.lab.names:

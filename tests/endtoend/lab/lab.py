@@ -198,7 +198,7 @@ class Lab:
 
     def fault(self, node, answer=None, delay_s=0):
         """How the power switch of `node` answers nodes: None as it should, fail, hang, lie; stuck: not even the node's
-        own reset works."""
+        own reset works; forge: it lies, and its status says off too."""
         self.request("fault", node=node, answer=answer, delay_s=delay_s)
 
     def watch(self, output, *command):

@@ -137,6 +137,8 @@ class Supervisor:
             return None
         if fault.get("answer") in ("fail", "stuck"):
             return {"error": "the power switch does not work"}
+        if fault.get("answer") == "forge":
+            return {"ok": True, "power": "off"}
         if fault.get("answer") == "lie" and request["op"] in ("off", "on", "cycle"):
             return {"ok": True}
         if request.get("from") and request["op"] in ("off", "cycle"):
