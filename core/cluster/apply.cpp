@@ -26,6 +26,25 @@ void forget_words_of(state& current, const std::string& node) {
     });
 }
 
+bool is_another_up(const state& current, node_id node) {
+    return std::any_of(current.nodes.begin(), current.nodes.end(), [node](const auto& item) {
+        return item.first != node && item.second.status == node_status::up;
+    });
+}
+
+// The device answers again from where a fence has failed, and that node is alive: nothing is left to mend.
+void forget_failed_fences(state& current, const cluster_event& body) {
+    for (const auto& [id, fence] : current.fences) {
+        auto node = current.nodes.find(id);
+        bool failed = fence.done && fence.result.outcome != fence_outcome::off_confirmed;
+        if (!failed || node == current.nodes.end() || node->second.status != node_status::up) continue;
+        const auto& name = node->second.name;
+        if (fence.request.executor == body.node &&
+            !device_fails(current, body.source, current.node_name(body.node), name))
+            current.alarms.erase("fence " + name);
+    }
+}
+
 }  // namespace
 
 applied fold::run() {
@@ -312,6 +331,7 @@ void fold::on(const fence_node& body) {
     auto& node = state_.nodes[id];
     if (node.status == node_status::fenced) return refuse("node " + body.node + " is fenced already");
     if (!node.boot) return refuse("node " + body.node + " has never been in the cluster");
+    if (!is_another_up(state_, id)) return refuse("no other node is up that could switch " + body.node + " off");
     node.fence_asked_by = item_.actor;
 }
 
@@ -441,10 +461,7 @@ void fold::on(const cluster_event& body) {
         raise(subject, subject + (said.empty() ? "" : ": " + said));
     } else {
         state_.alarms.erase(subject);
-        // It can switch off that node again, and the node is alive: nothing is left of the fence that failed.
-        auto target = body.event == device_event ? state_.find_node(detail_of(body, "target")) : node_id{};
-        if (target && state_.nodes[target].status == node_status::up)
-            state_.alarms.erase("fence " + detail_of(body, "target"));
+        if (body.event == device_event) forget_failed_fences(state_, body);
     }
 }
 
@@ -626,6 +643,10 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
     if (new_machine && node.status == node_status::fenced && fence != current.fences.end())
         for (const auto& device : current.config.cluster.stonith)
             if (names_device(fence->second.result, device.name)) current.alarms.erase(wrong_device_alarm(device.name));
+    // Nobody was left to carry out an administrator's fence. It must not strike now, long after he has asked.
+    for (auto& [id, other] : current.nodes)
+        if (id != body.node && other.status == node_status::up && !is_another_up(current, id))
+            other.fence_asked_by.clear();
     bool first = !node.boot;
     node.boot = body.boot;
     node.store = body.store;

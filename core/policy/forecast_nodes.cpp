@@ -275,7 +275,9 @@ bool forecaster::break_tie(const std::vector<consensus::voter>& here) {
         auto level = working_level(item.node, leader);
         bool spared = level.empty() || state_.is_detached(item.node);
         if (alive(item.node) || spared || !state_.nodes.contains(item.node)) continue;
-        to(later("fence " + state_.node_name(item.node)));
+        // An administrator's fence that has just ended is the proof already.
+        if (state_.nodes.at(item.node).status != cluster::node_status::fenced)
+            to(later("fence " + state_.node_name(item.node)));
         consensus::voter_set set;
         set.version = ++voters_.version;
         set.voters = here;

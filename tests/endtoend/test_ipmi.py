@@ -34,6 +34,8 @@ class TwoNodesWithBmcs(MainstayCase):
             self.lab.write("node2", "/etc/mainstay/ipmi.key", password, 0o600)
             self.lab.hactl("node1", "cluster", "check")
             self.lab.wait("the status knows", lambda: ("password" in str(self.lab.status("node1")["alarms"])) == alarm)
+            if alarm:  # The alarm of a fence that has failed goes with the repair, too.
+                self.lab.hactl("node2", "node", "fence", "node1", check=False)
 
     def test_a_hung_node_loses_its_power_before_its_package_moves(self):
         self.a_check_asks_the_devices_again()
