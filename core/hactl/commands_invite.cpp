@@ -138,7 +138,10 @@ reply<json> open_invitation(const context& c, bool anew) {
     auto listener = listen_for_joins(join_port_of(c.given));
     if (!listener) return refusal(listener.error().message);
     auto out = invitation_of(c, now->before.cluster, join_port_of(c.given));
+    // The terminal may close before the child has left its session.
+    auto on_hangup = ::signal(SIGHUP, SIG_IGN);
     auto pid = ::fork();
+    if (pid != 0) ::signal(SIGHUP, on_hangup);
     if (pid < 0) return refusal(std::string("fork: ") + std::strerror(errno));
     if (pid == 0) serve_in_background(c, listener->get(), record.get(), *key_of_token(text_of(out, "token")));
     out["pid"] = pid;

@@ -243,6 +243,8 @@ bool node::too_old_for(const cluster::state& state) {
 
 void node::applied_entry(log_index index, const consensus::entry& entry, const cluster::applied& outcome, bool replay) {
     if (outcome.configuration_changed) configuration_is_new();
+    // A daemon that starts again has to beat at the pace of the configuration in force, and on its links.
+    if (outcome.configuration_changed && !replay) raft_.keep_commit();
     links_news_ = links_news_ || outcome.links_changed;
     if (std::holds_alternative<consensus::boot_entry>(entry.body)) times_are_new();
     const auto* data = std::get_if<consensus::payload>(&entry.body);

@@ -103,8 +103,8 @@ void runner::take_config(package_config config, string_pairs environment, effect
     for (std::size_t i = 0; i < services_.size() && phase_ == runner_phase::running; ++i)
         for (const auto& wanted : config.services) {
             const auto& was = config_.services[i];
-            bool other =
-                wanted.probes.check_command != was.probes.check_command || config.variables != config_.variables;
+            bool other = wanted.probes.check_command != was.probes.check_command ||
+                         wanted.probes.timeout < was.probes.timeout || config.variables != config_.variables;
             if (wanted.name == was.name && other) services_[i].watch.doubt_check(out);
         }
     if (begun) {
@@ -229,7 +229,7 @@ void runner::begin_services(effects& out) {
                                  [&](const auto& item) { return item.name == wanted.name; });
         if (there || wanted.by_script()) continue;
         own_.services.push_back({wanted.name, wanted.command, wanted.halt_timeout, false});
-        services_.emplace_back();
+        services_.emplace_back().watch.doubt_check(out);  // its check has never been seen to pass
         lay_over();
         changed_.push_back("service " + wanted.name + " started");
         start_service(services_.size() - 1, out);

@@ -210,7 +210,8 @@ TEST_CASE("a check that is changed while the service runs ends nothing until it 
     answers_lab lab;
     lab.serve();
     auto changed = db_package();
-    changed.services[0].probes.check_command = "/typo";
+    SECTION("its command") { changed.services[0].probes.check_command = "/typo"; }
+    SECTION("its time limit") { changed.services[0].probes.timeout = 1'000 * ms; }
     lab.item.take_config(changed, {}, lab.out);
     CHECK(lab.pass(0) == words{"run check:s"});
     CHECK_THAT(lab.told(), Contains("has not passed its check"));  // before any has ended: the daemon may end now
@@ -236,4 +237,16 @@ TEST_CASE("a check that keeps changing its answer is one warning, and still ends
         for (int i = 0; i < 2; ++i) lab.check(1);
         CHECK(lab.check(1) == words{"kill service:s"});
     }
+}
+
+TEST_CASE("the wrong check of a service that is added online does not end the package") {
+    auto without = db_package();
+    without.services.clear();
+    answers_lab lab(without);
+    lab.run();
+    lab.item.take_config(db_package(), {}, lab.out);
+    lab.pass(0);
+    REQUIRE(lab.ends("run ready:s", 0) == words{"run check:s"});
+    lab.ends("run check:s", 1);
+    for (int i = 0; i < 5; ++i) CHECK(lab.check(1).empty());
 }
