@@ -22,18 +22,19 @@ clearing::clearing(const std::string& guard, clear_package asked, std::int64_t n
       due_us_(now_us),
       next_phase_us_(now_us + leaving_us) {}
 
-bool clearing::step(std::int64_t now_us, const std::vector<process_info>& all, const std::set<pid_t>& group) {
+bool clearing::step(std::int64_t now_us, const std::vector<process_info>& all, const std::set<pid_t>& group,
+                    bool group_is_populated) {
     if (now_us < due_us_) return false;
     due_us_ = now_us + look_again_us;
     auto members = marked_members_of(all, mark_, group);
     living_.clear();
     for (const auto& item : members) living_[item.pid] = std::to_string(item.pid) + ' ' + item.name;
-    bool kills = phase_ == phase::killing;
-    int signal = kills ? SIGKILL : phase_ == phase::ending ? SIGTERM : 0;
+    int signal = kills() ? SIGKILL : phase_ == phase::ending ? SIGTERM : 0;
     if (signal != 0) told_.insert(living_.begin(), living_.end());
-    if (tree_.is_gone(all, std::move(members), signal)) return true;
+    if (living_.empty() && group_is_populated) living_[0] = "a process in its control group";
+    if (tree_.is_gone(all, std::move(members), signal) && !group_is_populated) return true;
     if (now_us < next_phase_us_) return false;
-    if (kills) return true;
+    if (kills()) return true;
     phase_ = phase_ == phase::leaving ? phase::ending : phase::killing;
     next_phase_us_ = now_us + (phase_ == phase::ending ? ending_us : killing_us);
     due_us_ = now_us;

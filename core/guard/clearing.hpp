@@ -20,7 +20,9 @@ public:
     clearing(const std::string& guard, clear_package asked, std::int64_t now_us);
 
     // True when it is over: nothing is left, or what is left does not end.
-    bool step(std::int64_t now_us, const std::vector<process_info>& all, const std::set<pid_t>& group);
+    bool step(std::int64_t now_us, const std::vector<process_info>& all, const std::set<pid_t>& group,
+              bool group_is_populated = false);
+    [[nodiscard]] bool kills() const { return phase_ == phase::killing; }
     [[nodiscard]] std::int64_t next_due_us() const { return due_us_; }
     void look_later(std::int64_t at_us) { due_us_ = at_us; }
     [[nodiscard]] const clear_package& asked() const { return asked_; }

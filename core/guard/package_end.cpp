@@ -48,7 +48,9 @@ void guard::clear_packages() {
     for (auto entry = clearings_.begin(); entry != clearings_.end();) {
         const auto& asked = entry->second.asked();
         auto group = asked.part.empty() ? groups_.members(asked.package) : std::set<pid_t>();
-        bool over = entry->second.step(now_us_, all, group);
+        bool populated = asked.part.empty() && groups_.is_populated(asked.package);
+        if (populated && entry->second.kills()) groups_.kill(asked.package);
+        bool over = entry->second.step(now_us_, all, group, populated);
         if (over) tell(entry->second.result());
         if (over) collect_orphans();
         entry = over ? clearings_.erase(entry) : std::next(entry);
@@ -57,7 +59,7 @@ void guard::clear_packages() {
 }
 
 bool guard::kill_packages() {
-    bool alive = false;
+    bool alive = groups_.kill_all();
     for (auto& [request, process] : processes_) {
         if (process->what().package.empty()) continue;
         process->kill_now(now_us_);

@@ -78,6 +78,23 @@ std::set<pid_t> package_groups::members() const {
     return out;
 }
 
+bool package_groups::is_populated(const std::string& package) const {
+    return !prefix_.empty() && whole_file(path_of(package) + "/cgroup.events").find("populated 1") != std::string::npos;
+}
+
+void package_groups::kill(const std::string& package) const {
+    if (!prefix_.empty()) std::ofstream(path_of(package) + "/cgroup.kill") << '1';
+}
+
+bool package_groups::kill_all() const {
+    bool any = false;
+    for (const auto& package : packages_) {
+        any = any || is_populated(package);
+        kill(package);
+    }
+    return any;
+}
+
 void package_groups::tidy() {
     std::erase_if(packages_,
                   [this](const auto& package) { return ::rmdir(path_of(package).c_str()) == 0 || errno == ENOENT; });

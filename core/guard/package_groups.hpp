@@ -18,6 +18,11 @@ public:
     // Numbers as this process sees them.
     [[nodiscard]] std::set<pid_t> members(const std::string& package) const;
     [[nodiscard]] std::set<pid_t> members() const;
+    // A process that keeps forking and ending is in no list for long. These two do not miss it.
+    [[nodiscard]] bool is_populated(const std::string& package) const;
+    void kill(const std::string& package) const;  // from Linux 5.14 on
+    // False when all were empty already.
+    [[nodiscard]] bool kill_all() const;
     // Removes those that are empty.
     void tidy();
 

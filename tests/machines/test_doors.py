@@ -32,6 +32,7 @@ class Doors(MachinesCase):
         self.on("node1", f"cp /opt/good /opt/script; {USER} ln -s /etc/made /srv/app/app.log")
         self.on("node1", "hactl package add app.conf; test ! -e /etc/made")
         self.a_forged_mark_counts_for_nothing()
+        self.a_process_that_keeps_forking_is_ended()
         self.a_copied_brand_counts_for_nothing()
         # The owner changes after the check.
         self.on("node1", "chown postgres /opt/script; echo 'touch /etc/made' >>/opt/script")
@@ -83,3 +84,11 @@ class Doors(MachinesCase):
         self.on("node1", "hactl package add liar.conf; hactl package halt log; pgrep -xf 'sleep 3000'")
         self.on("node1", "hactl package halt liar")
         self.refused("node1", "pgrep -xf 'sleep 3000'")
+
+    def a_process_that_keeps_forking_is_ended(self):
+        self.machines.write("node1", "/opt/hop", "use POSIX; $SIG{TERM} = sub {}; sleep; $end = time + 40;\n"
+                            "while (time < $end) { _exit(0) if fork; setsid; select undef, undef, undef, 0.0005 }\n")
+        self.machines.write("node1", "/root/hop.conf", "package_name hop\nnode_name node1\nservice_name hop_s\n"
+                            "service_cmd /bin/perl /opt/hop\nservice_halt_timeout 1\nservice_ready_cmd /bin/sleep 1\n")
+        self.on("node1", "hactl package add hop.conf; hactl package halt hop")
+        self.assertEqual(self.on("node1", "find /sys/fs/cgroup -name 'mainstay-*-hop'"), "")
