@@ -18,6 +18,17 @@ namespace mainstay::cluster {
 
 namespace {
 
+// Only lines about other nodes have changed, as when one joins.
+bool switches_as_before(const std::vector<stonith_device>& devices, const stonith_device& former,
+                        const std::string& node) {
+    auto for_node = [&node](stonith_device device) {
+        std::erase_if(device.node_params, [&node](const auto& item) { return item.first != node; });
+        return device;
+    };
+    return std::any_of(devices.begin(), devices.end(),
+                       [&](const auto& item) { return same_values(for_node(item), for_node(former)); });
+}
+
 // That a device has switched a node off says nothing of what it does since it was changed: the name goes, and with it
 // the word that this device has been seen to work.
 void forget_what_it_did(state& state, const configuration& former) {
@@ -32,10 +43,12 @@ void forget_what_it_did(state& state, const configuration& former) {
                         [&device](const auto& item) { return same_values(item, device); }))
             continue;
         state.off_times = {};
-        state.alarms.erase(wrong_device_alarm(device.name));
+        bool was_wrong = state.alarms.erase(wrong_device_alarm(device.name)) > 0;
         std::erase_if(state.alarms, [](const auto& item) { return item.first.starts_with(lived_on_event); });
         for (auto& [target, fence] : state.fences)
-            if (fence.done && names_device(fence.result, device.name)) fence.result.device.clear();
+            if (fence.done && names_device(fence.result, device.name) &&
+                (was_wrong || !switches_as_before(devices, device, state.node_name(target))))
+                fence.result.device.clear();
     }
 }
 
@@ -155,6 +168,12 @@ void fold::forget_devices() {
         return entry.first.starts_with(notifier_alarm("")) &&
                std::none_of(cluster.notifiers.begin(), cluster.notifiers.end(),
                             [&](const auto& item) { return entry.first == notifier_alarm(item.name); });
+    });
+    std::erase_if(state_.alarms, [&](const auto& entry) {
+        return entry.first.starts_with("watchdog of ") &&
+               std::none_of(cluster.nodes.begin(), cluster.nodes.end(), [&](const auto& item) {
+                   return !item.watchdog_device.empty() && entry.first == "watchdog of " + item.name + " failed";
+               });
     });
     for (const char* event : {stray_event, program_event})
         std::erase_if(state_.alarms, [&](const auto& entry) {

@@ -120,6 +120,8 @@ public:
     void granted(const tie_grant& grant, time_point now);
     // A confirmed power-off, asked for by this life of this node.
     void proven(const death_proof& proof, time_point now);
+    // The life that was reported off has been heard since: that proof breaks no later tie.
+    void refuted(node_id node);
     // An administrator's word; until a voter set is committed or this life ends.
     void certify(const certificate& paper, time_point now);
     // What was promised holds no longer: it was told that nothing came of it, or others lead.

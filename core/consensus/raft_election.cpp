@@ -298,6 +298,10 @@ void raft::proven(const death_proof& proof, time_point now) {
     count_votes(now);
 }
 
+void raft::refuted(node_id node) {
+    std::erase_if(means_.proofs, [node](const auto& item) { return item.proof.node == node; });
+}
+
 void raft::certify(const certificate& paper, time_point now) {
     means_.certificate = paper;
     if (role_ == role::leader) return;

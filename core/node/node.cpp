@@ -339,6 +339,8 @@ void node::consequences(const cluster::command& item, const cluster::applied&) {
     }
     if (const auto* request = std::get_if<cluster::fence_request>(&item.body)) {
         probe_addresses(*request);
+    } else if (const auto* broken = std::get_if<cluster::proof_broken>(&item.body)) {
+        raft_.refuted(broken->node);
     } else if (const auto* result = std::get_if<cluster::fence_result>(&item.body)) {
         fence_ended(*result);
         // What the devices had said of themselves before is out of date. A later level is used only when those before
@@ -591,7 +593,7 @@ void node::handle(const watchdog_armed& item) {
     bool configured =
         std::any_of(state_.config.cluster.nodes.begin(), state_.config.cluster.nodes.end(),
                     [this](const auto& each) { return each.name == name_ && !each.watchdog_device.empty(); });
-    if (!configured) return;
+    if (!configured) return watchdog_said_.reset();
     // An alarm of the cluster: without it a lost node's packages wait for another proof.
     std::string alarm = "watchdog of " + name_;
     // One that waits for the next start to get another timeout is armed and fed all the same.
@@ -601,7 +603,7 @@ void node::handle(const watchdog_armed& item) {
     if (works != failed) return;
     watchdog_said_ = works;
     handle(
-        plugin_event{alarm, "failed", works ? "info" : "alarm", {{"text", works ? "it works again" : item.trouble}}});
+        plugin_event{alarm, "failed", works ? "info" : "alarm", {{"said", works ? "it works again" : item.trouble}}});
 }
 
 // Its own life is not in the log, or not as it is now.

@@ -151,7 +151,7 @@ service_watch::verdict service_watch::check(const terms& now, time_point at, eff
         end_command(out);
         failed_ = 0;
         unproven_ = unproven_ && !now.probes.check_command.empty();
-        take_back_warning("is not checked now");
+        unproven_ ? warn("service_in_doubt", never_passed) : take_back_warning("is not checked now");
         return verdict::nothing;
     }
     // At once, because the next daemon goes by this warning.

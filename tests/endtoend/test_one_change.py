@@ -84,6 +84,11 @@ class OneChange(MainstayCase):
         self.lab.write("node1", "/var/ready", "")
         self.lab.wait_running("slow", "node1")
 
+    def the_alarm_of_a_watchdog_goes_with_its_line(self):
+        for edit, alarm in (("/^node_name.*node2/a watchdog_device /dev/nothing", True), ("/watchdog_/d", False)):
+            self.hactl("node1", "edit", "--yes", variables=[f"EDITOR=sed -i '{edit}'"])
+            self.lab.wait(f"alarm: {alarm}", lambda: ("watchdog" in str(self.lab.status("node1")["alarms"])) == alarm)
+
     def report(self):
         self.lab.write("node3", "/var/log/mainstay/own.log", "old\n" * 20000 + f"last words s3cr3t {self.lab.key()}")
         self.hactl("node1", "report", "/var/report")
@@ -136,6 +141,7 @@ class OneChange(MainstayCase):
         self.output()
         self.changes_while_a_node_is_off()
         self.nodes_come_and_go()
+        self.the_alarm_of_a_watchdog_goes_with_its_line()
         self.a_restart_that_does_not_answer_is_not_running()
         self.assertEqual(self.lab.package("web")["generation"], 1)
         self.check_safety()

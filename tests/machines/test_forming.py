@@ -19,6 +19,7 @@ class Forming(MachinesCase):
             with self.no_outage():
                 Page("docs/manual.md", "Adding a machine").run(self.machines)
                 self.until("node3", "hactl status --check", "OK: nodes up: 3")
+                self.assertIn("verified for 2 of 3", self.on("node1", "hactl status"))
                 self.until("node2", "cat /etc/mainstay/cluster.conf", "10.77.1.3")
                 Page("docs/manual.md", "Removing a machine").run(self.machines)
                 self.until("node2", "hactl status --check", "OK: nodes up: 2")

@@ -218,6 +218,11 @@ TEST_CASE("a check that is changed while the service runs ends nothing until it 
     lab.ends("run check:s", 2);
     for (int i = 0; i < 5; ++i) CHECK(lab.check(2).empty());
     CHECK_THAT(lab.told(), Contains("has not passed its check"));
+    lab.item.maintained(true);
+    lab.pass(0);
+    CHECK_THAT(lab.told(), !Contains("service_warning_over"));
+    lab.item.maintained(false);
+    lab.pass(0);
     for (int code : {0, 1, 1}) CHECK(lab.check(code).empty());
     CHECK(lab.check(1) == words{"kill service:s"});
 }
