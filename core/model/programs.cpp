@@ -168,7 +168,7 @@ std::string wrong_text(const program_seen& seen) {
 }
 
 std::string remedy(const program_seen& seen, const named_program& program, const std::vector<std::string>& good) {
-    bool one = program.keyword.starts_with("service_");
+    bool one = program.keyword.starts_with("service_") && !program.required;
     switch (seen.what) {
         case program_seen::kind::missing:
             if (program.keyword == "fs_name") return ": the package could not start there";

@@ -49,6 +49,7 @@ mainstay_library(runtime
   node_reports.cpp
   own_files.cpp
   unit_files.cpp
+  added_services.cpp
   LINK mainstay_node mainstay_plugin mainstay_guard mainstay_secret Boost::headers nlohmann_json::nlohmann_json PkgConfig::SODIUM
        PkgConfig::SQLITE Threads::Threads)
 set_source_files_properties(status_json.cpp node_reports.cpp PROPERTIES COMPILE_DEFINITIONS MAINSTAY_VERSION="${PROJECT_VERSION}")

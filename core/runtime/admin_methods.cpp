@@ -16,6 +16,7 @@
 #include "model/limits.hpp"
 #include "model/timing.hpp"
 #include "model/written.hpp"
+#include "runtime/added_services.hpp"
 #include "runtime/admin_parameters.hpp"
 #include "runtime/already_so.hpp"
 #include "runtime/clock.hpp"
@@ -599,6 +600,7 @@ private:
             if (!now->formed() || now->feature_level >= cluster::links_overlap_level)
                 for (auto& item : addresses_of(out.checked.config.cluster)) out.programs.push_back(std::move(item));
             spare_unchanged(out.programs, now->config, out.checked.config);
+            require_added_services(*now, out.programs);
             return out;
         };
         beside_core(std::move(work), [files, apply](request& self, read_files found) {

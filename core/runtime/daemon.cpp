@@ -318,7 +318,8 @@ private:
         both.merge(stray_servers_.found());
         tell_strays({std::move(both), strays_told_.missing});
         constexpr std::uint64_t programs_every = 120;  // 1 min, and soon after the start
-        if (looks_ % programs_every != strays_every) return;
+        // What is missing is looked for more often, so that its alarm goes soon after the repair.
+        if (looks_ % programs_every != strays_every && strays_told_.missing.empty()) return;
         auto config = std::make_shared<configuration>(node_->state().config);
         auto missing = std::make_shared<std::map<std::string, std::string>>();
         (void)beside_.run([config, missing, name = options_.node] { *missing = missing_programs(*config, name); },
