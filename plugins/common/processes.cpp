@@ -30,13 +30,6 @@ std::string name_of(const std::string& process) {
     return name;
 }
 
-bool is_of_root(const std::string& process) {
-    std::ifstream in(process + "/status");
-    for (std::string line; std::getline(in, line);)
-        if (line.starts_with("Uid:")) return line.starts_with("Uid:\t0\t");
-    return false;
-}
-
 // Any user can give his program such a name, so this counts for root's alone. "(deleted)" follows after an upgrade.
 bool is_ours(const std::string& process) {
     auto program = link_target(process + "/exe");
@@ -46,6 +39,13 @@ bool is_ours(const std::string& process) {
 }
 
 }  // namespace
+
+bool is_of_root(const std::string& process) {
+    std::ifstream in(process + "/status");
+    for (std::string line; std::getline(in, line);)
+        if (line.starts_with("Uid:")) return line.starts_with("Uid:\t0\t");
+    return false;
+}
 
 std::vector<std::string> entries_of(const std::string& directory) {
     std::vector<std::string> names;
@@ -64,13 +64,16 @@ std::string link_target(const std::string& path) {
 
 std::vector<process> processes_that(const std::function<bool(const std::string&)>& holds) {
     std::vector<process> list;
+    // A user can make each look at his processes slow.
+    const auto users_until = std::chrono::steady_clock::now() + 5s;
     for (const auto& name : entries_of("/proc")) {
         bool number = std::all_of(name.begin(), name.end(), [](unsigned char c) { return std::isdigit(c) != 0; });
         if (!number) continue;
         auto pid = static_cast<pid_t>(std::stol(name));
         auto place = "/proc/" + name;
-        if (pid == ::getpid() || pid == 1 || !holds(place)) continue;
+        if (pid == ::getpid() || pid == 1) continue;
         bool of_root = is_of_root(place);
+        if ((!of_root && std::chrono::steady_clock::now() > users_until) || !holds(place)) continue;
         list.push_back({pid, name_of(place), of_root && is_ours(place), of_root});
     }
     return list;

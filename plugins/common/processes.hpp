@@ -17,7 +17,10 @@ struct process {
     bool of_root = false;
 };
 
-// All but our own and the first one for which `holds("/proc/4711")`.
+// Of "/proc/4711": its real user is root.
+[[nodiscard]] bool is_of_root(const std::string& process);
+
+// All but our own and the first one for which `holds("/proc/4711")`. After some seconds only root's are looked at.
 [[nodiscard]] std::vector<process> processes_that(const std::function<bool(const std::string&)>& holds);
 
 // SIGTERM for those that `find` finds, but for parts of Mainstay, and SIGKILL for those that are still there after

@@ -112,13 +112,15 @@ public:
 
     sdk::answer stop() {
         auto retries = params_.integer("umount_retries");
+        bool was_own = false;  // then what is at its place now may be another package's
         for (std::int64_t tried = 0;; ++tried) {
-            auto now = mounted();
-            bool elsewhere = !now;
-            if (elsewhere) now = fs::moved_from(directory_);
+            auto own = fs::moved_from(directory_);
+            if (!own && was_own) return released(sdk::outcome::ok, {});
+            was_own = own.has_value();
+            auto now = own ? own : mounted();
             if (!now) return released(sdk::outcome::ok, {});
             // Where a start found it in its way: that is nobody's to take away, nor whoever works there to end.
-            if (!elsewhere && is_ours(*now) == fs::same_source::no)
+            if (!own && is_ours(*now) == fs::same_source::no)
                 return released(sdk::outcome::not_running,
                                 now->source + " is mounted on " + directory_ + ", and stays");
             auto wrong = unmount(now->directory);
@@ -136,6 +138,8 @@ public:
         if (!now) return {sdk::outcome::not_running, directory_ + " is no mount point"};
         if (is_ours(*now) != fs::same_source::yes && now->type != type_)
             return {sdk::outcome::not_running, now->source + " is mounted on " + directory_};
+        if (auto own = fs::moved_from(directory_); own && own->directory != now->directory)
+            return {sdk::outcome::not_running, "it is mounted on " + own->directory + " now: a directory was renamed"};
         if (now->read_only && !may_be_read_only())
             return {sdk::outcome::not_running,
                     directory_ + " can only be read any more: the kernel does that when the disk fails (dmesg)"};

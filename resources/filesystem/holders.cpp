@@ -8,14 +8,17 @@ namespace mainstay::filesystem {
 
 namespace {
 
+using clock = std::chrono::steady_clock;
+constexpr std::chrono::milliseconds maps_patience{500};  // long paths make gigabytes of that list
+
 bool below(const std::string& path, const std::string& directory) {
     if (path.compare(0, directory.size(), directory) != 0) return false;
     return path.size() == directory.size() || path[directory.size()] == '/';
 }
 
-bool maps_below(const std::string& process, const std::string& directory) {
+bool maps_below(const std::string& process, const std::string& directory, clock::time_point until) {
     std::ifstream in(process + "/maps");
-    for (std::string line; std::getline(in, line);) {
+    for (std::string line; clock::now() < until && std::getline(in, line);) {
         auto path = line.find('/');
         if (path != std::string::npos && below(line.substr(path), directory)) return true;
     }
@@ -42,7 +45,7 @@ bool holds(const std::string& process, const std::string& directory) {
     const auto folder = process + "/fd/";
     for (const auto& fd : kit::entries_of(folder))
         if (below(kit::link_target(std::string(folder).append(fd)), directory)) return true;
-    return maps_below(process, directory);
+    return maps_below(process, directory, clock::now() + maps_patience);
 }
 
 }  // namespace
@@ -52,10 +55,10 @@ std::vector<kit::process> holders_of(const std::string& directory) {
 }
 
 std::vector<kit::process> hidden_by_mount(const std::string& directory) {
-    auto list = holders_of(directory);
     constexpr std::size_t dots = 2;
-    if (kit::entries_of(directory).size() == dots) std::erase_if(list, [](const auto& item) { return !item.of_root; });
-    return list;
+    bool empty = kit::entries_of(directory).size() == dots;
+    return kit::processes_that(
+        [&](const std::string& process) { return (!empty || kit::is_of_root(process)) && holds(process, directory); });
 }
 
 }  // namespace mainstay::filesystem

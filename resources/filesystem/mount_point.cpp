@@ -23,9 +23,9 @@ std::string own_folder(const std::string& directory) {
     return "/run/mainstay-mount-" + std::to_string(std::hash<std::string>()(directory));
 }
 
-// The kernel uses an id again, so more is compared. A mount point itself can't be renamed.
+// The kernel uses an id again, so more is compared.
 std::string identity_of(const mount_entry& item) {
-    return item.id + ' ' + item.source + ' ' + item.root + ' ' + item.directory.substr(item.directory.rfind('/') + 1);
+    return item.id + ' ' + item.device + ' ' + item.source + ' ' + item.root;
 }
 
 }  // namespace
@@ -52,7 +52,6 @@ std::string mount_exactly(const std::string& directory, const mount_point& point
         return own + ": " + kit::error_text(errno);
     auto wrong = mount(first);
     if (auto made = wrong.empty() ? mounted_at(first) : std::nullopt) {
-        made->directory = point.path;
         std::ofstream(own + "/identity") << identity_of(*made);
         if (::mount(first.c_str(), fixed_name(point.held).c_str(), nullptr, MS_MOVE, nullptr) != 0)
             wrong = kit::error_text(errno);
@@ -65,7 +64,7 @@ std::optional<mount_entry> moved_from(const std::string& directory) {
     std::string wanted;
     if (std::ifstream in(own_folder(directory) + "/identity"); !std::getline(in, wanted, '\0')) return std::nullopt;
     for (auto& item : mounts_in("/proc/self/mountinfo"))
-        if (identity_of(item) == wanted) return std::move(item);
+        if (identity_of(item) == wanted && !mover_of(item.directory).empty()) return std::move(item);
     return std::nullopt;
 }
 

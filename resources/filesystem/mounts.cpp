@@ -109,7 +109,8 @@ std::vector<mount_entry> mounts_in(const std::string& mountinfo) {
         auto options = dash + 3 < list.size() ? ',' + list[dash + 3] + ',' : std::string();
         bool read_only =
             options.find(",ro,") != std::string::npos || options.find(",emergency_ro,") != std::string::npos;
-        found.push_back({plain(list[dash + 2]), list[dash + 1], plain(list[4]), plain(list[3]), read_only, list[0]});
+        found.push_back(
+            {plain(list[dash + 2]), list[dash + 1], plain(list[4]), plain(list[3]), read_only, list[0], list[2]});
     }
     return found;
 }

@@ -14,6 +14,7 @@ struct mount_entry {
     std::string root;        // which part of the file system is there: / or a directory or subvolume of it
     bool read_only = false;  // the whole file system, as the kernel turns it after an I/O error
     std::string id;          // stays when a directory above is renamed; is used again after the unmount
+    std::string device;      // "8:17"
 };
 
 // As /proc/PID/mountinfo has them, in the order in which they were mounted.

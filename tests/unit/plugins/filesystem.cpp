@@ -2,6 +2,7 @@
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <catch2/catch.hpp>
@@ -352,4 +353,30 @@ TEST_CASE("filesystem: a user's copy of the mount does not keep the disk") {
     REQUIRE(test::eventually(
         [&] { return test::read_file("/proc/" + std::to_string(user.pid()) + "/comm") == "sleep\n"; }));
     CHECK(host.call(verb::stop).text.empty());
+}
+
+TEST_CASE("filesystem: a mount that a user has swapped with another is not taken for it") {
+    const test::scratch dir;
+    test::shell("cd " + dir.path() + "; install -d -o 4711 his his/a his/a/d his/b his/b/d");
+    test::host_process host(mounting("tmpfs", dir / "his/a/d", "tmpfs"), nullptr, own_mounts);
+    REQUIRE(host.call(verb::start).outcome == outcome::ok);
+    in_sight_of(host, "cd " + dir / "his" + "; mount -t tmpfs tmpfs b/d; mv a t; mv b a");
+    test::shell("cd " + dir.path() + "; mv his/t/d his/t/kept");  // no mount point in this namespace
+    CHECK(host.call(verb::status).outcome == outcome::not_running);
+    CHECK(host.call(verb::stop).outcome == outcome::ok);
+    CHECK_THAT(test::read_file("/proc/" + std::to_string(host.process().pid()) + "/mounts"),
+               Contains("his/a/d") && !Contains("his/t"));
+}
+
+TEST_CASE("filesystem: a process with endless maps does not hold up a start") {
+    const test::scratch dir;
+    test::shell("mkdir " + dir / "data" + ' ' + dir / "deep");
+    test::host_process host(mounting("tmpfs", dir / "data", "tmpfs"), nullptr, own_mounts);
+    test::child slow(beside(
+        host, "cd " + dir.path() +
+                  "; mount -t tmpfs deep deep; exec perl -e '$| = 1; chdir q(deep); $d = q(d) x 255; "
+                  "for (1..8000) { mkdir $d; chdir $d } open F, q(+>f); syscall(" +
+                  std::to_string(SYS_mmap) + ", 0, 4096, 1, 1, fileno(F), 0) for 1..60000; print 1; sleep' >ready"));
+    REQUIRE(test::eventually([&] { return test::read_file(dir / "ready") == "1"; }));
+    CHECK(host.call(verb::start).outcome == outcome::ok);
 }
