@@ -69,7 +69,8 @@ public:
         unit_manager systemd;
         for (const auto& unit : units_to_stop(systemd, unit_)) {
             auto now = systemd.look_at(unit);
-            if (now.active == "inactive" && (unit != unit_ || now.load != "loaded") && !systemd.has_processes(unit))
+            if (systemd.is_down_for_good(unit) && (unit != unit_ || now.load != "loaded") &&
+                !systemd.has_processes(unit))
                 continue;
             if (now.active == "active" && unit != unit_) {
                 host_.log(sdk::severity::info, unit + " is stopped together with " + unit_);
@@ -94,6 +95,8 @@ public:
         if (now.active.empty()) return {sdk::outcome::unknown, "systemd did not tell the state of " + unit_};
         if (now.active == "activating" || now.active == "deactivating")
             return {sdk::outcome::unknown, unit_ + " is " + now.active};
+        if (!systemd.is_down_for_good(unit_))
+            return {sdk::outcome::unknown, unit_ + " waits for its start: systemctl list-jobs"};
         return {sdk::outcome::not_running,
                 unit_ + " is " + now.active + (now.active == "failed" ? " (" + now.result + ")" : "")};
     }
@@ -128,7 +131,7 @@ private:
             auto now = systemd.look_at(part);
             if (now.active == "failed" || now.detail.starts_with("auto-restart"))
                 return "its part " + part + " has failed";
-            any = any || now.active != "inactive";
+            any = any || !systemd.is_down_for_good(part);
         }
         return any ? "" : "its part " + parts.front() + " is inactive";
     }

@@ -227,6 +227,10 @@ bool unit_manager::has_ended(const std::string& path) {
     return id == 0 && is_down();
 }
 
+bool unit_manager::is_down_for_good(const std::string& unit) {
+    return over_upgrades([&] { return has_ended(path_of(unit)); });
+}
+
 bool unit_manager::wait_for_end(const std::string& unit, int cancel) {
     auto path = path_of(unit);
     auto* bus = bus_.get();

@@ -28,6 +28,7 @@ public:
     // The units in these lists of its properties: "Wants", "ConsistsOf".
     [[nodiscard]] std::vector<std::string> related(const std::string& unit, std::initializer_list<const char*> lists);
     [[nodiscard]] bool has_processes(const std::string& unit);
+    [[nodiscard]] bool is_down_for_good(const std::string& unit);  // and no job waits to start it
     void kill(const std::string& unit, int signal);
     // When the machine shuts down systemd leaves it alone until the cluster has halted its packages, in their order.
     // Until the next boot.

@@ -14,6 +14,9 @@ QUERY = "env -C / runuser -u postgres -- psql -Atc 'select 6 * 7'"
 UNITS = {
     "app1.2": "[Unit]\nAfter=multi-user.target\nWants=side.service\n[Service]\nKillMode=process\nRestart=always\n"
            "RestartSec=3\nExecStart=/bin/sh -ec 'test ! -e /run/broken; sleep 1001 & exec sleep 1002'\n",
+    "gate": "[Service]\nType=oneshot\nRemainAfterExit=yes\n"
+            "ExecStart=/bin/sh -c 'while test -e /run/closed; do sleep 0.1; done'\n",
+    "behind": "[Unit]\nRequires=gate.service\nAfter=gate.service\n[Service]\nExecStart=/bin/sleep 1005\n",
     "side": "[Unit]\nPartOf=app1.2.service\n[Service]\nExecStart=/bin/sleep 1003\n",
 }
 
@@ -22,6 +25,8 @@ class SystemdUnit(MachinesCase):
     def test_nginx_and_postgresql(self):
         self.form_as_the_readme_says()
         self.a_unit_that_starts_at_boot_is_refused()
+        typo = "(cat web.conf; echo service_name s; echo service_cmd /opt/nope) >t.conf; hactl package change t.conf"
+        self.assertIn("error: service_cmd: /opt/nope is missing on node1", self.refused("node1", typo))
         self.the_end_of_a_unit_is_an_event()
         # The machine shuts down: no deadlock, and the database is closed in good order.
         self.on("node1", "systemctl poweroff", check=False)
@@ -104,3 +109,11 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "systemctl start user; systemctl kill -s KILL postgresql@15-main")
         self.until("node1", QUERY, "42")
         self.until("node1", "pgrep -ax sleep", "1004")
+
+    def test_a_unit_that_waits_for_its_restart_is_not_gone(self):
+        self.form_with("behind")
+        self.on("node1", "touch /run/closed; systemctl restart --no-block gate")
+        self.until("node1", "hactl status", "waits for its start")
+        self.on("node1", "rm /run/closed")
+        self.until("node1", "hactl status --check", "OK")
+        self.runs_on("node1", "db")
