@@ -182,6 +182,7 @@ class PostgreSQL(MainstayCase):
             text = re.sub(rf"(service_check_{keyword} +)\d+", rf"\g<1>{value}", text)
         self.lab.write(self.owner, "/etc/mainstay/packages/db.conf", text)
         self.lab.apply(self.owner)
+        self.lab.wait("the shorter time limit has been met once", lambda: "has passed its" in str(self.lab.history()))
         os.kill(self.postmasters(self.owner)[0], signal.SIGSTOP)
         self.wait_warning("db_server .*failed check . of 2")
         self.wait_restart(2)
