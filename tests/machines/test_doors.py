@@ -86,9 +86,11 @@ class Doors(MachinesCase):
         self.refused("node1", "pgrep -xf 'sleep 3000'")
 
     def a_process_that_keeps_forking_is_ended(self):
-        self.machines.write("node1", "/opt/hop", "use POSIX; $SIG{TERM} = sub {}; sleep; $end = time + 40;\n"
+        self.machines.write("node1", "/opt/hop", "use POSIX; $SIG{TERM} = sub {}; mkdir q(/run/hop); sleep;\n"
+                            "$end = time + 40;\n"
                             "while (time < $end) { _exit(0) if fork; setsid; select undef, undef, undef, 0.0005 }\n")
         self.machines.write("node1", "/root/hop.conf", "package_name hop\nnode_name node1\nservice_name hop_s\n"
-                            "service_cmd /bin/perl /opt/hop\nservice_halt_timeout 1\nservice_ready_cmd /bin/sleep 1\n")
+                            "service_cmd /bin/perl /opt/hop\nservice_halt_timeout 1\n"
+                            "service_ready_cmd /bin/test -e /run/hop\n")
         self.on("node1", "hactl package add hop.conf; hactl package halt hop")
         self.assertEqual(self.on("node1", "find /sys/fs/cgroup -name 'mainstay-*-hop'"), "")
