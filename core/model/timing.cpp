@@ -107,6 +107,12 @@ lease_proof lease_proof_of(const timings& times, duration watchdog) {
     return out;
 }
 
+duration lease_wait(timings now, const timings& longest, duration age, duration watchdog) {
+    now.halt_timeout = longest.halt_timeout;
+    auto former = lease_proof_of(longest, watchdog).total() - std::max(age, duration{0});
+    return std::max(lease_proof_of(now, watchdog).total(), former);
+}
+
 std::string explain(const timings& t) {
     auto text = [](duration value) {
         bool whole = value.count() % 1'000 == 0;

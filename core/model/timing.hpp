@@ -53,6 +53,10 @@ struct lease_proof {
     [[nodiscard]] duration total() const { return acknowledged + lease + watchdog + halt_timeout + drift; }
 };
 [[nodiscard]] lease_proof lease_proof_of(const timings& times, duration watchdog);
+// The wait of proof (3), from the last acknowledgement. At that moment the times `now` had been in force for `age`. A
+// lease by the `longest` times is from before that, so it ends earlier by as much. The halt timeout stays the longest:
+// it does not travel with the lease, and the lost node may never have applied a shorter one.
+[[nodiscard]] duration lease_wait(timings now, const timings& longest, duration age, duration watchdog);
 
 // Several lines for `hactl cluster check` and `hactl timing`: each time and what it is made of.
 [[nodiscard]] std::string explain(const timings& times);

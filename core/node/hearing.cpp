@@ -66,6 +66,7 @@ bool node::is_deaf(node_id other, time_point now, duration more) const {
 // what its packages wait for is its end.
 bool node::is_spared(node_id other, const hearing& heard) const {
     auto over = lease_proof_of(state_.longest(times_), duration{0}).total();
+    if (at_.now - times_since_ > over) over = wait_for_lease(at_.now, duration{0});
     return heard.by_majority && !is_deaf(other, at_.now, over);
 }
 

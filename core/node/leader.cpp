@@ -198,7 +198,7 @@ policy::view node::look(time_point& look_again) const {
             auto from = raft_.elected_at();
             auto acknowledged = acknowledged_at_.find(id);
             if (acknowledged != acknowledged_at_.end()) from = std::max(from, acknowledged->second);
-            auto wait = lease_proof_of(state_.longest(times_), item.watchdog).total();
+            auto wait = wait_for_lease(from, item.watchdog);
             if (mutated(mutation::lease_wait_too_short)) wait /= 3;
             if (!endless_there(id)) seen.lost_for_sure[id] = from + wait + wait / 100;
         }
@@ -208,6 +208,10 @@ policy::view node::look(time_point& look_again) const {
                               known->heard_direct > dead_since + 2 * limit;
     }
     return seen;
+}
+
+duration node::wait_for_lease(time_point acknowledged, duration watchdog) const {
+    return lease_wait(times_, state_.longest(times_), acknowledged - times_since_, watchdog);
 }
 
 // "Two voters": against a member of a set of at most two, active in our log, a lease that has passed proves

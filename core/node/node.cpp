@@ -39,6 +39,7 @@ node::node(const start_info& info, moment at)
       record_lost_(info.record_lost),
       at_(at),
       started_at_(at.now),
+      times_since_(at.now),
       times_(timings_of(cluster_config{})),
       raft_({}, {}, raft_timing(times_), info.seed, at.now) {
     out_.start_life(boot_);
@@ -377,6 +378,7 @@ void node::begin_fences() {
 
 void node::times_are_new() {
     auto former = std::exchange(times_, state_.times());
+    if (times_.lease != former.lease || times_.member_timeout != former.member_timeout) times_since_ = at_.now;
     // What was sent at the former pace is no older than it should be.
     if (times_.member_timeout < former.member_timeout) {
         paced_since_ = at_.now + 2 * former.heartbeat_interval;
@@ -563,7 +565,7 @@ void node::handle(const admin_call& item) {
     if (!is_led(at_.now))
         out_.add(admin_progress{item.id, "nobody decides now; this node waits for " + waiting_for(at_.now)});
     auto serial = submit_command(body, item.actor);
-    operations_.add(item.id, serial, std::move(asked), at_.now + item.patience);
+    operations_.add(item.id, serial, std::move(asked), at_.now + item.patience, self_);
 }
 
 void node::handle(const stood_still& item) {

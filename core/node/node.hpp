@@ -231,6 +231,9 @@ public:
     [[nodiscard]] node_id self() const { return self_; }
     [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] boot_id boot() const { return boot_; }
+    [[nodiscard]] time_point times_since() const { return times_since_; }
+    // How long after `acknowledged` the lease of a node with this watchdog is surely over.
+    [[nodiscard]] duration wait_for_lease(time_point acknowledged, duration watchdog) const;
     [[nodiscard]] time_point started() const { return started_at_; }
     [[nodiscard]] const cluster::state& state() const { return state_; }
     [[nodiscard]] const consensus::raft& log() const { return raft_; }
@@ -562,6 +565,7 @@ private:
     node_id self_;
     moment at_;
     time_point started_at_;
+    time_point times_since_;  // lease and member timeout have been the same since then, as far as this daemon has seen
     time_point last_turn_ = time_point::min();
     time_point paced_since_ = time_point::min();  // beats come by the present interval, of whoever it may be
     log_index paced_from_;                        // ... of those who have said that they know this entry, already
@@ -701,6 +705,7 @@ public:
         visit("self", self.self_);
         visit("at", self.at_);
         visit("started_at", self.started_at_);
+        visit("times_since", self.times_since_);
         visit("last_turn", self.last_turn_);
         visit("judge_after", self.judge_after_);
         visit("led_until", self.led_until_);

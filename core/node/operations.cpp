@@ -27,7 +27,7 @@ verdict failed(std::string text) { return {true, admin_result::failed, std::move
 
 class judge {
 public:
-    judge(const cluster::state& state, generation before) : state_(state), before_(before) {}
+    judge(const cluster::state& state, generation before, node_id self) : state_(state), before_(before), self_(self) {}
 
     verdict operator()(const cluster::package_run& asked) const { return wait_for_run_on(asked.package, asked.node); }
     verdict operator()(const cluster::package_move& asked) const {
@@ -145,15 +145,17 @@ public:
         return missing.empty() ? "" : missing.front().text;
     }
 
-    // Who is not there attaches when it is: nobody can wait for that.
+    // A node that is away attaches when it is back: nobody can wait for that. The node that is asked is not away, even
+    // if the log does not have its new start yet.
     verdict operator()(const cluster::node_attach& asked) const {
         std::string later;
         for (const auto& [id, item] : state_.detached) {
             const auto& node = state_.nodes.at(id);
             if (!asked.node.empty() && node.name != asked.node) continue;
-            if (node.status == cluster::node_status::up && item.attach_asked_by.empty())
+            bool there = node.status == cluster::node_status::up || id == self_;
+            if (there && item.attach_asked_by.empty())
                 return failed("node " + node.name + " was detached again by " + item.by.actor);
-            if (node.status == cluster::node_status::up) return {};
+            if (there) return {};
             later += (later.empty() ? "" : ", ") + node.name;
         }
         if (!later.empty()) return done(later + " will attach as soon as the service runs there again");
@@ -364,6 +366,7 @@ private:
 
     const cluster::state& state_;
     generation before_;
+    node_id self_;
 };
 
 std::string subject(const cluster::command_body& asked) {
@@ -399,11 +402,13 @@ std::string changes_since(const std::deque<happened>& history, log_index entry) 
 }
 
 bool node_is_empty(const cluster::state& state, const std::string& node) {
-    return judge(state, {})(cluster::node_admin{node, false}).over;
+    return judge(state, {}, {})(cluster::node_admin{node, false}).over;
 }
 
-void operations::add(std::uint64_t id, std::uint64_t serial, cluster::command_body asked, time_point deadline) {
+void operations::add(std::uint64_t id, std::uint64_t serial, cluster::command_body asked, time_point deadline,
+                     node_id self) {
     operation item;
+    item.self = self;
     item.serial = serial;
     item.asked = std::move(asked);
     item.deadline = deadline;
@@ -440,7 +445,7 @@ void operations::overtaken(std::uint64_t serial, effects& out) {
 }
 
 void operations::check(std::uint64_t id, const operation& item, const cluster::state& state, effects& out) {
-    auto found = std::visit(judge(state, item.before), item.asked);
+    auto found = std::visit(judge(state, item.before, item.self), item.asked);
     if (!found.over) return;
     out.add(admin_done{id, found.result, found.text});
     finished_.push_back(id);

@@ -21,8 +21,9 @@ namespace mainstay::node {
 
 class operations {
 public:
-    // Submitted under `serial`; refused as unconfirmed when not in the log by `deadline`.
-    void add(std::uint64_t id, std::uint64_t serial, cluster::command_body asked, time_point deadline);
+    // Submitted under `serial`; refused as unconfirmed when not in the log by `deadline`. `self` is this node.
+    void add(std::uint64_t id, std::uint64_t serial, cluster::command_body asked, time_point deadline,
+             node_id self = {});
     // Our submission was applied.
     void counted(std::uint64_t serial, const cluster::state& state, const cluster::applied& outcome, effects& out);
     // It was counted up to there, and this node has missed how: a snapshot stands in for those entries.
@@ -42,12 +43,14 @@ private:
         time_point deadline;
         bool accepted = false;
         generation before;  // of the package when accepted
+        node_id self;
         static void fields(auto& self, auto&& visit) {
             visit("serial", self.serial);
             visit("asked", self.asked);
             visit("deadline", self.deadline);
             visit("accepted", self.accepted);
             visit("before", self.before);
+            visit("self", self.self);
         }
     };
     void check(std::uint64_t id, const operation& item, const cluster::state& state, effects& out);

@@ -60,6 +60,7 @@ bool node::load_snapshot() {
     history_.assign(body->history.begin(), body->history.end());
     posted_history_.clear();
     configuration_is_new();
+    times_since_ = at_.now;  // other times may have been in force in between
     // What this life had submitted and the snapshot counts.
     auto mark = state_.submissions.find(self_);
     if (self_ && mark != state_.submissions.end() && mark->second.boot == boot_) {

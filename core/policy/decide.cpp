@@ -68,8 +68,8 @@ private:
         return node.status == node_status::up && (is_set(seen_.silent, id) || seen_.deaf.contains(id));
     }
 
-    // Whose service was stopped in good order has left what failed to halt. While that is switched off it starts
-    // nowhere, and nobody waits for the end of a healthy machine.
+    // A node that was stopped in good order may still hold a package whose halt failed. While that is switched off it
+    // starts nowhere, and nobody waits for the end of a healthy machine.
     [[nodiscard]] static bool waits_for_proof(const package_state& item, const cluster::node_state& node) {
         bool stopped = node.halted && node.halted_by.actor.starts_with("shutdown@");
         bool wanted = item.switching || item.target || item.target_any;

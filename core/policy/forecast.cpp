@@ -243,6 +243,7 @@ cluster::applied forecaster::write(consensus::entry_body body) {
     auto what = cluster::describe(state_, item, outcome);
     out_.entries.push_back(
         {out_.happenings.size() - 1, at_, what.event, what.severity, what.text, what.package, what.node});
+    if (outcome.configuration_changed && state_.times().lease != times_.lease) from_.times_since.reset();
     if (outcome.configuration_changed) times_ = state_.times();
     follow_services();
     return outcome;

@@ -97,6 +97,7 @@ struct outset {
     // What the half without the preferred node waits in a tie, by what is known of the devices; else by configuration.
     std::optional<duration> tie_wait;
     std::map<node_id, std::set<std::string>> links_gone;  // heartbeat links that are down for a node already
+    std::optional<time_point> times_since;  // of the lease in force; without it a former, longer one may still run
 };
 
 // The error is a sentence: what is asked for would be refused, or makes no sense, or does not come to rest.

@@ -200,7 +200,8 @@ void forecaster::ends(const std::string& package, report as_it_should) {
 // ---- who is heard, votes and leads -----------------------------------------------------------------
 
 void forecaster::set_lost_for_sure(node_id node, time_point acknowledged) {
-    auto wait = lease_proof_of(state_.longest(times_), state_.nodes.at(node).watchdog).total();
+    auto age = acknowledged - from_.times_since.value_or(acknowledged);
+    auto wait = lease_wait(times_, state_.longest(times_), age, state_.nodes.at(node).watchdog);
     seen_.lost_for_sure[node] = acknowledged + wait + wait / 100;
 }
 

@@ -6,6 +6,7 @@
 
 #include "model/timing.hpp"
 #include "model/value.hpp"
+#include "runtime/clock.hpp"
 #include "runtime/json_text.hpp"
 
 namespace mainstay::runtime {
@@ -67,6 +68,9 @@ json proven(const node::node& core, const std::string& package) {
                                      (detached ? ", asked for by hactl node fence" : ""));
         if (owner->second.watchdog.count() > 0 && !detached)
             out["waiting"].push_back("its lease and its watchdog run out");
+        else if (state.config.cluster.fencing == cluster_config::fencing_mode::none && !detached &&
+                 item.phase != cluster::package_phase::halt_failed)
+            out["waiting"].push_back("its lease runs out: with fencing none its end is assumed then");
         out["waiting"].push_back("an administrator certifies it (hactl cluster run --certify-down " +
                                  owner->second.name + ")");
     }
@@ -98,18 +102,17 @@ std::string proof_json(const node::node& core, const std::string& package) {
 
 std::string timing_json(const node::node& core) {
     const auto& state = core.state();
-    auto longest = state.longest(core.times());
     auto text = mainstay::explain(core.times());
-    // A node that has been out of reach since then still goes by it.
-    if (longest.lease > core.times().lease)
-        text += fmt::format("longest lease   {:>9}  that was ever configured: a lease proof waits for that one\n",
-                            duration_text(duration{longest.lease.count() / 1'000 * 1'000}));
+    auto now = boot_now();
+    if (auto wait = core.wait_for_lease(now, {}); wait > lease_proof_of(core.times(), {}).total())
+        text += fmt::format("lease proof now {:>9}  a node may still go by a former, longer lease or halt timeout\n",
+                            duration_text(duration{wait.count() / 1'000 * 1'000}));
     json out{{"text", std::move(text)}};
     out["nodes"] = json::array();
     for (const auto& [id, item] : state.nodes) {
         json one{{"name", item.name}, {"watchdog_us", item.watchdog.count()}};
         // Proof (3) exists only with an armed watchdog.
-        if (item.watchdog.count() > 0) one["lease_proof_us"] = lease_proof_of(longest, item.watchdog).total().count();
+        if (item.watchdog.count() > 0) one["lease_proof_us"] = core.wait_for_lease(now, item.watchdog).count();
         out["nodes"].push_back(std::move(one));
     }
     out["daemon_restart_is_harmless"] = core.times().daemon_restart_time < core.times().member_timeout;

@@ -227,3 +227,19 @@ TEST_CASE("a command with a plan is waited for as the command itself") {
     CHECK(lab.end(1) == "done");
     CHECK(lab.said == "package web runs on n2");
 }
+
+TEST_CASE("attach waits for the node that it is typed on, though the log still calls that node lost") {
+    operations_lab lab;
+    auto id = lab.state.find_node("n1");
+    lab.state.detached[id] = {};
+    lab.state.nodes.at(id).status = cluster::node_status::lost;
+    const cluster::node_attach asked{"n1"};
+    lab.ask(1, asked);
+    CHECK(lab.end(1) == "done");
+    lab.item.add(2, 102, asked, never, id);
+    lab.item.counted(102, lab.state, lab.say(asked, "alice@n1"), lab.out);
+    CHECK(lab.end(2).empty());
+    lab.state.detached.clear();
+    lab.happens("attached", "");
+    CHECK(lab.end(2) == "done");
+}
