@@ -63,6 +63,8 @@ std::string dated(const std::string& text) {
 
 }  // namespace
 
+std::string served_package(const start_process& what) { return what.serves.substr(0, what.serves.find('/')); }
+
 guard::guard(guard_options options) : options_(std::move(options)), resetter_(options_.reset), collect_us_(never_us) {}
 
 int guard::run() {
@@ -336,6 +338,9 @@ void guard::begin(const start_process& message, std::int64_t give_up_us) {
     request.open_files = open_files_;
     request.environment.emplace_back("MAINSTAY_PROCESS", mark);
     if (!is_validation(message)) request.group = groups_.join(message.package);
+    // A plugin host outlives a halt, so it stays outside. The programs that it runs join the group.
+    if (auto group = groups_.join(served_package(message)); !group.empty())
+        request.environment.emplace_back("MAINSTAY_GROUP", std::move(group));
     auto child = launch(request);
     if (!child && is_full(child.error().message) && now_us_ < give_up_us) {
         starts_waiting_[message.request] = {message, give_up_us};
@@ -394,7 +399,7 @@ void guard::handle(const reset_node& message) { end_node("mainstayd asked: " + m
 void guard::handle(const shut_down& message) {
     (void)message;
     if (daemon_.is_replaced) return;
-    shutting_down_ = true;
+    shutting_down_ = left_in_order_ = true;
     shutdown_kill_us_ = never_us;
 }
 
@@ -552,6 +557,11 @@ void guard::step_shutdown() {
     if (daemon_.running) {
         if (impatient) daemon_.running->kill_now(now_us_);
         return;
+    }
+    // We can kill processes, but units, addresses and mounts would stay, and nobody would end them with the lease.
+    if (lease_packages_ && !left_in_order_) {
+        shutdown_kill_us_ = never_us;
+        return end_node("the service ends, and its packages were not halted");
     }
     bool only_detached = detached_ && std::all_of(processes_.begin(), processes_.end(), [](const auto& item) {
                              return !item.second->what().package.empty();

@@ -32,6 +32,9 @@ struct guard_options {
     std::uint64_t log_bytes_max = log_file::bytes_max_default;
 };
 
+// The package whose resource a plugin host runs. Empty for other processes.
+[[nodiscard]] std::string served_package(const start_process& what);
+
 class guard {
 public:
     explicit guard(guard_options options);
@@ -152,6 +155,7 @@ private:
     std::int64_t collect_us_;
     std::int64_t shutdown_kill_us_ = 0;
     bool shutting_down_ = false;
+    bool left_in_order_ = false;  // the daemon has halted what it could
     service_manager systemd_;
     bool start_failed_ = false;
     int exit_code_ = -1;

@@ -32,7 +32,7 @@ constexpr const char* usage =
     "  --log-dir DIR         /var/log/mainstay\n"
     "  --plugin-dir DIR      where plugins are (default: mainstayd's)\n"
     "  --node NAME           name of this node (default: host name)\n"
-    "  --reset-command PATH  how this node is reset, instead of reboot(2); gets the reason\n"
+    "  --reset-command PATH  resets this node instead of reboot(2); gets the reason\n"
     "  --allow-reboot        reboot(2) may reset this machine\n"
     "  --foreground          stay in the foreground and log to standard error\n";
 

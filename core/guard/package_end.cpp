@@ -55,7 +55,9 @@ void guard::clear_packages() {
         if (over) collect_orphans();
         entry = over ? clearings_.erase(entry) : std::next(entry);
     }
-    groups_.tidy();
+    std::set<std::string> served;
+    for (const auto& [request, process] : processes_) served.insert(served_package(process->what()));
+    groups_.tidy(served);
 }
 
 bool guard::kill_packages() {

@@ -95,9 +95,10 @@ bool package_groups::kill_all() const {
     return any;
 }
 
-void package_groups::tidy() {
-    std::erase_if(packages_,
-                  [this](const auto& package) { return ::rmdir(path_of(package).c_str()) == 0 || errno == ENOENT; });
+void package_groups::tidy(const std::set<std::string>& kept) {
+    std::erase_if(packages_, [&](const auto& package) {
+        return !kept.contains(package) && (::rmdir(path_of(package).c_str()) == 0 || errno == ENOENT);
+    });
 }
 
 }  // namespace mainstay::guard

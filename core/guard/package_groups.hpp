@@ -23,8 +23,8 @@ public:
     void kill(const std::string& package) const;  // from Linux 5.14 on
     // False when all were empty already.
     [[nodiscard]] bool kill_all() const;
-    // Removes those that are empty.
-    void tidy();
+    // Removes those that are empty, except those of the packages in `kept`.
+    void tidy(const std::set<std::string>& kept = {});
 
 private:
     [[nodiscard]] std::string path_of(const std::string& package) const;

@@ -68,6 +68,12 @@ bool make_pipes(pipes& made) {
            ::fcntl(made.input[0].get(), F_SETFL, O_NONBLOCK) == 0;
 }
 
+// The guard names the control group of a resource's package. A server that has joined it can't hide from the halt.
+unique_fd group_of_package() {
+    const char* path = ::getenv("MAINSTAY_GROUP");
+    return unique_fd(path == nullptr ? -1 : ::open(path, O_WRONLY | O_CLOEXEC));
+}
+
 // Only calls that are allowed between fork and exec in a process with threads.
 [[noreturn]] void become(const c_list& argv, const c_list& environment, const pipes& fds, bool dies_with_us) {
     ::setpgid(0, 0);
@@ -156,8 +162,10 @@ command_end run_command(const command& what) {
     const c_list environment(environment_with(what.environment));
     pipes fds;
     if (what.argv.empty() || !make_pipes(fds)) return {command_end::how::not_started, errno, {}};
+    const auto group = group_of_package();
     const pid_t pid = ::fork();
     if (pid < 0) return {command_end::how::not_started, errno, {}};
+    if (pid == 0 && group) (void)!::write(group.get(), "0", 1);
     if (pid == 0) become(argv, environment, fds, what.dies_with_us);
     ::setpgid(pid, pid);  // both sides do it: whoever comes first
     fds.input[1].reset();

@@ -11,6 +11,13 @@ service_name app_s
 """
 SCRIPT = '#!/bin/sh\necho "called with $1" >>"$SG_SCRIPT_LOG_FILE"\n'
 SLOW_STOP = "[Service]\nTimeoutStopSec=100\nExecStopPost=/bin/sh -c 'until test -e /run/go; do sleep 0.1; done'\n"
+HIDING = f"""#!/bin/sh
+case $1 in
+start) touch /run/hide; {USER} env -i MAINSTAY_PROCESS=other setsid -f sleep 4000 ;;
+stop) rm -f /run/hide ;;
+status) test -e /run/hide || exit 3 ;;
+esac
+"""
 FORGE = """job=$(systemctl list-jobs | awk '/nginx/ {print $1}')
 for name in $(busctl list --unique | awk '/mainstay-plugin/ {print $1}'); do
   busctl emit --destination $name /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager JobRemoved \\
@@ -33,6 +40,7 @@ class Doors(MachinesCase):
         self.on("node1", "hactl package add app.conf; test ! -e /etc/made")
         self.a_forged_mark_counts_for_nothing()
         self.a_process_that_keeps_forking_is_ended()
+        self.the_server_of_an_init_script_can_not_hide()
         self.a_copied_brand_counts_for_nothing()
         # The owner changes after the check.
         self.on("node1", "chown postgres /opt/script; echo 'touch /etc/made' >>/opt/script")
@@ -94,3 +102,13 @@ class Doors(MachinesCase):
                             "service_ready_cmd /bin/test -e /run/hop\n")
         self.on("node1", "hactl package add hop.conf; hactl package halt hop")
         self.assertEqual(self.on("node1", "find /sys/fs/cgroup -name 'mainstay-*-hop'"), "")
+
+    def the_server_of_an_init_script_can_not_hide(self):
+        self.machines.write("node1", "/etc/init.d/hide", HIDING, 0o755)
+        self.machines.write("node1", "/root/hide.conf", "package_name hide\nnode_name node1\nresource_name r\n"
+                            "resource_plugin init-script\nresource_param script /etc/init.d/hide\n")
+        for command in ("add hide.conf", "start hide"):
+            self.on("node1", f"hactl package {command}")
+            self.until("node1", "pgrep -axf 'sleep 4000'", "sleep")
+            self.on("node1", "hactl package halt hide")
+            self.refused("node1", "pgrep -xf 'sleep 4000'")

@@ -94,3 +94,14 @@ TEST_CASE("a machine that nobody allowed to be reset is not reset; the guard end
     CHECK(g.wait_for_end() == 1);
     CHECK_FALSE(is_alive(service));
 }
+
+TEST_CASE("a guard that has to end before the packages are halted resets the node") {
+    reset_script reset;
+    real_guard g({"--reset-command", reset.path()});
+    g.connect();
+    g.send(set_lease{boot_now() + std::chrono::hours(1), true});
+    g.run("true");
+    (void)g.expect<exited>();
+    ::kill(g.pid(), SIGQUIT);
+    CHECK(reset.called->read_line() == "the service ends, and its packages were not halted");
+}

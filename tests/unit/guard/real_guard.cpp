@@ -77,8 +77,8 @@ std::vector<std::string> real_guard::command_line() const {
 
 real_guard::~real_guard() {
     if (pid_ > 0) {
-        ::kill(pid_, SIGQUIT);  // it kills what it has and ends
-        wait_for_end();
+        // With packages the first one resets the node, and the next one ends the guard.
+        for (; ::waitpid(pid_, nullptr, WNOHANG) == 0; ::usleep(5000)) ::kill(pid_, SIGQUIT);  // pace: of asking
     }
     // What it has left to a keeper is nobody's now.
     auto kept = take_over(directory_, [](const std::string& path) { return std::make_shared<log_file>(path); });
