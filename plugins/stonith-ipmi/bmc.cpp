@@ -19,6 +19,8 @@ namespace {
 
 constexpr std::size_t password_max = 20;  // the limit of IPMI 2.0
 
+constexpr std::string_view wrong_bmc = "the answer comes from the BMC of ";
+
 // Words of `ipmitool -v`.
 constexpr std::string_view no_session = "Unable to establish IPMI";
 constexpr std::string_view no_answer = "Get Auth Capabilities error";
@@ -57,7 +59,8 @@ std::string password_problem(const std::string& path) {
 }  // namespace
 
 // ipmitool could ask the BMC for its ciphers. But it waits for seconds when a BMC does not know that question.
-bmc::bmc(sdk::node node) : node_(std::move(node)), ciphers_{"17", "3"} {
+bmc::bmc(sdk::node node, std::shared_ptr<known_guids> guids)
+    : node_(std::move(node)), guids_(std::move(guids)), ciphers_{"17", "3"} {
     if (node_.params.has("cipher")) ciphers_ = {node_.params.text("cipher")};
 }
 
@@ -91,14 +94,35 @@ kit::command_end bmc::run(const std::string& action, clock::time_point deadline)
     constexpr std::array options{std::pair{"-U", "user"}, std::pair{"-f", "password_file"},
                                  std::pair{"-L", "privilege"}};
     for (const auto& [option, name] : options) argv.insert(argv.end(), {option, node_.params.text(name)});
-    return through_relay(node_.params.text("host"), node_.params.text("port"), [&](const std::string& port) {
-        argv.insert(argv.end(), {"-H", "127.0.0.1", "-p", port, "chassis", "power", action});
-        return kit::run_command({.argv = std::move(argv),
-                                 .timeout = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock::now())});
-    });
+    std::string guid;
+    auto is_welcome = [&](const std::string& named) {
+        if (guid.empty()) guid = named;
+        return named == guid && other_owner(guid).empty();
+    };
+    auto end =
+        through_relay(node_.params.text("host"), node_.params.text("port"), is_welcome, [&](const std::string& port) {
+            argv.insert(argv.end(), {"-H", "127.0.0.1", "-p", port, "chassis", "power", action});
+            return kit::run_command({.argv = std::move(argv),
+                                     .timeout = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock::now())});
+        });
+    if (auto other = other_owner(guid); !other.empty()) return {.output = std::string(wrong_bmc) + other};
+    if (end.exited_with(0) && !guid.empty()) guids_->emplace(node_.name, guid);
+    return end;
+}
+
+// A GUID that is new is welcome: mainboards are replaced. Some makers give all their BMCs the same one.
+std::string bmc::other_owner(const std::string& guid) const {
+    auto own = guids_->find(node_.name);
+    if (own == guids_->end() || own->second == guid) return {};
+    for (const auto& [node, known] : *guids_)
+        if (known == guid) return node;
+    return {};
 }
 
 std::string bmc::explain(const kit::command_end& end) const {
+    if (end.output.starts_with(wrong_bmc))
+        return title() + ": " + end.output + ". Look for an address that is used twice. If you have swapped the two, " +
+               "run systemctl reload mainstay";
     const auto user = node_.params.text("user");
     if (says(end, "Address lookup")) return title() + ": this name is not known. Give its address as host";
     if (says(end, no_answer) || end.what == kit::command_end::how::timed_out) return silent("timed out");

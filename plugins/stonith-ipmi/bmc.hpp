@@ -3,6 +3,8 @@
 
 #include <mainstay/setup.hpp>
 
+#include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -11,9 +13,13 @@
 
 namespace mainstay::ipmi {
 
+// By node: the GUID that its BMC had at the first login. BMCs often share a password, so a login alone does not show
+// which of them has answered.
+using known_guids = std::map<std::string, std::string>;
+
 class bmc {
 public:
-    explicit bmc(sdk::node node);
+    bmc(sdk::node node, std::shared_ptr<known_guids> guids);
 
     struct reply {
         std::string output;
@@ -31,10 +37,12 @@ public:
 
 private:
     [[nodiscard]] kit::command_end run(const std::string& action, clock::time_point deadline) const;
+    [[nodiscard]] std::string other_owner(const std::string& guid) const;
     [[nodiscard]] std::string explain(const kit::command_end& end) const;
     [[nodiscard]] std::string silent(const std::string& why) const;
 
     sdk::node node_;
+    std::shared_ptr<known_guids> guids_;
     std::vector<std::string> ciphers_;  // the one that worked last comes first
 };
 

@@ -25,10 +25,16 @@ using packet = std::array<unsigned char, 2048>;
 bool is_version_2(const packet& data) { return data[3] == 0x07 && data[4] == 0x06; }
 
 // The three answers of the login prove themselves by the password.
-bool may_pass(const packet& data) {
+bool may_pass(const packet& data, const guid_check& is_welcome) {
     constexpr unsigned signed_bit = 0x40;
+    constexpr std::size_t status_at = 17;  // table 13-12
+    constexpr std::size_t guid_at = 40;
+    constexpr std::size_t guid_bytes = 16;
     unsigned type = data[5];
-    return is_version_2(data) && ((type & signed_bit) != 0 || type == 0x11 || type == 0x13 || type == 0x15);
+    if (!is_version_2(data)) return false;
+    if (type == 0x13 && data[status_at] == 0) return is_welcome({&data[guid_at], &data[guid_at + guid_bytes]});
+    bool is_command = (type & 0x3fU) == 0;
+    return is_command ? (type & signed_bit) != 0 : type == 0x11 || type == 0x13 || type == 0x15;
 }
 
 kit::unique_fd udp_socket(int family) {
@@ -45,7 +51,7 @@ void enter_own_network() {
     (void)::ioctl(udp_socket(AF_INET).get(), SIOCSIFFLAGS, &loopback);
 }
 
-void carry(int client, int bmc, int stop) {
+void carry(int client, int bmc, int stop, const guid_check& is_welcome) {
     bool logs_in = false;
     std::array<pollfd, 3> wanted{{{client, POLLIN, 0}, {bmc, POLLIN, 0}, {stop, POLLIN, 0}}};
     while (::poll(wanted.data(), wanted.size(), -1) < 0 || wanted[2].revents == 0) {
@@ -58,12 +64,13 @@ void carry(int client, int bmc, int stop) {
             (void)::send(bmc, data.data(), static_cast<std::size_t>(size), 0);
         }
         data = {};
-        if (auto size = ::recv(bmc, data.data(), data.size(), 0); size > 0 && (!logs_in || may_pass(data)))
+        if (auto size = ::recv(bmc, data.data(), data.size(), 0);
+            size > 0 && ((!logs_in && !is_version_2(data)) || may_pass(data, is_welcome)))
             (void)::send(client, data.data(), static_cast<std::size_t>(size), 0);
     }
 }
 
-kit::command_end run_with_relay(int bmc, const relay_client& client) {
+kit::command_end run_with_relay(int bmc, const guid_check& is_welcome, const relay_client& client) {
     enter_own_network();
     auto near = udp_socket(AF_INET);
     const kit::unique_fd stop(::eventfd(0, EFD_CLOEXEC));
@@ -74,21 +81,22 @@ kit::command_end run_with_relay(int bmc, const relay_client& client) {
         return {.code = errno};
     const std::jthread carrier([&](const std::stop_token& over) {
         const std::stop_callback wake(over, [&stop] { ::eventfd_write(stop.get(), 1); });
-        carry(near.get(), bmc, stop.get());
+        carry(near.get(), bmc, stop.get(), is_welcome);
     });
     return client(std::to_string(ntohs(own.sin_port)));
 }
 
 }  // namespace
 
-kit::command_end through_relay(const std::string& host, const std::string& port, const relay_client& client) {
+kit::command_end through_relay(const std::string& host, const std::string& port, const guid_check& is_welcome,
+                               const relay_client& client) {
     const addrinfo hints{.ai_socktype = SOCK_DGRAM};
     addrinfo* found = nullptr;
     if (::getaddrinfo(host.c_str(), port.c_str(), &hints, &found) != 0) return {.output = "Address lookup has failed"};
     const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(found, ::freeaddrinfo);
     for (; found != nullptr; found = found->ai_next)
         if (auto bmc = udp_socket(found->ai_family); ::connect(bmc.get(), found->ai_addr, found->ai_addrlen) == 0)
-            return std::async(std::launch::async, run_with_relay, bmc.get(), client).get();
+            return std::async(std::launch::async, run_with_relay, bmc.get(), is_welcome, client).get();
     return {.code = errno};
 }
 

@@ -73,6 +73,7 @@ public:
 
     explicit ipmi_device(const sdk::setup& setup) {
         std::map<std::string, std::string> owners;
+        auto guids = std::make_shared<known_guids>();
         for (const auto& node : setup.nodes) {
             auto [owner, is_new] = owners.emplace(place_of(node), node.name);
             if (!is_new)
@@ -85,7 +86,7 @@ public:
                     throw sdk::refused(
                         "cipher suite " + node.params.text("cipher") +
                         " does not sign its answers, so anybody could say that a node is off: use 17 or 3");
-            bmcs_.emplace(node.name, node);
+            bmcs_.try_emplace(node.name, node, guids);
         }
     }
 

@@ -223,11 +223,14 @@ private:
             doubt = std::string(action) + ": " + describe(line);
         if (!node.say.contains("status")) return without_read_back(node, action, doubt);
         // The answer may have been garbled on the line; the state decides. A strip switches with a delay.
+        std::string last;
         for (auto pause = 50ms;; pause = std::min<milliseconds>(pause * 2, 500ms)) {
             auto seen = read_back(line, node, deadline);
             if (seen.outcome == wanted) return seen;
+            // A reading that the deadline has cut short says nothing about the strip.
+            if (last.empty() || clock::now() < deadline) last = seen.text;
             if (clock::now() + pause >= deadline)
-                return {sdk::outcome::unknown, (doubt.empty() ? "" : doubt + "; ") + seen.text};
+                return {sdk::outcome::unknown, (doubt.empty() ? "" : doubt + "; ") + last};
             std::this_thread::sleep_for(pause);
         }
     }

@@ -73,11 +73,10 @@ TEST_CASE("stonith-serial-strip: off is done when the strip says off") {
 
 TEST_CASE("stonith-serial-strip: strips that lie, are silent or deaf prove nothing") {
     const strip stuck({"--stuck", "2"});
-    test::host_process host(device(stuck.words({{"timeout", "1s"}})));
+    test::host_process host(device(stuck.words({{"timeout", "2s"}})));
     auto lied = host.call(verb::off, "b");
     CHECK(lied.outcome == outcome::unknown);
-    // On a busy machine the deadline cuts the last reading short.
-    CHECK_THAT(lied.text, Contains("read back: on") || Contains("read-back: "));
+    CHECK_THAT(lied.text, Contains("read back: on"));
 
     const strip mute({"--mute"});
     test::host_process silent(device(mute.words({{"timeout", "1s"}})));

@@ -157,6 +157,27 @@ while True:
     CHECK(host.call(verb::status, "b").outcome == outcome::unknown);
 }
 
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: the BMC of another node is not believed, though it has the same password") {
+    auto start_other = [this](const std::string& port) {
+        test::child made({SOURCE_DIR "/tests/endtoend/lab/bmc", dir / "other", "127.0.0.1", port, dir / "power"},
+                         [this] { net.enter(); });
+        REQUIRE(test::eventually([&] { return !net.shell("ss -Hlun sport = " + port).empty(); }));
+        return made;
+    };
+    auto other = start_other("624");
+    auto three = config();
+    three.nodes.push_back({"c", {{"host", "127.0.0.1"}, {"port", "624"}}});
+    test::host_process host(three, &net);
+    for (const char* node : {"b", "c"}) REQUIRE(host.call(verb::status, node).outcome == outcome::on);
+    bmc.kill(SIGKILL);
+    REQUIRE(test::eventually([this] { return net.shell("ss -Hlun sport = 623").empty(); }));
+    auto in_its_place = start_other("623");
+    auto reply = host.call(verb::off, "b");
+    CHECK(reply.outcome == outcome::failed);
+    CHECK_THAT(reply.text, Contains("comes from the BMC of c"));
+    CHECK(test::read_file(dir / "state") == "on\n");
+}
+
 // Runs only when it is asked for. It gives the figures in docs/measured.md, and needs Debian's fence-agents.
 TEST_CASE_METHOD(bmc_lab, "the time of an off, beside fence_ipmilan", "[.measure]") {
     test::write_file(
