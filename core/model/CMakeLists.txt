@@ -32,6 +32,7 @@ mainstay_library(model
   print.cpp
   print_package.cpp
   programs.cpp
+  shared_units.cpp
   problem.cpp
   text.cpp
   timing.cpp

@@ -89,7 +89,7 @@ constexpr std::array wrappers{
     wrapper{" sudo ", " -g ", 0, " -u -iu -Eu -Hu -nu --user "},
     wrapper{" chrt taskset ", "", 1},
     wrapper{" chroot ", "", 1, " --userspec "},
-    wrapper{" systemd-run ", " -u -E --unit ", 0, " --uid -p --property "},
+    wrapper{" systemd-run ", " -u -E --unit -p --property ", 0, " --uid "},
     wrapper{" timeout ", " -s -k --signal --kill-after ", 1},
     wrapper{" flock ", " -w -E --timeout --wait ", 1},
 };
@@ -135,6 +135,7 @@ private:
                                       [&word](const auto& item) { return is_among(item.names, plain_name(word)); });
             if (word.starts_with('-') && words.size() > 1) {
                 if (has_option(open.changes_user, word)) return {};
+                if (open.names == " systemd-run " && (word + words[1]).find("User=") != nowhere) return {};
                 if (word == "-S" || (word == "-c" && open.names == " flock ")) return line(words[1]), rest_of_command();
                 if (word == "-C" && open.names == " env ") directory_ = absolute(words[1]) + '/';
                 if (is_among(open.options_with_value, word)) words = words.subspan(1);

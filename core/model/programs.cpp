@@ -10,6 +10,7 @@
 #include "model/limits.hpp"
 #include "model/mount_path.hpp"
 #include "model/print.hpp"
+#include "model/shared_units.hpp"
 #include "model/unit_name.hpp"
 
 namespace mainstay {
@@ -432,6 +433,7 @@ problems judge_programs(const configuration& config, const std::vector<named_pro
             "could not look at the programs of packages on " + node.name + ": " + look->second.silence);
     }
     for (const auto& program : programs) judge(program, looks, found);
+    judge_shared_units(config, programs, looks, found);
     if (found.size() > limits::problems) {
         auto more = found.size() - limits::problems;
         std::stable_partition(found.begin(), found.end(),

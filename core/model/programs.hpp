@@ -30,6 +30,7 @@ struct program_seen {
     bool script = false;     // of good: begins with #!
     bytes digest;            // of good: SHA-256 of the contents; empty = too large to be compared
     bool at_boot = false;    // an init script or a unit that the machine starts by itself
+    // For a unit, `digest` has its real name and those of the units that start with it, with a blank after each.
     // For a unit that starts at boot, `writer` is the enabled unit that starts it.
     std::string writer;  // who but root may change it or its place: "uid 1001", "gid 1001", "anybody"
     static void fields(auto& self, auto&& visit) {

@@ -117,7 +117,9 @@ public:
                 if (auto why = against_validation_on(name); !why.empty()) left_out[name] = why;
         validations_->begin(scripts, left_out, std::move(done));
     }
-    [[nodiscard]] std::string files_trouble() const override { return files_.trouble(); }
+    [[nodiscard]] std::string files_trouble() const override {
+        return key_trouble_.empty() ? files_.trouble() : key_trouble_;
+    }
     [[nodiscard]] std::string initial_problem() const override { return initial_problem_; }
     void ask(node::admin_body body, const std::string& actor, duration patience, progress_handler progress,
              done_handler done) override {
@@ -277,11 +279,23 @@ private:
         if (++looks_ % strays_every == 0) {
             look_for_strays();
             keep_admin_socket();
+            look_at_key();
         }
         parts_timer_.expires_after(look_every);
         parts_timer_.async_wait([this](const boost::system::error_code& error) {
             if (!error) look_after_parts();
         });
+    }
+
+    // This daemon has the key in its memory. The next one, after a crash or a boot, needs the file.
+    void look_at_key() {
+        auto trouble = std::make_shared<std::string>();
+        (void)key_reader_.run(
+            [trouble, file = options_.config_dir + "/key"] {
+                if (auto key = secret::read_key_file(file); !key)
+                    *trouble = key.error().message + ". The service could not start again";
+            },
+            [this, trouble] { key_trouble_ = *trouble; });
     }
 
     // Somebody may have emptied /run: administrators and control scripts would ask in vain for ever.
@@ -615,6 +629,8 @@ private:
     asio::posix::stream_descriptor guard_socket_;
     asio::signal_set signals_;
     bool flushing_ = false;
+    beside key_reader_{loop_};
+    std::string key_trouble_;
     node::set_lease lease_;  // as the guard was told last
     silent_part silent_guard_;
     silent_part silent_store_;

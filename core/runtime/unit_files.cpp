@@ -1,9 +1,13 @@
 #include "runtime/unit_files.hpp"
 
+#include <algorithm>
 #include <array>
 #include <filesystem>
+#include <fstream>
 #include <set>
+#include <sstream>
 #include <string_view>
+#include <vector>
 
 namespace mainstay::runtime {
 
@@ -19,7 +23,57 @@ std::filesystem::path file_of_unit(const std::string& unit) {
     std::error_code none;
     for (auto folder : unit_folders)
         if (auto file = std::filesystem::canonical(std::filesystem::path(folder) / unit, none); !none) return file;
-    return {};
+    auto at = unit.find('@');
+    auto pattern = unit.substr(0, at + 1) + std::filesystem::path(unit).extension().string();
+    return at == std::string::npos || pattern == unit ? std::filesystem::path() : file_of_unit(pattern);
+}
+
+std::string real_name(const std::string& unit) {
+    auto file = file_of_unit(unit);
+    return file.has_extension() && unit.find('@') == std::string::npos ? file.filename().string() : unit;
+}
+
+// The entries of "nginx.service.d" and the like, from all of systemd's folders.
+std::vector<std::filesystem::path> entries_in(const std::string& directory) {
+    std::vector<std::filesystem::path> out;
+    for (std::filesystem::path folder : unit_folders) {
+        std::error_code wrong;
+        for (std::filesystem::directory_iterator at(folder / directory, wrong), end; !wrong && at != end;
+             at.increment(wrong))
+            out.push_back(at->path());
+    }
+    return out;
+}
+
+void read_wanted(const std::filesystem::path& file, std::vector<std::string>& out) {
+    std::error_code none;
+    if (!std::filesystem::is_regular_file(file, none)) return;
+    std::ifstream in(file);
+    for (std::string line, word; std::getline(in, line);) {
+        std::replace(line.begin(), line.end(), '=', ' ');
+        std::istringstream words(line);
+        if (words >> word && (word == "Wants" || word == "Requires" || word == "BindsTo" || word == "Upholds"))
+            while (words >> word) out.push_back(word);
+    }
+}
+
+// The real name of the unit, then those of the units that systemd starts with it; with a blank after each.
+std::string started_with(const std::string& unit) {
+    constexpr std::size_t text_max = 1024;
+    std::string text;
+    std::set<std::string> seen;
+    std::vector<std::string> units{unit};
+    for (std::size_t i = 0; i < units.size() && text.size() < text_max; ++i) {
+        auto name = real_name(units[i]);
+        if (!seen.insert(name).second || name == "sysinit.target") continue;
+        text += name + ' ';
+        read_wanted(file_of_unit(name), units);
+        for (const auto& file : entries_in(name + ".d"))
+            if (file.extension() == ".conf") read_wanted(file, units);
+        for (const char* list : {".wants", ".requires"})
+            for (const auto& link : entries_in(name + list)) units.push_back(link.filename());
+    }
+    return text;
 }
 
 // The unit to disable so that `unit` does not start at boot, or empty. It may be another one: Debian's
@@ -46,14 +100,11 @@ program_seen look_at_unit(const std::string& unit) {
     program_seen out;
     if (unit.find('/') != std::string::npos) return out;
     auto file = file_of_unit(unit);
-    auto at = unit.find('@');
-    bool is_instance = at != std::string::npos;
-    if (file.empty() && is_instance)
-        file = file_of_unit(unit.substr(0, at + 1) + std::filesystem::path(unit).extension().string());
     if (file.empty() || file == "/dev/null") return out;
     std::set<std::string> visited;
     out.what = program_seen::kind::good;
-    out.writer = enabled_starter(is_instance ? unit : file.filename().string(), visited);
+    out.writer = enabled_starter(real_name(unit), visited);
+    out.digest = started_with(unit);
     out.at_boot = !out.writer.empty();
     return out;
 }

@@ -24,6 +24,7 @@ TEST_CASE("a program is found wherever it stands in the line") {
                              "runuser -u root -- /srv/p",
                              "chroot / /srv/p",
                              "systemd-run --scope /srv/p",
+                             "systemd-run -p Nice=1 /srv/p",
                              "nsenter --net=/x /srv/p",
                              "setpriv --no-new-privs /srv/p",
                              "sudo /srv/p",
@@ -58,9 +59,9 @@ TEST_CASE("a program is found wherever it stands in the line") {
 TEST_CASE("arguments, and what another user runs, are no programs of root") {
     for (const char* line :
          {"runuser -u app -- /srv/p", "su app -c '/bin/x; /srv/p'", "nice x -D /srv/p", "su -c /srv/p app",
-          "setpriv --regid a --reuid=a /srv/p", "sudo -u a /srv/p", "start-stop-daemon -S -x /srv/p -c a",
-          "/bin/sh /opt/x /srv/p", "flock /srv/p /bin/x", "HOME=/srv/p /bin/x", "/bin/x >>/srv/p",
-          "python3 -m http.server -d /srv/p", "/bin/x '$(/srv/p)'", "", "$(", "`", "'", "\\"}) {
+          "setpriv --regid a --reuid=a /srv/p", "sudo -u a /srv/p", "systemd-run -p User=a /srv/p",
+          "start-stop-daemon -S -x /srv/p -c a", "/bin/sh /opt/x /srv/p", "flock /srv/p /bin/x", "HOME=/srv/p /bin/x",
+          "/bin/x >>/srv/p", "python3 -m http.server -d /srv/p", "/bin/x '$(/srv/p)'", "", "$(", "`", "'", "\\"}) {
         CAPTURE(line);
         CHECK_FALSE(line_runs(line, "/srv/p"));
     }
