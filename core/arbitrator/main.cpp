@@ -28,8 +28,10 @@ using mainstay::fail;
 using mainstay::result;
 
 constexpr const char* usage =
-    "usage: mainstay-arbitrator [--key-dir DIR] [--state-dir DIR] [--listen ADDRESS] [--port N]\n"
-    "Breaks ties for the clusters whose keys are in DIR/*.key (/etc/mainstay-arbitrator). SIGHUP reads the keys "
+    "usage: mainstay-arbitrator [--key-dir DIR] [--state-dir DIR]\n"
+    "                           [--listen ADDRESS] [--port N]\n"
+    "Breaks ties for the clusters whose keys are in DIR/*.key\n"
+    "(/etc/mainstay-arbitrator). SIGHUP reads the keys "
     "anew.\n";
 
 struct options {

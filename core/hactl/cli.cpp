@@ -50,9 +50,12 @@ console folding(console to) {
 }  // namespace
 
 exit_code run(const std::vector<std::string>& arguments, const surroundings& around) {
-    auto misused = [&around](const std::string& why) {
-        folding(around.to).err("hactl: " + why + '\n');
-        return exit_code::usage;
+    auto misused = [&](const std::string& why) {
+        bool json = std::count(arguments.begin(), arguments.end(), "--json") > 0;
+        auto to = json ? around.to : folding(around.to);
+        to.json = json;
+        const invocation nothing;
+        return report({nothing, around, to}, {exit_code::usage, why, {}});
     };
     auto given = read_options(arguments, around);
     if (!given) return misused(given.error().message);

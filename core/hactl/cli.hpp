@@ -75,8 +75,9 @@ struct invocation {
 };
 
 struct option_help {
-    std::string name;  // without the dashes
-    std::string text;
+    std::string name;   // without the dashes
+    std::string text;   // where commands differ: "COMMAND: TEXT | COMMAND: TEXT"
+    std::string value;  // "ADDRESS"; empty for a switch
 };
 
 // The error is a sentence for the administrator.

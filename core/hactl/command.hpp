@@ -108,7 +108,7 @@ exit_code stonith_add(context& c);
 exit_code cluster_init(context& c);
 exit_code cluster_invite(context& c);
 exit_code cluster_join(context& c);
-// Its host, token and text. An invitation that is open stays, unless `anew`.
+// Returns host, token and text. An open invitation is used again, unless `anew` is set.
 [[nodiscard]] reply<nlohmann::json> open_invitation(const context& c, bool anew);
 [[nodiscard]] std::uint16_t join_port_of(const invocation& given);
 

@@ -119,7 +119,7 @@ std::string against_second_init(const context& c, const cluster_config& cluster)
     return {};
 }
 
-// A second node needs something that proves a death, so only then is it invited.
+// A second node is invited only if there is a fencing device, or none is required.
 exit_code show_next_step(const context& c, json made) {
     auto now = begin_change(c);
     if (!now) return report(c, now.error());
@@ -132,7 +132,8 @@ exit_code show_next_step(const context& c, json made) {
     } else if (cluster.stonith.empty() && cluster.fencing == cluster_config::fencing_mode::required) {
         made["text"] = head +
                        "It has no fencing device, so a second machine can't join yet. Next: hactl stonith add, "
-                       "then hactl cluster invite. For virtual machines without one, see docs/two-guests.md.";
+                       "then hactl cluster invite. For virtual machines without one, see "
+                       "/usr/share/doc/mainstay/docs/two-guests.md.";
     } else {
         auto invited = open_invitation(c, false);
         if (!invited) return refuse(c, head + invited.error().message);

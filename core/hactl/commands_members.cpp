@@ -53,9 +53,14 @@ result<stonith_device> device_of_words(const invocation& given) {
 }
 
 exit_code finish_with_protection(const context& c, const one_change& change, const std::string& done) {
-    auto code = finish_change(c, change, done);
-    if (c.given.plan || c.to.json || (code != exit_code::done && code != exit_code::changed)) return code;
-    if (auto status = ask_daemon(c, "status", nlohmann::json::object())) c.to.out(protection_note(*status, c.to));
+    if (c.given.plan) return finish_change(c, change, done);
+    auto applied = apply_change(c, change);
+    if (!applied) return show_result(c, applied);
+    if (is_set(*applied, "changed", true)) (*applied)["text"] = done;
+    auto status = ask_daemon(c, "status", nlohmann::json::object());
+    if (status) (*applied)["protection"] = member(*status, "protection");
+    auto code = show_result(c, applied);
+    if (status && !c.to.json) c.to.out(protection_note(*status, c.to));
     return code;
 }
 

@@ -64,9 +64,20 @@ std::vector<option_help> options_of(const command& item) {
     return all;
 }
 
+std::string with_value(const option_help& option) {
+    return "--" + option.name + (option.value.empty() ? "" : " ") + option.value;
+}
+
+std::string text_for(const command& item, const option_help& option) {
+    std::istringstream parts(option.text);
+    for (std::string part; std::getline(parts >> std::ws, part, '|');)
+        if (auto colon = part.find(": "); item.name.starts_with(part.substr(0, colon))) return part.substr(colon + 2);
+    return option.text;
+}
+
 std::string options_text(const command& item) {
     std::string out;
-    for (const auto& option : options_of(item)) out += row("--" + option.name, option.text, 19);
+    for (const auto& option : options_of(item)) out += row(with_value(option), text_for(item, option), 22);
     return out;
 }
 
@@ -155,7 +166,7 @@ std::string manual_page() {
     }
     out += ".SH OPTIONS\n";
     for (const auto& option : all_options())
-        out += ".TP\n.B \\-\\-" + in_roff(option.name) + '\n' + in_roff(option.text) + '\n';
+        out += ".TP\n.B " + in_roff(with_value(option)) + '\n' + in_roff(option.text) + '\n';
     out += ".SH EXIT STATUS\n";
     for (const auto& item : exit_codes)
         out += ".TP\n.B " + std::to_string(item.code) + '\n' + in_roff(item.text) + '\n';

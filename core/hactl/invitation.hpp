@@ -1,4 +1,4 @@
-// How a new machine comes into a cluster that it has no key of: a token, typed there, stands for an hour for the key.
+// How a new machine comes into a cluster that it has no key of: a token, valid for an hour, lets it fetch the key.
 //
 // Both ends agree on a key that only who knows the token gets (X25519, with the token mixed in), and seal one question
 // and one answer with it. A token has 80 random bits: nobody guesses it, not even with a recording and much time.

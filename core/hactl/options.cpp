@@ -18,18 +18,24 @@ struct raw_values {
     std::string wait;
 };
 
-constexpr std::pair<const char*, const char*> things_to_happen[] = {
-    {"fail-node", "simulate: this node fails"},
-    {"return-node", "simulate: it boots and joins"},
-    {"halt-node", "simulate: hactl node halt"},
-    {"fail-package", "simulate: a service of this package ends for good"},
-    {"fail-link", "simulate, NODE or NODE:LINK: its heartbeat links fail, or this one"},
-    {"script", "simulate, PACKAGE:run-exit-2 (run-exit-1, run-timeout, halt-exit-1 ...): its next one ends so"},
-    {"fail-subnet", "simulate, NODE:SUBNET: a monitored subnet is lost there"},
-    {"resource", "simulate, NODE:NAME=VALUE: a generic resource is set there"},
-    {"on-battery", "simulate: this power source loses its mains"},
-    {"move", "simulate, PACKAGE:NODE: hactl package move"},
-    {"apply", "simulate, FILE...: hactl cluster apply"},
+struct thing_to_happen {
+    const char* name;
+    const char* value;
+    const char* text;
+};
+constexpr thing_to_happen things_to_happen[] = {
+    {"fail-node", "NODE", "simulate that this node fails"},
+    {"return-node", "NODE", "simulate that this node boots and joins"},
+    {"halt-node", "NODE", "simulate hactl node halt"},
+    {"fail-package", "PACKAGE", "simulate that a service of this package ends for good"},
+    {"fail-link", "NODE[:LINK]", "simulate that all heartbeat links of this node fail, or one"},
+    {"script", "PACKAGE:END",
+     "simulate how its next script ends: run-exit-1, run-exit-2, run-timeout, halt-exit-1 ..."},
+    {"fail-subnet", "NODE:SUBNET", "simulate that this node loses a monitored subnet"},
+    {"resource", "NODE:NAME=VALUE", "simulate that a generic resource is set on this node"},
+    {"on-battery", "SOURCE", "simulate that this power source loses its mains"},
+    {"move", "PACKAGE:NODE", "simulate hactl package move"},
+    {"apply", "FILE...", "simulate hactl cluster apply"},
 };
 
 // Their order among each other counts: they are taken from what was parsed, not from here.
@@ -39,64 +45,75 @@ po::typed_value<std::vector<std::string>>* several(std::vector<std::string>* to 
 
 void describe_partial_starts(invocation& out, po::options_description& all) {
     auto add = all.add_options();
-    add("to", po::value(&out.to), "package start, in maintenance: up to this step (address, sg/package_ip)");
-    add("without", several(&out.without),
-        "package start, in maintenance: all but this step; cluster key: this node is left out");
-    add("partial", po::bool_switch(&out.partial), "package halt: what was started partly");
+    add("to", po::value(&out.to)->value_name("STEP"),
+        "package start: in maintenance, stop after this step (address, sg/package_ip)");
+    add("without", several(&out.without)->value_name("NAME"),
+        "package start: in maintenance, leave this step out | cluster key: leave this node out");
+    add("partial", po::bool_switch(&out.partial), "package halt: halt what was started partly");
 }
 
 void describe_new_nodes(invocation& out, po::options_description& all) {
     auto add = all.add_options();
-    add("bmc", po::value(&out.bmc), "the address of the machine's BMC (IPMI), which switches it off when it is lost");
-    add("bmc-user", po::value(&out.bmc_user), "the user on the BMCs of all nodes");
-    add("bmc-password-file", po::value(&out.bmc_password_file), "a file with the password of that user");
-    add("fence", po::value(&out.fence),
+    add("bmc", po::value(&out.bmc)->value_name("ADDRESS"),
+        "the address of the machine's BMC (IPMI), which switches it off when it is lost");
+    add("bmc-user", po::value(&out.bmc_user)->value_name("USER"), "the user on the BMCs of all nodes");
+    add("bmc-password-file", po::value(&out.bmc_password_file)->value_name("FILE"),
+        "a file with the password of that user");
+    add("fence", po::value(&out.fence)->value_name("COMMAND"),
         "instead of a BMC: a command that switches a node. %n becomes its name, %a becomes off, on or status");
-    add("token", po::value(&out.token), "the one that hactl cluster invite shows; - reads it from standard input");
+    add("token", po::value(&out.token)->value_name("TOKEN"),
+        "the one that hactl cluster invite shows; - reads it from standard input");
 }
 
 po::options_description describe(invocation& out, raw_values& raw) {
     po::options_description all;
     auto add = all.add_options();
-    add("socket", po::value(&out.socket), "administration socket of mainstayd (or MAINSTAY_SOCKET)");
-    add("json", po::bool_switch(&out.json), "print JSON, as docs/reference/admin-api.md describes it");
-    add("node", po::value(&out.node), "on or of this node");
-    add("package", po::value(&out.package), "of this package");
-    add("reason", po::value(&out.reason), "why, for those who look at status");
-    add("until", po::value(&out.until), "when maintenance or a pin ends by itself: 18:30, '2030-12-01 18:30', 2h");
-    add("on", po::value(&out.on), "explain: only what stands for or against this node");
-    add("at", po::value(&out.at), "explain: as it was then: 18:30, '2025-12-01 18:30', 2h (ago)");
-    add("limit", po::value(&out.limit), "so many entries (50)");
-    add("file", po::value(&out.file),
-        "the key file (/etc/mainstay/key; of an arbitrator: /etc/mainstay/arbitrator.key)");
-    add("force", po::bool_switch(&out.force), "go on although a disk looks used, or a fencing device does not answer");
-    add("port", po::value(&out.port), "the port of an arbitrator (UDP 5406), or of an invitation (TCP 405)");
-    add("wait", po::value(&raw.wait), "look so long for a leader that takes the request (30s)");
+    add("socket", po::value(&out.socket)->value_name("PATH"),
+        "administration socket of mainstayd (or MAINSTAY_SOCKET)");
+    add("json", po::bool_switch(&out.json), "print JSON; see /usr/share/doc/mainstay/docs/reference/admin-api.md");
+    add("node", po::value(&out.node)->value_name("NODE"), "the node to act on or to show");
+    add("package", po::value(&out.package)->value_name("PACKAGE"), "show only this package");
+    add("reason", po::value(&out.reason)->value_name("TEXT"), "say why; hactl status shows it");
+    add("until", po::value(&out.until)->value_name("TIME"),
+        "when maintenance or a pin ends by itself: 18:30, '2030-12-01 18:30', 2h");
+    add("on", po::value(&out.on)->value_name("NODE"), "explain: only what stands for or against this node");
+    add("at", po::value(&out.at)->value_name("TIME"), "explain: as it was then: 18:30, '2025-12-01 18:30', 2h (ago)");
+    add("limit", po::value(&out.limit)->value_name("COUNT"), "show at most this many entries (50)");
+    add("file", po::value(&out.file)->value_name("FILE"),
+        "key: the file to write (/etc/mainstay/key) | arbitrator: its key (/etc/mainstay/arbitrator.key)");
+    add("force", po::bool_switch(&out.force),
+        "arbitrator: go on although the disk looks used | cluster: go on although the fencing device does not answer");
+    add("port", po::value(&out.port)->value_name("PORT"),
+        "arbitrator: its UDP port (5406) | cluster: the TCP port of the invitation (405)");
+    add("wait", po::value(&raw.wait)->value_name("TIME"), "how long to wait for a leader (30s)");
     add("offline", po::bool_switch(&out.offline), "check without asking mainstayd");
-    add("certify-down", po::value(&out.certify_down), "nodes that are off for sure, comma between: go on without them");
-    add("remove", po::value(&out.remove),
-        "cluster apply, check: these packages and nodes are in no file on purpose, comma between; all: every such "
-        "package");
+    add("certify-down", po::value(&out.certify_down)->value_name("NODES"),
+        "go on without these nodes (node2,node3); you guarantee that they are off");
+    add("remove", po::value(&out.remove)->value_name("NAMES"),
+        "remove these packages and nodes (web,node3), which are in no file; all = every such package");
     add("abandon", po::bool_switch(&out.abandon), "certify more than half of the voters; their stores are wiped first");
-    add("state-dir", po::value(&out.state_dir), "where mainstayd keeps its store (/var/lib/mainstay)");
+    add("state-dir", po::value(&out.state_dir)->value_name("DIR"),
+        "where mainstayd keeps its store (/var/lib/mainstay)");
     add("yes", po::bool_switch(&out.yes), "do not ask");
     add("write", po::bool_switch(&out.write), "cluster get: make the files in /etc/mainstay what is in force");
     add("exit-code", po::bool_switch(&out.tell_change), "end with 7 if something was changed, and with 0 if not");
     add("check", po::bool_switch(&out.check),
         "one line for Nagios or Icinga, with their exit codes: 0 ok, 1 warning, 2 critical, 3 unknown");
-    add("plugin-dir", po::value(&out.plugin_dir), "plugins for a check without mainstayd");
-    add("plan", po::bool_switch(&out.plan), "only show what would come of it, and the plan's id");
-    add("plan-id", po::value(&out.plan_id), "only if things are still as they were for that plan");
+    add("plugin-dir", po::value(&out.plugin_dir)->value_name("DIR"), "plugins for a check without mainstayd");
+    add("plan", po::bool_switch(&out.plan), "show what would happen, and change nothing");
+    add("plan-id", po::value(&out.plan_id)->value_name("ID"),
+        "act only if nothing has changed since --plan printed this id");
     describe_partial_starts(out, all);
     describe_new_nodes(out, all);
-    for (const auto& [name, text] : things_to_happen) {
-        auto* value = several();
+    for (const auto& [name, value_name, text] : things_to_happen) {
+        auto* value = several()->value_name(value_name);
         if (std::string_view(name) == "apply") value->multitoken();
         add(name, value, text);
     }
-    add("files", po::value(&out.files)->multitoken(), "simulate a new cluster of these files, without mainstayd");
-    add("help", po::bool_switch(&out.help), "what there is");
-    add("version", po::bool_switch(&out.version), "of hactl");
+    add("files", po::value(&out.files)->value_name("FILE...")->multitoken(),
+        "simulate a new cluster of these files, without mainstayd");
+    add("help", po::bool_switch(&out.help), "show this help");
+    add("version", po::bool_switch(&out.version), "show the version of hactl");
     return all;
 }
 
@@ -117,7 +134,8 @@ std::vector<option_help> all_options() {
     raw_values raw;
     std::vector<option_help> out;
     auto all = describe(ignored, raw);
-    for (const auto& option : all.options()) out.push_back({option->long_name(), option->description()});
+    for (const auto& option : all.options())
+        out.push_back({option->long_name(), option->description(), option->format_parameter()});
     return out;
 }
 
@@ -143,7 +161,7 @@ result<invocation> read_options(const std::vector<std::string>& arguments, const
             bool is_word = option.string_key.empty() || option.string_key == "word";
             if (empty) return fail((is_word ? std::string("an argument") : "--" + option.string_key) + " is empty");
             bool happens = std::any_of(std::begin(things_to_happen), std::end(things_to_happen),
-                                       [&](const auto& item) { return item.first == option.string_key; });
+                                       [&](const auto& item) { return item.name == option.string_key; });
             if (happens) out.happenings.emplace_back(option.string_key, option.value);
         }
         po::variables_map values;
@@ -157,19 +175,6 @@ result<invocation> read_options(const std::vector<std::string>& arguments, const
     } catch (const po::error& problem) {
         return fail(problem.what());
     }
-    // Switches are in the map when given and when not.
-    auto drop = [&out](const char* name, bool given) {
-        if (!given) std::erase(out.options, name);
-    };
-    drop("json", out.json);
-    drop("offline", out.offline);
-    drop("abandon", out.abandon);
-    drop("force", out.force);
-    drop("yes", out.yes);
-    drop("plan", out.plan);
-    drop("partial", out.partial);
-    drop("help", out.help);
-    drop("version", out.version);
     if (!raw.wait.empty()) {
         auto wait = parse_duration(raw.wait, bare_number::seconds);
         if (!wait) return fail("--wait " + raw.wait + " is no time; expected one such as 30s or 2m");

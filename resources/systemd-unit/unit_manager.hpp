@@ -33,7 +33,7 @@ public:
     // When the machine shuts down systemd leaves it alone until the cluster has halted its packages, in their order.
     // Until the next boot.
     void let_cluster_stop(const std::string& unit);
-    [[nodiscard]] static bool is_of_cluster(const std::string& unit);  // that was done for it
+    [[nodiscard]] static bool is_of_cluster(const std::string& unit);  // let_cluster_stop() was called for it
     // Ends when systemd's job has: "done", or what became of it. Empty when that takes longer than `limit`.
     [[nodiscard]] std::string start(const std::string& unit, std::chrono::milliseconds limit);
     [[nodiscard]] std::string stop(const std::string& unit, std::chrono::milliseconds limit);

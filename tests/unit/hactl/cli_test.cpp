@@ -216,6 +216,18 @@ TEST_CASE("help lists every command and the exit codes") {
     CHECK(run_command({"--version"}).out == "hactl 0.0.0\n");
 }
 
+TEST_CASE("the help of a command shows the values of its options, and nothing of other commands") {
+    auto text = run_command({"cluster", "join", "--help"}).out;
+    CHECK(text.find("--bmc ADDRESS") != std::string::npos);
+    CHECK(text.find("arbitrator") == std::string::npos);
+}
+
+TEST_CASE("with --json a wrong command line is told as JSON") {
+    auto run = run_command({"status", "--bogus", "--json"});
+    CHECK(run.code == exit_code::usage);
+    CHECK(run.out.starts_with('{'));
+}
+
 TEST_CASE("key new writes a key once, for root alone") {
     char name[] = "/tmp/mainstay-key-XXXXXX";
     REQUIRE(::mkdtemp(name) != nullptr);
