@@ -124,6 +124,7 @@ def suites(level):
 
 # Of the full tests, beside those above. The long ones are first, so that their limits have room for the waiting.
 IN_SPARE_TIME = {
+    "the package of the last build": lambda: succeeds(["tests/machines/former.py"], 2000),
     "simulator": lambda: long_simulator(*SEEDS["full"], 3000),
     f"checks, with clang-tidy on {TIDY_FILES} files at most":
         lambda: counted(["/usr/bin/env", f"MAINSTAY_TIDY_MAX={TIDY_FILES}", "tests/checks/run.py"], 2400),
@@ -143,8 +144,8 @@ def report(name, run=None):
     return result, line, f"==> not well: {name}\n{tally.tail(text, 40)}" if result.failed or result.skipped else ""
 
 
-def packages():
-    code, out, _ = tally.run(["./dev", "package"], 600)
+def succeeds(command, limit_s):
+    code, out, _ = tally.run(command, limit_s)
     return (Tally(passed=1), "") if code == 0 else (Tally(failed=1), tally.tail(out))
 
 
@@ -158,7 +159,7 @@ def run_all(level):
     done.append(report("unit tests and transcripts", lambda: programs.suite(BUILD)))
     if level != "full":
         return done + [report(*suite) for suite in suites(level)]
-    done.append(report("Debian packages", packages))
+    done.append(report("Debian packages", lambda: succeeds(["./dev", "package"], 600)))
     with spare_time.worker() as worker:
         beside = worker.map_async(report, list(IN_SPARE_TIME))
         return done + [report(*suite) for suite in suites(level)] + beside.get()

@@ -82,6 +82,6 @@ class Package(MachinesCase):
         self.on("node1", "apt install ./mainstay_*.deb ./mainstay-arbitrator_*.deb\n"
                          "hactl key new /etc/mainstay-arbitrator/portal.key; systemctl start mainstay-arbitrator")
         self.until("node1", "ss -uln", ":5406")
-        self.assertNotEqual(int(self.on("node1", "ps -o uid= $(pidof mainstay-arbitrator)")), 0)
+        self.assertIn(int(self.on("node1", "ps -o uid= $(pidof mainstay-arbitrator)")), range(100, 1000))
         self.on("node1", "apt purge -y mainstay-arbitrator")
         self.assertNotIn(":5406", self.on("node1", "ss -uln"))

@@ -26,13 +26,17 @@ class Service(MachinesCase):
     def test_a_reload_then_the_shutdown_of_a_detached_node(self):
         self.form_as_the_readme_says()
         self.make_the_daemon_slow("node1")
+        self.on("node1", "logrotate --force /etc/logrotate.d/mainstay; ls /var/log/mainstay/mainstayd.log-*")
         staying = "pgrep -x 'mainstay-guard|nginx'"
         before = self.on("node1", staying)
         with self.no_outage():
             self.on("node1", "systemctl reload mainstay")
-        self.on("node1", "pgrep -x mainstayd.new")
+        self.on("node1", "pgrep -x mainstayd.new; test -s /var/log/mainstay/mainstayd.log")
         self.assertEqual(self.on("node1", staying), before)
         self.assertNotIn("detached", self.on("node1", "hactl status", check=False))
+
+        self.on("node2", "chmod 644 /etc/mainstay/key")
+        self.until("node2", "hactl status", "/etc/mainstay/key")
 
         # A restart in the middle of a reload does not leave the node detached.
         self.on("node1", "/usr/lib/mainstay/service-steps detach 'systemctl reload'; systemctl restart mainstay")

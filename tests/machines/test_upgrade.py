@@ -1,15 +1,14 @@
 """A cluster of a former build is upgraded node by node, while a client asks.
 
-`./dev test --upgrade-from COMMIT` makes that build. Without it, this build stands in under a lower version number.
+former.py makes that build. In a tree without history, this build stands in under a lower version number.
 """
-import glob
 import os
 import shutil
 
+import former
 from case import INSTALL, MachinesCase
 from page import Page
 
-FORMER = os.environ.get("MAINSTAY_FORMER_PACKAGES")
 RENUMBER = "dpkg-deb -R mainstay_*.deb d; sed -i '/^Version/s/$/~1/' d/DEBIAN/control; dpkg-deb -Znone -b d former.deb"
 CLUSTER = """cluster_name portal
 node_name node1
@@ -27,11 +26,12 @@ stonith_name power
 class Upgrade(MachinesCase):
     def form_with_the_former_build(self):
         """By files, as every version can."""
+        package = former.package()
         self.boot()
         key = os.urandom(32).hex()
         for node in self.machines.names:
-            if FORMER:
-                shutil.copy(*glob.glob(f"{FORMER}/mainstay_*.deb"), self.machines.root(node) + "/root/former.deb")
+            if package:
+                shutil.copy(package, self.machines.root(node) + "/root/former.deb")
             else:
                 self.on(node, RENUMBER)
             self.on(node, "systemctl disable --now nginx; apt install ./former.deb; mkdir -p /etc/mainstay/packages")
