@@ -309,6 +309,7 @@ void links::run() {
         if (beat.period.count() > 0) me.beats_every(beat.period, now);
         for (auto& item : asked) item(me);
         me.about_keys(now);
+        me.sealing.time_passes(now);
         for (auto& item : sends)
             me.everywhere(item.to, plugin::heartbeat_link::send_kind::log, frame_kind::data, std::move(item.data));
         if (alive && (urgent || now >= me.next_beat)) {
@@ -458,7 +459,7 @@ void links::worker::put(link& on, const std::string& peer, plugin::heartbeat_lin
 
 void links::worker::everywhere(const std::string& to, plugin::heartbeat_link::send_kind kind, frame_kind frame,
                                bytes body) {
-    auto sealed = sealing.seal(frame, std::move(body));
+    auto sealed = sealing.seal(frame, std::move(body), to);
     for (auto& item : list) {
         if (to.empty()) {
             put(*item, plugin::heartbeat_link::all_peers, kind, sealed);
@@ -511,7 +512,7 @@ void links::worker::probe(link& on) {
         if (!on.current[i] || on.names[i] == name) continue;
         auto body = with_time(boot_now()) + with_time(time_point{duration{static_cast<std::int64_t>(since.value)}});
         put(on, static_cast<std::uint32_t>(i), plugin::heartbeat_link::send_kind::log,
-            sealing.seal(frame_kind::ping, std::move(body)));
+            sealing.seal(frame_kind::ping, std::move(body), on.names[i]));
     }
 }
 
@@ -623,13 +624,15 @@ void links::worker::take(link& from, const seals::opened& item, time_point now) 
     // What comes a second time over the same link says nothing of it: anybody can send a copy.
     bool repeated = peer.session == item.session && item.counter <= peer.counter;
     if (!repeated) {
-        peer.session = item.session;
+        if (std::exchange(peer.session, item.session) != item.session) peer.beats = {};  // a restart is no loss
         peer.counter = item.counter;
         peer.heard = now;
         if (item.kind == frame_kind::beat) peer.beats.count(now);
         if (!data) return control(from, item, now);
     }
-    if (data && item.first_copy) arrived.push_back({from.config.name, item.body, item.sender});
+    // A recording of what this node once missed must not keep a dead sender alive. On a slow line beats do overtake.
+    bool recorded = item.overdue && !from.slow;
+    if (data && item.first_copy && !recorded) arrived.push_back({from.config.name, item.body, item.sender});
 }
 
 void links::worker::control(link& from, const seals::opened& item, time_point now) {
@@ -637,7 +640,8 @@ void links::worker::control(link& from, const seals::opened& item, time_point no
     std::string_view own(reinterpret_cast<const char*>(sealing.session_now().data()), session_bytes);
     if (item.kind == frame_kind::ping) {
         bytes answer(reinterpret_cast<const char*>(item.session.data()), item.session.size());
-        put(from, item.sender, plugin::heartbeat_link::send_kind::log, sealing.seal(frame_kind::pong, answer + body));
+        put(from, item.sender, plugin::heartbeat_link::send_kind::log,
+            sealing.seal(frame_kind::pong, answer + body, item.sender));
     } else if (item.kind >= frame_kind::key_offered) {
         if (item.first_copy) key_came(item, now);
     } else if (item.kind == frame_kind::pong && body.starts_with(own)) {

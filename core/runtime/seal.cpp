@@ -20,6 +20,9 @@ constexpr duration echo_patience{5'000'000};  // a serial line is slow
 constexpr duration asked_again{50'000};
 constexpr std::string_view of_greetings = "greeting";
 constexpr std::string_view for_one = "for one node";
+// The end of a session's id says that its daemon opens frames with an addressee. Older ones don't.
+constexpr std::string_view reads_addressee = "to:1";
+constexpr duration overtaken_patience{500'000};
 // A serial line needs seconds to carry what introduces a session.
 constexpr duration both_sessions{10'000'000};
 constexpr duration former_key{20'000'000};
@@ -82,6 +85,7 @@ struct seals::greeting {
 session new_session() {
     session made;
     randombytes_buf(made.id.data(), made.id.size());
+    std::copy(reads_addressee.rbegin(), reads_addressee.rend(), made.id.rbegin());
     made.key = secret::new_key();
     return made;
 }
@@ -104,9 +108,18 @@ bool is_greeting(std::string_view datagram) { return !datagram.empty() && datagr
 seals::seals(const cluster_keys& keys, const session& own, std::string name)
     : keys_(keys), own_(own), half_(secret::new_half()), name_(std::move(name)) {}
 
-bytes seals::seal(frame_kind kind, bytes body) {
+bytes seals::seal(frame_kind kind, bytes body, const std::string& to) {
+    bool older = std::any_of(known_.begin(), known_.end(), [&to](const auto& item) {
+        return item.second.sender == to && !view_of(item.first).ends_with(reads_addressee);
+    });
     auto place = place_of(own_.id, ++own_.counter);
-    return place + secret::seal(own_.key, place, encode(frame{kind, std::move(body)}));
+    return place + secret::seal(own_.key, older ? place : place + to, encode(frame{kind, std::move(body)}));
+}
+
+void seals::time_passes(time_point now) {
+    if (now < ages_) return;
+    ages_ = now + overtaken_patience;
+    for (auto& [id, item] : known_) item.overdue_below = std::exchange(item.soon_overdue_below, item.newest);
 }
 
 bool seals::window::accept(std::uint64_t counter) {
@@ -142,7 +155,10 @@ std::optional<seals::opened> seals::open(std::string_view datagram, std::optiona
     opened out;
     out.counter = whole ? read_little(datagram.substr(1 + session_bytes, counter_bytes))
                         : whole_counter(from.newest, read_little(datagram.substr(1, short_counter_bytes)));
-    auto text = secret::open(from.key, place_of(id, out.counter), datagram.substr(whole ? long_head : short_head));
+    auto place = place_of(id, out.counter);
+    auto sealed = datagram.substr(whole ? long_head : short_head);
+    auto text = secret::open(from.key, place, sealed);
+    if (!text) text = secret::open(from.key, place + name_, sealed);
     auto content = text ? decode<frame>(*text) : std::nullopt;
     if (!content) {
         ++failures_;
@@ -153,6 +169,7 @@ std::optional<seals::opened> seals::open(std::string_view datagram, std::optiona
     out.body = std::move(content->body);
     out.sender = from.sender;
     out.session = id;
+    out.overdue = out.counter < from.overdue_below;
     out.first_copy = from.accept(out.counter);
     // A node has one session. The former one counts until the new one speaks.
     if (!std::exchange(from.spoke, true))

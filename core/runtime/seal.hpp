@@ -75,7 +75,10 @@ class seals {
 public:
     seals(const cluster_keys& keys, const session& own, std::string name);
 
-    [[nodiscard]] bytes seal(frame_kind kind, bytes body);
+    // With `to`, a copy that somebody carries to another node does not open there.
+    [[nodiscard]] bytes seal(frame_kind kind, bytes body, const std::string& to = {});
+    // Called often. A frame that a newer one has overtaken is `overdue` from half a second to a second later.
+    void time_passes(time_point now);
     [[nodiscard]] const session_id& session_now() const { return own_.id; }
     // Whole datagrams, for all: of each session that others have to know.
     [[nodiscard]] std::vector<bytes> hello() const;
@@ -87,6 +90,7 @@ public:
         session_id session{};
         std::uint64_t counter = 0;
         bool first_copy = false;  // this counter was not seen before
+        bool overdue = false;
     };
     // `link_session` is the newest session heard in long form on this link, for short forms; it is updated. Nothing for
     // what no known session has said.
@@ -124,6 +128,8 @@ private:
         seal_key introduced_by{};  // the cluster's key then
         bool spoke = false;
         std::uint64_t newest = 0;
+        std::uint64_t overdue_below = 0;
+        std::uint64_t soon_overdue_below = 0;
         std::array<std::uint64_t, 16> seen{};  // the last 1024 counters
         bool accept(std::uint64_t counter);
     };
@@ -145,6 +151,7 @@ private:
     std::optional<session> coming_;
     time_point goes_over_ = never;
     time_point forgets_ = never;
+    time_point ages_ = time_point::min();
     secret::half half_;
     std::string name_;
     std::map<session_id, window> known_;

@@ -383,3 +383,27 @@ TEST_CASE("copies of a recorded challenge get few answers, and soon none") {
     CHECK(at_first <= 40);
     CHECK(answers_in_a_second(now + duration{6'000'000}) == 0);
 }
+
+TEST_CASE("a frame for one node does not open on another; an older daemon gets it without an addressee") {
+    pair_of line;
+    line.meet();
+    node_at n3{"n3", 11};
+    n3.sealing = seals({key_of(1), {}}, new_session(), "n3");
+    REQUIRE(greets(n3, line.n2, n3.sealing.hello().front()));
+    auto for_n3 = long_form(line.n2.sealing.seal(frame_kind::data, "vote", "n3"));
+    CHECK_FALSE(line.n1.open(for_n3));
+    CHECK(n3.open(for_n3));
+    CHECK(n3.open(long_form(line.n2.sealing.seal(frame_kind::data, "vote", "n1"))));
+}
+
+TEST_CASE("a frame that was missed is overdue a second after a newer one came") {
+    pair_of line;
+    line.meet();
+    auto missed = line.n2.say("one");
+    REQUIRE(line.n1.open(line.n2.say("two")));
+    line.n1.sealing.time_passes(now);
+    CHECK_FALSE(line.n1.open(missed)->overdue);
+    line.n1.sealing.time_passes(now + duration{1'000'000});
+    CHECK(line.n1.open(missed)->overdue);
+    CHECK_FALSE(line.n1.open(line.n2.say("three"))->overdue);
+}
