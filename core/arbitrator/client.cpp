@@ -12,6 +12,8 @@
 #include <cstring>
 #include <memory>
 
+#include "secret/root_port.hpp"
+
 namespace mainstay::arbitrator {
 
 namespace {
@@ -19,7 +21,9 @@ namespace {
 using clock = std::chrono::steady_clock;
 
 struct open_socket {
-    explicit open_socket(int family) : fd(::socket(family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)) {}
+    explicit open_socket(int family) : fd(::socket(family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)) {
+        secret::bind_any_port(fd, family);
+    }
     ~open_socket() {
         if (fd >= 0) ::close(fd);
     }

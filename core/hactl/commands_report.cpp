@@ -39,7 +39,13 @@ public:
             if (text_of(node, "name") != own) add_node(text_of(node, "name"), false);
     }
 
-    [[nodiscard]] std::string finished() const { return without_secrets(text_, secret_parameters(), keys()); }
+    [[nodiscard]] std::string finished() const {
+        auto text = without_secrets(text_, secret_parameters(), keys());
+        // What a service has printed must not steer the terminal of whoever reads it.
+        for (char& c : text)
+            if (static_cast<unsigned char>(c) < ' ' && c != '\n' && c != '\t') c = '?';
+        return text;
+    }
     [[nodiscard]] const std::set<std::string>& gaps() const { return gaps_; }
 
 private:

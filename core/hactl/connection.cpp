@@ -114,6 +114,10 @@ tl::expected<connection, call_error> connection::open(const std::string& path) {
     int code = errno;
     auto message = fmt::format("mainstayd does not answer on {}: {}", path, std::strerror(code));
     if (code == EACCES || code == EPERM) return stop(exit_code::denied, message + "; only root may administer a node");
+    if (path == "/run/mainstay/admin.sock" && ::access("/etc/mainstay/key", F_OK) != 0 && errno == ENOENT)
+        return stop(
+            exit_code::unreachable,
+            message + "; there is no /etc/mainstay/key. On a new machine: hactl cluster init, or hactl cluster join");
     return stop(exit_code::unreachable, message + "; is mainstay running on this node?" + last_error());
 }
 

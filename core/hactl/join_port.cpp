@@ -15,6 +15,8 @@
 #include <map>
 #include <memory>
 
+#include "secret/root_port.hpp"
+
 namespace mainstay::hactl {
 
 using runtime::unique_fd;
@@ -72,18 +74,6 @@ void accept_visitor(int listener, const secret::key& token, std::list<visitor>& 
     }));
 }
 
-// Only root has a port below 1024. So a user who reads the token in a list of processes can't use it from this machine.
-bool bind_as_root(int socket, int family) {
-    constexpr std::uint16_t lowest = 700;
-    for (std::uint16_t port = IPPORT_RESERVED - 1; port >= lowest; --port) {
-        sockaddr_in6 own{};  // also serves as the shorter address of IPv4
-        own.sin6_family = static_cast<sa_family_t>(family);
-        own.sin6_port = htons(port);
-        if (::bind(socket, reinterpret_cast<const sockaddr*>(&own), sizeof own) == 0) return true;
-    }
-    return false;
-}
-
 result<unique_fd> connect_to(const std::string& host, std::uint16_t port) {
     addrinfo wanted{};
     wanted.ai_socktype = SOCK_STREAM;
@@ -95,7 +85,8 @@ result<unique_fd> connect_to(const std::string& host, std::uint16_t port) {
     for (const auto* item = found.get(); item != nullptr; item = item->ai_next) {
         unique_fd out(::socket(item->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
         limit_waiting(out.get(), talk_limit);
-        if (out && !bind_as_root(out.get(), item->ai_family)) return fail("only root may join a cluster");
+        // A user who reads the token in a list of processes can't use it from this machine.
+        if (out && !secret::bind_as_root(out.get(), item->ai_family)) return fail("only root may join a cluster");
         if (::connect(out.get(), item->ai_addr, item->ai_addrlen) == 0) return out;
         problem = errno == EINPROGRESS ? ETIMEDOUT : errno;
     }
@@ -162,8 +153,7 @@ result<std::string> ask_inviter(const std::string& host, std::uint16_t port, con
     limit_waiting(connected->get(), answer_limit);
     auto talk = sealed_talk::begin(connected->get(), token, true);
     auto said = talk ? talk->say(question) : tl::make_unexpected(talk.error());
-    if (!said) return fail(host + ": " + said.error().message);
-    auto heard = talk->hear();
+    auto heard = said ? talk->hear() : tl::make_unexpected(said.error());
     if (heard) return heard;
     return fail(host + " did not let this machine in: " + heard.error().message +
                 ". Is this the token that the newest hactl cluster invite has shown there? It also ends when a machine "

@@ -13,6 +13,7 @@
 #include "model/check.hpp"
 #include "model/limits.hpp"
 #include "model/print.hpp"
+#include "runtime/own_files.hpp"
 
 namespace mainstay::runtime {
 
@@ -125,6 +126,7 @@ result<configuration> read_initial(const std::string& config_dir) {
     if (!in)
         return fail(path + ": " + std::strerror(errno) +
                     "; it tells a node that is in no cluster yet where the others are");
+    if (auto wrong = against_own_file(path); !wrong.empty()) return fail(path + " " + wrong);
     std::array<named_text, 1> files{named_text{path, std::string(std::istreambuf_iterator<char>(in), {})}};
     auto parsed = parse_files(files);
     for (const auto& item : parsed.found)

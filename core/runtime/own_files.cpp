@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "guard/writers.hpp"
 #include "model/limits.hpp"
 
 namespace mainstay::runtime {
@@ -40,6 +41,13 @@ std::vector<named_text> read_own_files(const std::string& config_dir) {
     std::vector<named_text> out{read_text(config_dir + "/cluster.conf")};
     for (const auto& path : packages) out.push_back(read_text(path));
     return out;
+}
+
+std::string against_own_file(const std::string& path) {
+    auto who = guard::other_writer(path);
+    if (who.empty()) return {};
+    return "says what root runs, and " + who + " may change it. Read it, then give it and its directories to root " +
+           "(chown root:, chmod go-w; namei -l shows them)";
 }
 
 result<void> write_private_file(const std::string& path, std::string_view text) {

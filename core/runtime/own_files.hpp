@@ -18,6 +18,8 @@ using guard::unique_fd;
 [[nodiscard]] named_text read_text(const std::string& path);
 // cluster.conf, then packages/*.conf in the order of their names.
 [[nodiscard]] std::vector<named_text> read_own_files(const std::string& config_dir);
+// Why a file that nobody has named must not be taken for the administrator's will; or empty.
+[[nodiscard]] std::string against_own_file(const std::string& path);
 
 // Whole or not at all, and on the disk when this returns. Only root may read it, because it may hold passwords.
 [[nodiscard]] result<void> write_private_file(const std::string& path, std::string_view text);

@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::size_t password_max = 20;  // the limit of IPMI 2.0
 
-constexpr std::string_view wrong_bmc = "the answer comes from the BMC of ";
+constexpr std::string_view wrong_bmc = "the answer comes from the BMC that was at ";
 
 // Words of `ipmitool -v`.
 constexpr std::string_view no_session = "Unable to establish IPMI";
@@ -59,8 +59,7 @@ std::string password_problem(const std::string& path) {
 }  // namespace
 
 // ipmitool could ask the BMC for its ciphers. But it waits for seconds when a BMC does not know that question.
-bmc::bmc(sdk::node node, std::shared_ptr<known_guids> guids)
-    : node_(std::move(node)), guids_(std::move(guids)), ciphers_{"17", "3"} {
+bmc::bmc(sdk::node node, known_guids guids) : node_(std::move(node)), guids_(std::move(guids)), ciphers_{"17", "3"} {
     if (node_.params.has("cipher")) ciphers_ = {node_.params.text("cipher")};
 }
 
@@ -97,7 +96,7 @@ kit::command_end bmc::run(const std::string& action, clock::time_point deadline)
     std::string guid;
     auto is_welcome = [&](const std::string& named) {
         if (guid.empty()) guid = named;
-        return named == guid && other_owner(guid).empty();
+        return named == guid && guids_.other_owner(guid).empty();
     };
     auto end =
         through_relay(node_.params.text("host"), node_.params.text("port"), is_welcome, [&](const std::string& port) {
@@ -105,24 +104,15 @@ kit::command_end bmc::run(const std::string& action, clock::time_point deadline)
             return kit::run_command({.argv = std::move(argv),
                                      .timeout = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock::now())});
         });
-    if (auto other = other_owner(guid); !other.empty()) return {.output = std::string(wrong_bmc) + other};
-    if (end.exited_with(0) && !guid.empty()) guids_->emplace(node_.name, guid);
+    if (auto other = guids_.other_owner(guid); !other.empty()) return {.output = std::string(wrong_bmc) + other};
+    if (end.exited_with(0) && !guid.empty()) guids_.remember(guid);
     return end;
-}
-
-// A GUID that is new is welcome: mainboards are replaced. Some makers give all their BMCs the same one.
-std::string bmc::other_owner(const std::string& guid) const {
-    auto own = guids_->find(node_.name);
-    if (own == guids_->end() || own->second == guid) return {};
-    for (const auto& [node, known] : *guids_)
-        if (known == guid) return node;
-    return {};
 }
 
 std::string bmc::explain(const kit::command_end& end) const {
     if (end.output.starts_with(wrong_bmc))
         return title() + ": " + end.output + ". Look for an address that is used twice. If you have swapped the two, " +
-               "run systemctl reload mainstay";
+               "remove " + guids_.file();
     const auto user = node_.params.text("user");
     if (says(end, "Address lookup")) return title() + ": this name is not known. Give its address as host";
     if (says(end, no_answer) || end.what == kit::command_end::how::timed_out) return silent("timed out");
@@ -132,6 +122,8 @@ std::string bmc::explain(const kit::command_end& end) const {
     if (says(end, "Set Session Privilege") || says(end, "failed: Insufficient privilege") || says(end, " role"))
         return title() + " does not give " + user + " the level " + node_.params.text("privilege") +
                ". Give the account that level, or set the parameter privilege";
+    if (says(end, "insufficient resources"))
+        return title() + " has no free session. Look for other programs that log in there";
     if (says(end, "open session response"))
         return title() + " refuses a session with cipher suite " + (ciphers_.size() > 1 ? "17 or 3" : ciphers_[0]) +
                ". Set the parameter cipher to one that `ipmitool lan print` lists on that machine";

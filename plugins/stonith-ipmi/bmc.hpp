@@ -3,23 +3,18 @@
 
 #include <mainstay/setup.hpp>
 
-#include <map>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "common/run_command.hpp"
 #include "knock.hpp"
+#include "known_guids.hpp"
 
 namespace mainstay::ipmi {
 
-// By node: the GUID that its BMC had at the first login. BMCs often share a password, so a login alone does not show
-// which of them has answered.
-using known_guids = std::map<std::string, std::string>;
-
 class bmc {
 public:
-    bmc(sdk::node node, std::shared_ptr<known_guids> guids);
+    bmc(sdk::node node, known_guids guids);
 
     struct reply {
         std::string output;
@@ -37,12 +32,11 @@ public:
 
 private:
     [[nodiscard]] kit::command_end run(const std::string& action, clock::time_point deadline) const;
-    [[nodiscard]] std::string other_owner(const std::string& guid) const;
     [[nodiscard]] std::string explain(const kit::command_end& end) const;
     [[nodiscard]] std::string silent(const std::string& why) const;
 
     sdk::node node_;
-    std::shared_ptr<known_guids> guids_;
+    known_guids guids_;
     std::vector<std::string> ciphers_;  // the one that worked last comes first
 };
 

@@ -14,6 +14,7 @@
 #include <thread>
 
 #include "common/unique_fd.hpp"
+#include "secret/root_port.hpp"
 
 namespace mainstay::ipmi {
 
@@ -94,9 +95,12 @@ kit::command_end through_relay(const std::string& host, const std::string& port,
     addrinfo* found = nullptr;
     if (::getaddrinfo(host.c_str(), port.c_str(), &hints, &found) != 0) return {.output = "Address lookup has failed"};
     const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(found, ::freeaddrinfo);
-    for (; found != nullptr; found = found->ai_next)
-        if (auto bmc = udp_socket(found->ai_family); ::connect(bmc.get(), found->ai_addr, found->ai_addrlen) == 0)
+    for (; found != nullptr; found = found->ai_next) {
+        auto bmc = udp_socket(found->ai_family);
+        secret::bind_any_port(bmc.get(), found->ai_family);
+        if (::connect(bmc.get(), found->ai_addr, found->ai_addrlen) == 0)
             return std::async(std::launch::async, run_with_relay, bmc.get(), is_welcome, client).get();
+    }
     return {.code = errno};
 }
 

@@ -20,6 +20,8 @@ using namespace std::chrono_literals;
 // How long a BMC may be silent at first. A person waits for a status; a fence must not fail for a busy moment.
 constexpr std::chrono::milliseconds status_patience = 1500ms;
 constexpr std::chrono::milliseconds switch_patience = 4s;
+constexpr std::chrono::milliseconds long_silence = 250ms;
+constexpr std::chrono::milliseconds time_to_be_heard = 2s;
 
 // Different spellings of one address give the same text.
 std::string place_of(const sdk::node& node) {
@@ -73,7 +75,6 @@ public:
 
     explicit ipmi_device(const sdk::setup& setup) {
         std::map<std::string, std::string> owners;
-        auto guids = std::make_shared<known_guids>();
         for (const auto& node : setup.nodes) {
             auto [owner, is_new] = owners.emplace(place_of(node), node.name);
             if (!is_new)
@@ -86,7 +87,7 @@ public:
                     throw sdk::refused(
                         "cipher suite " + node.params.text("cipher") +
                         " does not sign its answers, so anybody could say that a node is off: use 17 or 3");
-            bmcs_.try_emplace(node.name, node, guids);
+            bmcs_.try_emplace(node.name, node, known_guids(node.params.text("password_file"), place_of(node)));
         }
     }
 
@@ -101,9 +102,14 @@ private:
             return {sdk::outcome::failed, "this device does not serve the node " + std::string(node)};
         auto& device = found->second;
         const bool looks = action == "status";
-        const auto deadline = clock::now() + device.timeout();
+        const auto begin = clock::now();
+        const auto deadline = begin + device.timeout();
         auto problem = device.obstacle(std::min(deadline, clock::now() + (looks ? status_patience : switch_patience)));
+        if (!problem.empty() || clock::now() - begin > long_silence) out_of_reach_[found->first] = clock::now();
         if (!problem.empty()) return {looks ? sdk::outcome::unknown : sdk::outcome::failed, problem};
+        // The network may have been away, and not the node. Mainstay ends this call if it hears the node meanwhile.
+        if (auto away = out_of_reach_.extract(found->first); away && action == "off" && begin - away.mapped() < 1min)
+            std::this_thread::sleep_for(std::min<clock::duration>(time_to_be_heard, (deadline - clock::now()) / 2));
         return looks ? read_back(device, deadline) : switch_to(device, action, deadline);
     }
 
@@ -136,6 +142,7 @@ private:
     }
 
     std::map<std::string, bmc, std::less<>> bmcs_;
+    std::map<std::string, clock::time_point> out_of_reach_;  // by node: when its BMC last was
 };
 
 }  // namespace

@@ -30,6 +30,8 @@ namespace fs = mainstay::filesystem;
 using namespace std::chrono_literals;
 
 constexpr std::chrono::milliseconds never_killed = 7 * 24h;  // the package's time limit ends it before
+// Without it mount and umount wait for the lock of /run/mount/utab, which any user can hold.
+constexpr const char* no_table = "-n";
 
 class filesystem {
 public:
@@ -150,7 +152,7 @@ private:
     sdk::answer mount_on(const fs::mount_point& point) {
         auto retries = params_.integer("mount_retries");
         auto mount = [this](const std::string& place) {
-            auto end = run("mount", params_.text("mount_options"), {"-t", type_}, {source_, place},
+            auto end = run("mount", params_.text("mount_options"), {no_table, "-t", type_}, {source_, place},
                            params_.duration("timeout"));
             return end.exited_with(0) ? std::string() : end.text();
         };
@@ -181,7 +183,7 @@ private:
     // Why it has failed, or an empty text.
     [[nodiscard]] std::string unmount(const std::string& path) const {
         if (!fs::has_mount_helper(type_) && !fs::mover_of(path).empty()) return fs::unmount_exactly(path);
-        auto end = run("umount", params_.text("umount_options"), {}, {path}, params_.duration("timeout"));
+        auto end = run("umount", params_.text("umount_options"), {no_table}, {path}, params_.duration("timeout"));
         return end.exited_with(0) ? std::string() : end.text();
     }
 

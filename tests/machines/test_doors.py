@@ -30,6 +30,9 @@ class Doors(MachinesCase):
     def test_a_local_user_and_the_owner_of_a_directory(self):
         self.form_as_the_readme_says()
         self.locks_and_ports_are_roots()
+        self.a_package_file_of_a_user_is_not_applied()
+        self.the_lock_of_mount_holds_nothing_up()
+        self.a_report_steers_no_terminal()
         self.a_forged_signal_ends_no_job()
         self.machines.write("node1", "/root/app.conf", APP)
         self.machines.write("node1", "/opt/good", SCRIPT, 0o755)
@@ -112,3 +115,17 @@ class Doors(MachinesCase):
             self.until("node1", "pgrep -axf 'sleep 4000'", "sleep")
             self.on("node1", "hactl package halt hide")
             self.refused("node1", "pgrep -xf 'sleep 4000'")
+
+    def a_package_file_of_a_user_is_not_applied(self):
+        self.on("node1", "chown postgres /etc/mainstay/packages/web.conf")
+        self.assertIn("says what root runs", self.refused("node1", "hactl cluster apply"))
+        self.on("node1", "chown root /etc/mainstay/packages/web.conf; hactl cluster apply")
+
+    def the_lock_of_mount_holds_nothing_up(self):
+        self.machines.write("node1", "/root/fs.conf", "package_name fs\nnode_name node1\nfs_name none\n"
+                            "fs_directory /mnt\nfs_type tmpfs\nfs_mount_opt -o _netdev\n")
+        self.on("node1", "mkdir -p /run/mount; flock /run/mount/utab.lock timeout 60 "
+                         "sh -ec 'hactl package add fs.conf; hactl package halt fs'")
+
+    def a_report_steers_no_terminal(self):
+        self.on("node1", r"printf 'a\033[2J\n' >/var/log/mainstay/x.log; hactl report r; grep -F 'a?[2J' r")

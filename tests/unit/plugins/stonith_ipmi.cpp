@@ -172,10 +172,19 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: the BMC of another node is not believed
     bmc.kill(SIGKILL);
     REQUIRE(test::eventually([this] { return net.shell("ss -Hlun sport = 623").empty(); }));
     auto in_its_place = start_other("623");
-    auto reply = host.call(verb::off, "b");
+    auto reply = test::host_process(three, &net).call(verb::off, "b");
     CHECK(reply.outcome == outcome::failed);
-    CHECK_THAT(reply.text, Contains("comes from the BMC of c"));
+    CHECK_THAT(reply.text, Contains("was at 127.0.0.1-port-624"));
     CHECK(test::read_file(dir / "state") == "on\n");
+}
+
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: it works when a user holds all the usual ports") {
+    net.shell("echo 40000 40000 >/proc/sys/net/ipv4/ip_local_port_range");
+    test::child holder(
+        {"/usr/bin/python3", "-c", "import socket, signal; s = socket.socket(type=2); s.bind(('', 0)); signal.pause()"},
+        [this] { net.enter(); });
+    REQUIRE(test::eventually([this] { return !net.shell("ss -Hlun sport = 40000").empty(); }));
+    CHECK(test::host_process(config(), &net).call(verb::off, "b").outcome == outcome::off);
 }
 
 // Runs only when it is asked for. It gives the figures in docs/measured.md, and needs Debian's fence-agents.

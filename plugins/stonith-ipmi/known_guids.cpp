@@ -1,0 +1,52 @@
+#include "known_guids.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+#include <iterator>
+
+#include "common/unique_fd.hpp"
+#include "guard/writers.hpp"
+
+namespace mainstay::ipmi {
+
+namespace {
+
+// Empty if it is not known. A fence never fails for that.
+std::string guid_in(const std::filesystem::path& file) {
+    std::error_code none;
+    if (!guard::other_writer(file.parent_path()).empty() || !std::filesystem::is_regular_file(file, none)) return {};
+    std::ifstream in(file);
+    return {std::istreambuf_iterator<char>(in), {}};
+}
+
+}  // namespace
+
+known_guids::known_guids(const std::string& password_file, const std::string& place) {
+    auto name = place;
+    std::replace_if(
+        name.begin(), name.end(), [](char c) { return c == ' ' || c == '/'; }, '-');
+    file_ = password_file + ".guids/" + name;
+}
+
+void known_guids::remember(const std::string& guid) const {
+    (void)::mkdir(file_.parent_path().c_str(), 0700);
+    if (!guard::other_writer(file_.parent_path()).empty()) return;
+    const kit::unique_fd file(::open(file_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    if (file) (void)!::write(file.get(), guid.data(), guid.size());
+}
+
+// A GUID that is new is welcome: mainboards are replaced. Some makers give all their BMCs the same one.
+std::string known_guids::other_owner(const std::string& guid) const {
+    if (auto own = guid_in(file_); own.empty() || guid.empty() || own == guid) return {};
+    std::error_code wrong;
+    for (std::filesystem::directory_iterator at(file_.parent_path(), wrong), end; !wrong && at != end;
+         at.increment(wrong))
+        if (guid_in(at->path()) == guid) return at->path().filename();
+    return {};
+}
+
+}  // namespace mainstay::ipmi

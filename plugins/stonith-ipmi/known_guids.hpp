@@ -1,0 +1,24 @@
+// The GUID that each BMC had at the first login. BMCs often share a password, so a login alone does not show which of
+// them has answered. Probes and fences run in different processes, so the GUIDs stand in files beside the password.
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+namespace mainstay::ipmi {
+
+class known_guids {
+public:
+    // `place` is the address and port of one BMC.
+    known_guids(const std::string& password_file, const std::string& place);
+
+    void remember(const std::string& guid) const;
+    // The place of the BMC that this GUID belongs to, if that is not ours.
+    [[nodiscard]] std::string other_owner(const std::string& guid) const;
+    [[nodiscard]] std::string file() const { return file_; }
+
+private:
+    std::filesystem::path file_;
+};
+
+}  // namespace mainstay::ipmi
