@@ -16,6 +16,7 @@ mainstay_library(cluster
   configuration.cpp
   describe.cpp
   fail_fast.cpp
+  fence_test.cpp
   leaving_parts.cpp
   needs.cpp
   newer_keywords.cpp

@@ -1,4 +1,6 @@
+#include "cluster/fence_test.hpp"
 #include "cluster/fold.hpp"
+#include "cluster/staying.hpp"
 
 #include <fmt/format.h>
 
@@ -119,6 +121,13 @@ void fold::on(const node_lost& body) {
     for (auto& [source, nodes] : state_.blind) nodes.erase(body.node);
     forget_words_of(state_, node->name);
     touch_packages_of(body.node);
+    if (state_.feature_level < late_ends_level) return;
+    if (!has_left(state_, body.node)) fail_fence_test_of(state_, body.node, item_.when);
+    // A failed halt was to be tried again. The node may have left before it heard of that, with the parts still up.
+    for (auto& [name, item] : state_.packages)
+        if (item.owner == body.node && item.phase == package_phase::halting &&
+            item.phase_by.reason.starts_with("halt_"))
+            item.phase = package_phase::halt_failed;
 }
 
 void fold::on(const node_back& body) {
@@ -647,6 +656,7 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
     for (auto& [id, other] : current.nodes)
         if (id != body.node && other.status == node_status::up && !is_another_up(current, id))
             other.fence_asked_by.clear();
+    if (new_machine) fail_fence_test_of(current, body.node, body.when);
     bool first = !node.boot;
     node.boot = body.boot;
     node.store = body.store;

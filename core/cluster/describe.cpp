@@ -267,6 +267,10 @@ private:
             return say(body.event, body.severity,
                        "half of the voters were not heard, and " + node(body.node) + " could not switch off " +
                            detail_of(body, "target") + ": " + detail_of(body, "said"));
+        if (body.event == "tie_fence_late")
+            return say(body.event, body.severity,
+                       node(body.node) + " has switched " + detail_of(body, "target") + " off by " +
+                           detail_of(body, "device") + " to break a tie, which was over by then");
         if (body.event == "scripts_validated")
             return say(body.event, body.severity,
                        "node " + node(body.node) + " calls scripts with `validate` for " + detail_of(body, "for") +

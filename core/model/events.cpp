@@ -36,6 +36,8 @@ constexpr std::array kinds{
     event_kind{"node_fenced", "a fencing device has confirmed that the node is off"},
     event_kind{"fence_failed", "a fencing device failed, or could not tell"},
     event_kind{"tie_fence_failed", "half of the voters were not heard, and a node failed to switch one of them off"},
+    event_kind{"tie_fence_late",
+               "a node was switched off to break a tie, and the tie was over when the device had done it"},
     event_kind{"fence_cancelled", "a node was not switched off: it was heard again"},
     event_kind{"fencing_device_fails", "a node has asked a fencing device for a status, and it did not tell"},
     event_kind{"fence_limit", "too many nodes were switched off in a short time: no more for now"},

@@ -73,8 +73,9 @@ public:
 
 private:
     void service(const package_config& package, const service_config& item) {
-        bool bare = package.run_script.empty() && package.external_scripts.empty() &&
-                    package.external_pre_scripts.empty() && package.resources.empty() && package.filesystems.empty();
+        bool no_scripts =
+            package.run_script.empty() && package.external_scripts.empty() && package.external_pre_scripts.empty();
+        bool bare = no_scripts && package.resources.empty() && package.filesystems.empty();
         auto command = [&](const std::string& text, const char* keyword) {
             auto file = [&](const std::string& path, bool executable, bool needed) {
                 auto before = out_.size();
@@ -82,6 +83,8 @@ private:
                 if (out_.size() == before) return;
                 out_.back().data = out_.back().code = !executable;
                 out_.back().alone = bare && needed;
+                out_.back().needed = needed && no_scripts && package.resources.empty() &&
+                                     package.dependencies.empty() && std::string_view(keyword) != "service_check_cmd";
             };
             auto files = files_run_by(text);
             file(files.program, true, true);
@@ -104,7 +107,7 @@ private:
         add(path, "fs_name", item.where, false);
         if (out_.size() == before) return;
         out_.back().data = true;
-        out_.back().alone = package.external_pre_scripts.empty() && package.dependencies.empty();
+        out_.back().needed = out_.back().alone = package.external_pre_scripts.empty() && package.dependencies.empty();
     }
 
     // One below another file system of a package comes with that.
@@ -114,7 +117,9 @@ private:
                 if (other.directory != item.directory && lies_below(item.directory, other.directory)) return;
         auto where = position(item.lines, "fs_directory", item.where);
         bool is_new = item.directory.starts_with("/") && seen_.insert(item.directory).second;
-        if (is_new) out_.push_back({item.directory, package_->name, "fs_directory", where, nodes_, false, false, true});
+        if (!is_new) return;
+        out_.push_back({item.directory, package_->name, "fs_directory", where, nodes_, false, false, true});
+        out_.back().needed = package_->external_pre_scripts.empty() && package_->dependencies.empty();
     }
 
     void unit(const plugin_instance& item) {

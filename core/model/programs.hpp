@@ -79,6 +79,7 @@ struct named_program {
     bool alone = false;      // of a service: nothing in the package could bring it
     bool in_force = false;   // its package, or the cluster's own part, stays as it is
     bool code = false;       // of data: root runs what is in it
+    bool needed = false;     // the start fails without it, and no script runs before that could bring it
 };
 
 // The script of a resource with the plugin init-script, as that reads it; `where` becomes the line. Empty = none.

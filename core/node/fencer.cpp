@@ -1,8 +1,10 @@
 #include "node/fencer.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "cluster/fence_test.hpp"
 #include "model/mutation.hpp"
 #include "model/timing.hpp"
 
@@ -41,6 +43,9 @@ void fencer::begin(const cluster::state& state, const cluster::fence_request& re
     // An administrator tries it, and looks at what goes off.
     auto victim = state.nodes.find(request.node);
     bool tried = victim != state.nodes.end() && !victim->second.fence_asked_by.empty();
+    if (auto target = cluster::fence_test_of(state, request.node); target && !tried)
+        return finish(number, fence_outcome::failed, "",
+                      cluster::failed_fence_test_text(state, request.node, target) + " Switch it on by hand");
     std::string wrong;
     for (const auto& level : fence_levels(state.config.cluster, state.node_name(request.node))) {
         std::vector<std::string> names;
@@ -77,6 +82,7 @@ void fencer::begin_level(const cluster::state& state, std::uint64_t number, effe
 void fencer::ask(const cluster::state& state, std::uint64_t number, const std::string& name, effects& out) {
     auto& item = jobs_.at(number);
     item.devices[name].again = never;
+    item.devices[name].broken_off = false;
     const auto* found = find_device(state, name);
     if (found == nullptr && !item.powering_on) {
         item.failure = name + ": the device is no longer configured";
@@ -256,6 +262,19 @@ void fencer::tick(const cluster::state& state, const still_wanted& wanted, time_
             give_up(state, number, now);
         }
     }
+}
+
+void fencer::break_off(const std::function<bool(const cluster::fence_request&)>& is_back, effects& out) {
+    std::set<std::string> unwanted;
+    for (const auto& [request, call] : calls_) {
+        auto item = jobs_.find(call.first);
+        if (item == jobs_.end() || item->second.powering_on || !is_back(item->second.request)) continue;
+        auto used = item->second.devices.find(call.second);
+        if (used != item->second.devices.end() && !std::exchange(used->second.broken_off, true))
+            unwanted.insert(call.second);
+    }
+    // A call for another node ends with them, and is made again as after any failure.
+    for (const auto& name : unwanted) out.add(break_off_calls{name});
 }
 
 time_point fencer::deadline() const {

@@ -47,6 +47,8 @@ public:
     bool answered(const cluster::state& state, const plugin_answer& item, const still_wanted& wanted, time_point now,
                   effects& out);
     void tick(const cluster::state& state, const still_wanted& wanted, time_point now, effects& out);
+    // A call that waits for its device would strike when the network is back, and with it the node.
+    void break_off(const std::function<bool(const cluster::fence_request&)>& is_back, effects& out);
     [[nodiscard]] time_point deadline() const;
     [[nodiscard]] std::vector<fence_news> take_news();
 
@@ -62,11 +64,13 @@ private:
         std::uint32_t tries_left = 0;
         std::uint32_t failed = 0;
         bool confirmed = false;
+        bool broken_off = false;
         time_point again = never;  // asked once more then
         static void fields(auto& self, auto&& visit) {
             visit("tries_left", self.tries_left);
             visit("failed", self.failed);
             visit("confirmed", self.confirmed);
+            visit("broken_off", self.broken_off);
             visit("again", self.again);
         }
     };

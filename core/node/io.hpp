@@ -467,6 +467,13 @@ struct call_plugin {
     }
 };
 
+// Ends the calls of this instance that are under way. They are answered as usual, most likely with `unknown`.
+struct break_off_calls {
+    static constexpr const char* name_ = "break_off_calls";
+    std::string instance;
+    static void fields(auto& self, auto&& visit) { visit("instance", self.instance); }
+};
+
 // Exactly these event sources are to run on this node.
 struct run_event_sources {
     static constexpr const char* name_ = "run_event_sources";
@@ -660,6 +667,6 @@ struct validation_told {
 using output = std::variant<send, publish_beat, store, run_process, kill_process, call_plugin, run_event_sources,
                             set_lease, reset_node, admin_progress, admin_done, happened, configuration_changed, trace,
                             left, look_at_programs, programs_told, validate_script, validation_told, clear_package,
-                            write_log, links_wanted, distrust_store, report_message>;
+                            write_log, links_wanted, distrust_store, report_message, break_off_calls>;
 
 }  // namespace mainstay::node

@@ -136,6 +136,7 @@ void node::finish_turn() {
     if (at_.now >= judge_after_)
         fencer_.tick(
             state_, [this](const auto& request) { return still_to_fence(request); }, at_.now, out_);
+    fencer_.break_off([this](const auto& request) { return is_back(request); }, out_);
     look_at_devices();
     record_parts(due);
     for (auto serial : operations_.expire(at_.now, static_cast<bool>(raft_.leader()), out_))

@@ -481,6 +481,7 @@ private:
     void ask_arbitrators(tie_attempt& attempt);
     void fence_for_tie(tie_attempt& attempt);
     [[nodiscard]] bool still_to_fence(const cluster::fence_request& request) const;
+    [[nodiscard]] bool is_back(const cluster::fence_request& request) const;
     void tell_failed_tie(const fence_news& news);
     [[nodiscard]] time_point half_stands_at(const consensus::tie_wanted& wanted) const;
     [[nodiscard]] bool is_heard_in(const consensus::tie_wanted& wanted, node_id target) const;

@@ -150,6 +150,13 @@ bool node::still_to_fence(const cluster::fence_request& request) const {
     return victim->second.status == cluster::node_status::lost && !cluster::has_left(state_, request.node);
 }
 
+bool node::is_back(const cluster::fence_request& request) const {
+    auto victim = state_.nodes.find(request.node);
+    bool asked = victim != state_.nodes.end() && !victim->second.fence_asked_by.empty();
+    bool heard = !peers_.silent(request.node, {}, at_.now, times_.heartbeat_interval);
+    return !asked && heard && !still_to_fence(request);
+}
+
 // R7: a node that is heard under another store than the set names lost the one that voted. That voter never speaks
 // again: where no other member of the silent half can be switched off, its node is, although it is heard.
 bool node::silent_for_ever(const consensus::tie_wanted& wanted, node_id target) const {
@@ -262,6 +269,15 @@ void node::tie_fence_ended(const fence_news& news) {
     }
     if (news.result.outcome == cluster::fence_outcome::off_confirmed) {
         out_.say("info", state_.node_name(news.node) + " is off: " + news.result.device);
+        // No voter set may ever name this proof, and the history has to show each machine that lost its power.
+        if (raft_.leads() || raft_.leader())
+            submit_command(
+                cluster::cluster_event{self_,
+                                       "",
+                                       "tie_fence_late",
+                                       "warning",
+                                       {{"target", state_.node_name(news.node)}, {"device", news.result.device}}},
+                name_);
         raft_.proven({news.node, news.boot, news.result.device, news.result.detail}, at_.now);
     } else {
         out_.say("error", "fencing " + state_.node_name(news.node) + " " + to_string(news.result.outcome) + ": " +

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "cluster/fence_test.hpp"
 #include "cluster/staying.hpp"
 #include "policy/replaced_links.hpp"
 
@@ -99,7 +100,7 @@ private:
         auto open = state_.fences.find(id);
         bool pending = open != state_.fences.end() && !open->second.done &&
                        open->second.request.boot.machine >= node.boot.machine && executor_lives(open->second.request);
-        if (pending) return;
+        if (pending || (asked && test_fails_now(id))) return;
         auto due = when(seen_.fence_again, id, time_point::min());
         if (due > seen_.now) return at(due);
         if (!asked && !storm_allows()) return;
@@ -114,6 +115,13 @@ private:
         request.executor_boot = state_.nodes.at(executor).boot;
         request.reason = asked ? "asked for by " + node.fence_asked_by : "lost while it runs packages";
         add(request);
+    }
+
+    // The node that was to switch `target` off is written down as lost in this same decision.
+    [[nodiscard]] bool test_fails_now(node_id target) const {
+        return std::any_of(state_.nodes.begin(), state_.nodes.end(), [&](const auto& item) {
+            return falls_silent(item.first, item.second) && cluster::fence_test_of(state_, item.first) == target;
+        });
     }
 
     // SG 7.4: neither its silence nor its lease says anything about what runs there.

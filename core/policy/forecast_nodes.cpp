@@ -99,7 +99,10 @@ void forecaster::work(const std::string& name, const cluster::package_state& ite
 
 void forecaster::fences() {
     for (const auto& [target, fence] : state_.fences) {
-        if (fence.done || !alive(fence.request.executor) || !fences_begun_.insert(fence.request.id).second) continue;
+        if (fence.done || !alive(fence.request.executor) ||
+            state_.nodes.at(fence.request.executor).boot != fence.request.executor_boot ||
+            !fences_begun_.insert(fence.request.id).second)
+            continue;
         pending next{pending::kind::fence_done, {}, target, {}, {}, fence.request.id};
         next.when = later("fence " + state_.node_name(target));
         schedule(std::move(next));

@@ -28,6 +28,17 @@ std::string against_start_in_doubt(const cluster::state& state, const std::strin
            ", then hactl package start";
 }
 
+std::string against_unable_node(const cluster::state& state, const cluster::package_move& move) {
+    auto found = state.packages.find(move.package);
+    if (found == state.packages.end() || !found->second.active() || state.alarms.empty()) return {};
+    auto owner = found->second.owner;
+    auto node = move.node.empty() ? plan(state).without(owner).find(move.package)->where : state.find_node(move.node);
+    auto alarm = state.alarms.find(move.package + ' ' + cluster::program_event + ' ' + state.node_name(node));
+    if (node == owner || alarm == state.alarms.end()) return {};
+    return alarm->second.text + ". The node looks again every 5 s. To try it all the same: hactl package halt " +
+           move.package + ", then hactl package start";
+}
+
 }  // namespace
 
 node_id next_nodes::of(const std::string& package) {
@@ -48,6 +59,7 @@ std::string against_sending(const cluster::state& state, const cluster::command_
         return wrong;
     if (auto wrong = move == nullptr ? std::string() : against_start_in_doubt(state, move->package); !wrong.empty())
         return wrong;
+    if (auto wrong = move == nullptr ? std::string() : against_unable_node(state, *move); !wrong.empty()) return wrong;
     const auto* start = std::get_if<cluster::package_run>(&asked);
     if (move == nullptr && start == nullptr) return {};
     const auto& name = move != nullptr ? move->package : start->package;

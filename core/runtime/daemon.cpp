@@ -280,6 +280,7 @@ private:
             look_for_strays();
             keep_admin_socket();
             look_at_key();
+            look_for_lost_addresses();
         }
         parts_timer_.expires_after(look_every);
         parts_timer_.async_wait([this](const boost::system::error_code& error) {
@@ -319,6 +320,15 @@ private:
         return begun;
     }
 
+    // A restart of the network takes addresses away. Their plugins are asked at once then, and not after 30 s.
+    void look_for_lost_addresses() {
+        std::set<std::string> running;
+        for (const auto& [name, item] : node_->runners())
+            if (item.phase() == node::runner_phase::running) running.insert(name);
+        for (auto& instance : lost_addresses(node_->state().config, running))
+            take_event({std::move(instance), "resource_ended", "info", {}});
+    }
+
     // Twice in a row: what comes or goes with a package is nobody's mistake.
     void look_for_strays() {
         auto begun = packages_begun();
@@ -333,7 +343,8 @@ private:
         tell_strays({std::move(both), strays_told_.missing});
         constexpr std::uint64_t programs_every = 120;  // 1 min, and soon after the start
         // What is missing is looked for more often, so that its alarm goes soon after the repair.
-        if (looks_ % programs_every != strays_every && strays_told_.missing.empty()) return;
+        bool due = std::exchange(programs_changed_, false) || looks_ % programs_every == strays_every;
+        if (!due && strays_told_.missing.empty()) return;
         auto config = std::make_shared<configuration>(node_->state().config);
         auto missing = std::make_shared<std::map<std::string, std::string>>();
         (void)beside_.run([config, missing, name = options_.node] { *missing = missing_programs(*config, name); },
@@ -560,6 +571,7 @@ private:
         guard_->write_log(item);
     }
     void act(const node::call_plugin& item) { hosts_->call(item); }
+    void act(const node::break_off_calls& item) { hosts_->break_off(item.instance); }
     void act(const node::run_event_sources& item) {
         hosts_->run_event_sources({item.instances.begin(), item.instances.end()});
     }
@@ -593,13 +605,14 @@ private:
     }
     void act(const node::links_wanted& item) {
         wanted_links wanted{node_->link_configurations(), item.since};
-        bool same = own_file_ && own_file_->name == wanted.configurations.front().name;
-        if (item.own_file && same) wanted.configurations.push_back(*own_file_);
+        // Not by its name: a node that joins may read entries from before the cluster was renamed.
+        if (item.own_file && own_file_) wanted.configurations.push_back(*own_file_);
         links_->configure(std::move(wanted));
     }
     void act(const node::configuration_changed&) {
         hosts_->configure(node_->state().config);
         files_.configuration_changed();
+        programs_changed_ = true;
         keep_files_in_force();
         for (const auto& item : node_->state().config.cluster.nodes)
             if (item.name == options_.node && !item.watchdog_device.empty())
@@ -631,6 +644,7 @@ private:
     bool flushing_ = false;
     beside key_reader_{loop_};
     std::string key_trouble_;
+    bool programs_changed_ = false;
     node::set_lease lease_;  // as the guard was told last
     silent_part silent_guard_;
     silent_part silent_store_;

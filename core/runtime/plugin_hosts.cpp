@@ -185,8 +185,9 @@ void plugin_hosts::call(const node::call_plugin& item) {
         probe.instance = probe_of(item.instance);
         return call(probe);
     }
-    if (item.verb == "off") end_look(probe_of(item.instance));
-    end_look(item.instance + apart);
+    // A status call may be in the way: many devices and scripts serve one caller at a time.
+    if (item.verb == "off") break_off(probe_of(item.instance));
+    break_off(item.instance + apart);
     take_script_address(item);
     auto wanted = instances_.find(item.instance);
     auto verb = verb_of(item.verb);
@@ -223,8 +224,7 @@ void plugin_hosts::call_apart(node::call_plugin item) {
     if (auto found = hosts_.find(item.instance); found != hosts_.end()) found->second->outdated = true;
 }
 
-// A status call may be in the way: many devices and scripts serve one caller at a time.
-void plugin_hosts::end_look(const std::string& instance) {
+void plugin_hosts::break_off(const std::string& instance) {
     auto found = hosts_.find(instance);
     if (found == hosts_.end() || !found->second->process || found->second->client.idle()) return;
     guard_.kill_host(found->second->process);

@@ -41,12 +41,13 @@ public:
     void host_started(request_id request, guard::unique_fd socket);
     void host_ended(request_id request, const std::string& why);
     void call_ended(request_id call);
+    // Ends the calls that are under way, with the programs that they run.
+    void break_off(const std::string& instance);
 
 private:
     struct host;
     host* find(request_id process);
     void go_on(const std::string& name);
-    void end_look(const std::string& instance);
     void take_script_address(const node::call_plugin& item);
     static void revive(host& item);
     void start(host& item);

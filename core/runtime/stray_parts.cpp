@@ -4,6 +4,7 @@
 #include <sys/sysmacros.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <vector>
@@ -44,6 +45,14 @@ bool has_scripts(const configuration& config, const std::string& package) {
     });
 }
 
+// The link may lead into a file system that the package mounts.
+bool is_behind_a_link(std::filesystem::path path) {
+    std::error_code none;
+    for (; path.has_relative_path(); path = path.parent_path())
+        if (std::filesystem::is_symlink(path, none) && path != "/bin" && path != "/sbin") return true;
+    return false;
+}
+
 }  // namespace
 
 std::map<std::string, std::string> stray_parts(const configuration& config, const std::set<std::string>& begun) {
@@ -66,19 +75,32 @@ std::map<std::string, std::string> stray_parts(const configuration& config, cons
     return found;
 }
 
+std::vector<std::string> lost_addresses(const configuration& config, const std::set<std::string>& running) {
+    std::set<ip_address> here;
+    for (const auto& item : host_addresses()) here.insert(item.address);
+    std::vector<std::string> lost;
+    for (const auto& package : config.packages)
+        for (const auto& item : package.addresses) {
+            auto wanted = parse_address(item.address);
+            if (running.contains(package.name) && wanted && !here.contains(*wanted))
+                lost.push_back(package.name + "/address " + item.address);
+        }
+    return lost;
+}
+
 std::map<std::string, std::string> missing_programs(const configuration& config, const std::string& node) {
     std::map<std::string, std::string> found;
     std::map<std::string, std::vector<named_program>> by_package;
     for (auto& item : programs_of(config)) {
         bool here = std::find(item.nodes.begin(), item.nodes.end(), node) != item.nodes.end();
-        bool runs = item.required || item.keyword.starts_with("service_");
+        bool runs = item.required || item.keyword.starts_with("service_") || item.keyword.starts_with("fs_");
         if (!here || !runs) continue;
         if (item.path.starts_with(unit_prefix)) {
             if (!has_scripts(config, item.package) && look_at_program(item.path).what != program_seen::kind::good)
                 found[item.package] = item.path.substr(unit_prefix.size()) + " is missing or masked on " + node;
             continue;
         }
-        item.alone = false;
+        item.alone = item.needed && !is_behind_a_link(item.path);
         item.nodes = {node};
         by_package[item.package].push_back(std::move(item));
     }

@@ -19,4 +19,8 @@ namespace mainstay::runtime {
 // may have to wait for them.
 [[nodiscard]] std::map<std::string, std::string> missing_programs(const configuration& config, const std::string& node);
 
+// The plugin instances of those addresses of the `running` packages that this machine does not have.
+[[nodiscard]] std::vector<std::string> lost_addresses(const configuration& config,
+                                                      const std::set<std::string>& running);
+
 }  // namespace mainstay::runtime

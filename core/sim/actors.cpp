@@ -438,9 +438,23 @@ void world::stonith(machine& where, const node::call_plugin& item) {
     if (unknown) count("fault_fence_unknown");
     say(where, "fences " + target);
     auto done = fixed == "assumed" ? call_outcome::off_assumed : call_outcome::off;
-    after(wait, [this, target, answer, fails, unknown, cuts, done] {
+    // Every other call still waits for its device. The rest have told it, and can't be taken back.
+    bool waits = fence_time_.count() == 0 && fixed.empty() && wait.count() % 2 == 0;
+    if (waits) where.offs_waiting[request] = item.instance;
+    after(wait, [this, &where, waits, request, target, answer, fails, unknown, cuts, done] {
+        if (waits && where.offs_waiting.erase(request) == 0) return;
         if (cuts) power_off(powered_by_outlet_of(target));
         answer(fails ? call_outcome::failed : unknown ? call_outcome::unknown : done);
+    });
+}
+
+void world::act(machine& where, const node::break_off_calls& item) {
+    std::erase_if(where.offs_waiting, [&](const auto& call) {
+        if (call.second != item.instance) return false;
+        after(duration{1'000}, [this, &where, life = where.daemon_life, request = call.first] {
+            if (where.daemon_life == life) deliver(where, node::plugin_answer{request, call_outcome::unknown, "ended"});
+        });
+        return true;
     });
 }
 

@@ -79,12 +79,13 @@ struct world::machine {
     // ---- the daemon's life ----
     std::optional<node::node> daemon;
     std::uint64_t daemon_life = 0;
-    std::uint32_t feature_level = 0;  // of the software that runs
-    bool links_told = false;          // it knows that its own links are down
-    cluster_config own_file;          // as it was when the daemon began
-    std::vector<link_in_use> links;   // as the heartbeat thread has them
-    log_index links_since;            // the new ones among them
-    std::set<std::string> reached;    // nodes that have answered by those
+    std::map<request_id, std::string> offs_waiting;  // calls that have not reached their device yet
+    std::uint32_t feature_level = 0;                 // of the software that runs
+    bool links_told = false;                         // it knows that its own links are down
+    cluster_config own_file;                         // as it was when the daemon began
+    std::vector<link_in_use> links;                  // as the heartbeat thread has them
+    log_index links_since;                           // the new ones among them
+    std::set<std::string> reached;                   // nodes that have answered by those
     duration paused_until{0};
     std::deque<node::input> inbox;     // came in while it was paused
     std::deque<node::store> unsynced;  // told to the disk, not yet durable

@@ -100,3 +100,14 @@ class Forming(MachinesCase):
         self.on("node1", "hactl package add web2.conf")
         self.on("node1", "EDITOR='sed -i s/0.12/0.13/' hactl edit --yes")
         self.assertIn("it is still heard", self.refused("node1", "hactl node fence node2"))
+
+    def test_a_renamed_cluster_takes_a_node_that_lacks_a_program(self):
+        self.form_as_the_readme_says(3)
+        self.on("node1", "for i in $(seq 35); do hactl package disable web; hactl package enable web; done")
+        self.on("node1", "EDITOR='sed -i s/portal/shop/' hactl edit --yes; cp /bin/sleep /opt/serve")
+        self.on("node1", r"printf 'package_name app\nnode_name *\nservice_name s\nservice_cmd /opt/serve 999\n' >a")
+        self.on("node1", "hactl package add a")
+        line = self.on("node1", "hactl cluster invite | grep 'cluster join'").strip()
+        self.on("node3", f"{INSTALL}; {line} --bmc 10.77.0.13")
+        self.until("node1", "hactl status", "node3 could not run package app")
+        self.assertIn("/opt/serve", self.refused("node1", "hactl package move app node3"))

@@ -47,3 +47,8 @@ class Service(MachinesCase):
         self.runs_on("node2")
         self.machines.wait("node1 is off", lambda: not self.machines.has_power("node1"))
         self.assertNotRegex(self.on("node2", "hactl history"), "fence|service_failed")
+
+    def test_an_address_that_is_taken_away_is_missed(self):
+        self.form_as_the_readme_says()
+        self.on("node1", "ip address del 10.77.0.100/24 dev eth0")
+        self.runs_on("node2")

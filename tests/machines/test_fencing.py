@@ -1,0 +1,28 @@
+"""Two nodes and their BMCs: no healthy machine loses its power."""
+from case import MachinesCase
+
+
+class Fencing(MachinesCase):
+    def test_the_network_of_nodes_and_bmcs_is_away_for_a_while(self):
+        self.form_as_the_readme_says()
+        self.until("node1", "hactl status", "any one of 2 nodes")
+        self.on("node2", "touch /run/same-boot; tc qdisc add dev eth0 root pfifo limit 0")
+        self.on("node1", "tc qdisc add dev eth0 root pfifo limit 0")
+        self.until("node1", "grep fences /var/log/mainstay/mainstayd.log", "fences node2")
+        self.until("node1", "ss -Hun dport = 623", "623")
+        for node in ("node2", "node1"):
+            self.on(node, "sleep 0.3; tc qdisc del dev eth0 root")
+        self.until("node1", "grep node2 /var/log/mainstay/mainstayd.log", "fencing node2 cancelled")
+        self.until("node1", "hactl status", "2/2 nodes")
+        self.on("node2", "test -e /run/same-boot")
+
+    def test_a_fence_test_with_swapped_bmcs(self):
+        self.form_as_the_readme_says()
+        self.on("node1", "EDITOR='sed -i -e s/0.11/0.12/ -e t -e s/0.12/0.11/' hactl edit --yes")
+        self.on("node1", "hactl node fence node2", check=False)
+        self.until("node2", "hactl status | tr -s ' \\n' ' '", "node1 went down while")
+        self.assertFalse(self.machines.has_power("node1"))
+        self.machines.boot("node1")
+        self.until("node2", "hactl status | tr -s ' \\n' ' '", "fences nobody by itself")
+        self.refused("node2", "hactl status --check")
+        self.assertNotIn("fence", self.on("node2", "hactl simulate"))
