@@ -98,7 +98,10 @@ public:
         return {sdk::outcome::failed, std::move(problem)};
     }
 
-    void close() { socket_.reset(); }
+    void close() {
+        socket_.reset();
+        for (auto& each : peers_) each.own_socket.reset();
+    }
     [[nodiscard]] int fd() const { return socket_.get(); }
     [[nodiscard]] static bool wants_write() { return false; }
 
@@ -164,32 +167,76 @@ private:
     struct peer {
         std::string name;
         sockaddr_storage address{};
-        int last_error = 0;  // of the newest send to it
+        int last_error = 0;         // of the newest send to it
+        kit::unique_fd own_socket;  // once the common one was full
     };
+
+    static int set(const kit::unique_fd& socket, int level, int option, int value) {
+        return ::setsockopt(socket.get(), level, option, &value, sizeof value);
+    }
+
+    [[nodiscard]] kit::unique_fd marked_socket() const {
+        auto family = peers_[own_].address.ss_family;
+        kit::unique_fd made(::socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+        if (!made) return made;
+        const int mark = static_cast<int>(params_.integer("dscp")) << 2;
+        if (family == AF_INET) {
+            set(made, IPPROTO_IP, IP_TOS, mark);
+        } else {
+            set(made, IPPROTO_IPV6, IPV6_TCLASS, mark);
+            set(made, IPPROTO_IPV6, IPV6_V6ONLY, 1);
+        }
+        set(made, SOL_SOCKET, SO_PRIORITY, 6);
+        return made;
+    }
+
+    [[nodiscard]] bool use_interface(const kit::unique_fd& socket) const {
+        return interface_.empty() || ::setsockopt(socket.get(), SOL_SOCKET, SO_BINDTODEVICE, interface_.data(),
+                                                  static_cast<socklen_t>(interface_.size())) == 0;
+    }
+
+    // It has our address and port. It is connected to itself, so all that comes in still goes to the common socket.
+    [[nodiscard]] kit::unique_fd sending_socket() const {
+        const auto* own = reinterpret_cast<const sockaddr*>(&peers_[own_].address);
+        auto size = udp::size_of(peers_[own_].address);
+        auto made = marked_socket();
+        auto share_port = [&](int yes) {
+            set(made, SOL_SOCKET, SO_REUSEADDR, yes);
+            set(socket_, SOL_SOCKET, SO_REUSEADDR, yes);
+            for (const auto& each : peers_) set(each.own_socket, SOL_SOCKET, SO_REUSEADDR, yes);
+        };
+        share_port(1);
+        bool ready = use_interface(made) && ::bind(made.get(), own, size) == 0 && ::connect(made.get(), own, size) == 0;
+        share_port(0);
+        return ready ? std::move(made) : kit::unique_fd();
+    }
+
+    // Datagrams for a machine that is off wait for an ARP answer for seconds, and fill their socket meanwhile. That
+    // must not make this node silent for the others.
+    ssize_t send_to(peer& to, std::span<const std::uint8_t> data) {
+        auto by = [&](const kit::unique_fd& socket) {
+            return ::sendto(socket.get(), data.data(), data.size(), MSG_NOSIGNAL,
+                            reinterpret_cast<const sockaddr*>(&to.address), udp::size_of(to.address));
+        };
+        if (!to.own_socket) {
+            if (auto size = by(socket_); size >= 0 || errno != EAGAIN) return size;
+            to.own_socket = sending_socket();
+        }
+        return by(to.own_socket ? to.own_socket : socket_);
+    }
 
     std::string open_socket() {
         const auto& own = peers_[own_].address;
-        socket_.reset(::socket(own.ss_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+        close();
+        socket_ = marked_socket();
         if (!socket_) return "no socket: " + kit::error_text(errno);
-        auto set = [this](int level, int option, int value) {
-            return ::setsockopt(socket_.get(), level, option, &value, sizeof value);
-        };
-        const int mark = static_cast<int>(params_.integer("dscp")) << 2;
-        if (own.ss_family == AF_INET) {
-            set(IPPROTO_IP, IP_TOS, mark);
-        } else {
-            set(IPPROTO_IPV6, IPV6_TCLASS, mark);
-            set(IPPROTO_IPV6, IPV6_V6ONLY, 1);
-        }
-        set(SOL_SOCKET, SO_PRIORITY, 6);
-        if (set(SOL_SOCKET, SO_RCVBUFFORCE, queue_bytes) != 0) set(SOL_SOCKET, SO_RCVBUF, queue_bytes);
+        if (set(socket_, SOL_SOCKET, SO_RCVBUFFORCE, queue_bytes) != 0)
+            set(socket_, SOL_SOCKET, SO_RCVBUF, queue_bytes);
         std::vector<sockaddr_storage> hosts;
         for (const auto& each : peers_) hosts.push_back(each.address);
         // Before it is bound: strangers may not fill the queue.
         if (!udp::prefer(socket_.get(), hosts)) return drop("can't filter: " + kit::error_text(errno));
-        if (!interface_.empty() && ::setsockopt(socket_.get(), SOL_SOCKET, SO_BINDTODEVICE, interface_.data(),
-                                                static_cast<socklen_t>(interface_.size())) != 0)
-            return drop("can't use interface " + interface_ + ": " + kit::error_text(errno));
+        if (!use_interface(socket_)) return drop("can't use interface " + interface_ + ": " + kit::error_text(errno));
         if (::bind(socket_.get(), reinterpret_cast<const sockaddr*>(&own), udp::size_of(own)) != 0)
             return drop(errno == EADDRNOTAVAIL ? "this node does not have its heartbeat address " + own_text_
                                                : "can't bind to the node's own address " + own_text_ + ", port " +
@@ -203,9 +250,7 @@ private:
     }
 
     bool send_one(std::int64_t now, peer& to, std::span<const std::uint8_t> data) {
-        auto size = ::sendto(socket_.get(), data.data(), data.size(), MSG_NOSIGNAL,
-                             reinterpret_cast<const sockaddr*>(&to.address), udp::size_of(to.address));
-        if (size >= 0) {
+        if (send_to(to, data) >= 0) {
             to.last_error = 0;
             ++sent_;
             return true;

@@ -171,3 +171,28 @@ TEST_CASE("heartbeat-udp: addresses that can't work are refused") {
     CHECK_THAT(make("a", "10.0.0.1", "fd00::1").error().message, Contains("one link has one version"));
     CHECK_THAT(make("c", "10.0.0.1", "10.0.0.2").error().message, Contains("does not serve the node c"));
 }
+
+TEST_CASE("heartbeat-udp: what waits for a machine that is off holds up nothing for the others") {
+    const test::net_namespace one;
+    const test::net_namespace two;
+    test::join(one, two, "ring0");
+    one.shell("ip addr add 10.99.0.1/24 dev ring0; ip addr add fd00:99::1/64 dev ring0 nodad");
+    two.shell("ip addr add 10.99.0.2/24 dev ring0; ip addr add fd00:99::2/64 dev ring0 nodad");
+    const std::string net = GENERATE("10.99.0.", "fd00:99::");
+    plugin::instance_config four{{}, "ring0", "1", {{"interface", "ring0"}}, {}};
+    for (const char* node : {"1", "2", "3", "4"}) four.nodes.push_back({node, {{"address", net + node}}});
+    auto left = heartbeat_link::create(*plugin::load(PLUGIN_DIR "/heartbeat-udp.so"), four, {});
+    auto right = make("b", net + "1", net + "2");
+    two.run([&] { REQUIRE(right->open(now()).has_value()); });
+    one.run([&] {
+        REQUIRE(left->open(now()).has_value());
+        for (std::uint32_t i = 0; i < 1000; ++i)
+            (void)left->send(now(), 2 + i % 2, heartbeat_link::send_kind::log, std::string(1400, 'x'));
+        REQUIRE(left->send(now(), 1, heartbeat_link::send_kind::beat, "hello"));
+    });
+    two.run([&] {
+        CHECK(await(*right) == "hello");
+        CHECK(right->send(now(), 0, heartbeat_link::send_kind::beat, "back"));
+    });
+    one.run([&] { CHECK(await(*left) == "back"); });
+}
