@@ -2,6 +2,12 @@
 from case import INSTALL, MachinesCase
 
 STATUS = "systemctl status --lines=0 --full mainstay"
+BY_SU = """#!/bin/sh
+case $1 in
+start) su - postgres -c 'setsid -f sleep 5000' ;;
+stop) sleep 1; su - postgres -c 'pkill -xf "sleep 5000"' ;;
+esac
+"""
 
 
 class Service(MachinesCase):
@@ -52,3 +58,15 @@ class Service(MachinesCase):
         self.form_as_the_readme_says()
         self.on("node1", "ip address del 10.77.0.100/24 dev eth0")
         self.runs_on("node2")
+
+    def test_a_server_in_a_login_session_lives_until_its_halt(self):
+        self.form_as_the_readme_says()
+        for node in self.machines.names:
+            self.machines.write(node, "/opt/by-su", BY_SU, 0o755)
+        self.machines.write("node1", "/root/db.conf", "package_name db\nnode_name *\nexternal_script /opt/by-su\n")
+        self.on("node1", "hactl package add db.conf")
+        self.until("node1", "cat /proc/$(pgrep -xf 'sleep 5000')/cgroup", "session-")
+        self.on("node1", "systemctl poweroff", check=False)
+        self.runs_on("node2", "db")
+        self.on("node2", "systemctl stop mainstay")
+        self.refused("node2", "pgrep -xf 'sleep 5000'")
