@@ -44,6 +44,8 @@ public:
         // What a service has printed must not steer the terminal of whoever reads it.
         for (char& c : text)
             if (static_cast<unsigned char>(c) < ' ' && c != '\n' && c != '\t') c = '?';
+        for (auto at = text.find('\xc2'); at != std::string::npos; at = text.find('\xc2', at + 1))
+            if ((static_cast<unsigned char>(text[at + 1]) & 0xe0U) == 0x80) text.replace(at, 2, "??");
         return text;
     }
     [[nodiscard]] const std::set<std::string>& gaps() const { return gaps_; }

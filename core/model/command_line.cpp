@@ -134,7 +134,12 @@ private:
             auto known = std::find_if(wrappers.begin(), wrappers.end(),
                                       [&word](const auto& item) { return is_among(item.names, plain_name(word)); });
             if (word.starts_with('-') && words.size() > 1) {
-                if (has_option(open.changes_user, word)) return {};
+                if (has_option(open.changes_user, word)) {
+                    bool joined = word.find('=') != nowhere;
+                    if (!is_among(" root 0 ", joined ? word.substr(word.find('=') + 1) : words[1])) return {};
+                    if (!joined) words = words.subspan(1);
+                    continue;
+                }
                 if (open.names == " systemd-run " && (word + words[1]).find("User=") != nowhere) return {};
                 if (word == "-S" || (word == "-c" && open.names == " flock ")) return line(words[1]), rest_of_command();
                 if (word == "-C" && open.names == " env ") directory_ = absolute(words[1]) + '/';
@@ -168,7 +173,7 @@ private:
         std::string text;
         for (; !words.empty() && words.front() != "--" && !words.front().starts_with('/'); words = words.subspan(1)) {
             const auto& word = words.front();
-            if (is_among(" -c --command -s -g -G ", word) && words.size() > 1) {
+            if (is_among(" -c -lc --command -s -g -G ", word) && words.size() > 1) {
                 if (word.find('c') != nowhere) text = words[1];
                 words = words.subspan(1);
             } else if (!is_among(" root - -l -m -p -u --login --user ", word)) {

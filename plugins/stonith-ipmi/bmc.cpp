@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::size_t password_max = 20;  // the limit of IPMI 2.0
 
-constexpr std::string_view wrong_bmc = "the answer comes from the BMC that was at ";
+constexpr std::string_view wrong_bmc = "another BMC answers than at the first login";
 
 // Words of `ipmitool -v`.
 constexpr std::string_view no_session = "Unable to establish IPMI";
@@ -96,7 +96,7 @@ kit::command_end bmc::run(const std::string& action, clock::time_point deadline)
     std::string guid;
     auto is_welcome = [&](const std::string& named) {
         if (guid.empty()) guid = named;
-        return named == guid && guids_.other_owner(guid).empty();
+        return named == guid && (!node_.params.boolean("check_guid") || guids_.fits(guid));
     };
     auto end =
         through_relay(node_.params.text("host"), node_.params.text("port"), is_welcome, [&](const std::string& port) {
@@ -104,15 +104,14 @@ kit::command_end bmc::run(const std::string& action, clock::time_point deadline)
             return kit::run_command({.argv = std::move(argv),
                                      .timeout = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock::now())});
         });
-    if (auto other = guids_.other_owner(guid); !other.empty()) return {.output = std::string(wrong_bmc) + other};
+    if (!guid.empty() && !is_welcome(guid)) return {.output = std::string(wrong_bmc)};
     if (end.exited_with(0) && !guid.empty()) guids_.remember(guid);
     return end;
 }
 
 std::string bmc::explain(const kit::command_end& end) const {
     if (end.output.starts_with(wrong_bmc))
-        return title() + ": " + end.output + ". Look for an address that is used twice. If you have swapped the two, " +
-               "remove " + guids_.file();
+        return title() + ": " + end.output + ". If you have replaced it, type on each node: rm " + guids_.file();
     const auto user = node_.params.text("user");
     if (says(end, "Address lookup")) return title() + ": this name is not known. Give its address as host";
     if (says(end, no_answer) || end.what == kit::command_end::how::timed_out) return silent("timed out");

@@ -39,14 +39,9 @@ void known_guids::remember(const std::string& guid) const {
     if (file) (void)!::write(file.get(), guid.data(), guid.size());
 }
 
-// A GUID that is new is welcome: mainboards are replaced. Some makers give all their BMCs the same one.
-std::string known_guids::other_owner(const std::string& guid) const {
-    if (auto own = guid_in(file_); own.empty() || guid.empty() || own == guid) return {};
-    std::error_code wrong;
-    for (std::filesystem::directory_iterator at(file_.parent_path(), wrong), end; !wrong && at != end;
-         at.increment(wrong))
-        if (guid_in(at->path()) == guid) return at->path().filename();
-    return {};
+bool known_guids::fits(const std::string& guid) const {
+    auto known = guid_in(file_);
+    return known.empty() || known == guid;
 }
 
 }  // namespace mainstay::ipmi

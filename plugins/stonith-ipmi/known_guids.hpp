@@ -13,8 +13,8 @@ public:
     known_guids(const std::string& password_file, const std::string& place);
 
     void remember(const std::string& guid) const;
-    // The place of the BMC that this GUID belongs to, if that is not ours.
-    [[nodiscard]] std::string other_owner(const std::string& guid) const;
+    // True also while none is known.
+    [[nodiscard]] bool fits(const std::string& guid) const;
     [[nodiscard]] std::string file() const { return file_; }
 
 private:

@@ -26,13 +26,15 @@ using packet = std::array<unsigned char, 2048>;
 bool is_version_2(const packet& data) { return data[3] == 0x07 && data[4] == 0x06; }
 
 // The three answers of the login prove themselves by the password.
-bool may_pass(const packet& data, const guid_check& is_welcome) {
+bool may_pass(const packet& data, std::size_t size, const guid_check& is_welcome) {
     constexpr unsigned signed_bit = 0x40;
     constexpr std::size_t status_at = 17;  // table 13-12
     constexpr std::size_t guid_at = 40;
     constexpr std::size_t guid_bytes = 16;
     unsigned type = data[5];
-    if (!is_version_2(data)) return false;
+    // ipmitool would fill a short answer up with the bytes of the one before it.
+    if (!is_version_2(data) || size <= status_at) return false;
+    if (type == 0x13 && data[status_at] == 0 && size < guid_at + guid_bytes) return false;
     if (type == 0x13 && data[status_at] == 0) return is_welcome({&data[guid_at], &data[guid_at + guid_bytes]});
     bool is_command = (type & 0x3fU) == 0;
     return is_command ? (type & signed_bit) != 0 : type == 0x11 || type == 0x13 || type == 0x15;
@@ -66,7 +68,8 @@ void carry(int client, int bmc, int stop, const guid_check& is_welcome) {
         }
         data = {};
         if (auto size = ::recv(bmc, data.data(), data.size(), 0);
-            size > 0 && ((!logs_in && !is_version_2(data)) || may_pass(data, is_welcome)))
+            size > 0 &&
+            ((!logs_in && !is_version_2(data)) || may_pass(data, static_cast<std::size_t>(size), is_welcome)))
             (void)::send(client, data.data(), static_cast<std::size_t>(size), 0);
     }
 }

@@ -71,6 +71,11 @@ public:
                    .fallback = "operator",
                    .choices = "operator|administrator",
                    .help = "level of the session"},
+        sdk::param{.name = "check_guid",
+                   .type = sdk::type::boolean,
+                   .scope = sdk::scope::either,
+                   .fallback = "yes",
+                   .help = "refuse a BMC whose GUID is not that of the first login"},
         kit::stonith_timeout};
 
     explicit ipmi_device(const sdk::setup& setup) {

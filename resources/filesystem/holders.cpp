@@ -56,9 +56,11 @@ std::vector<kit::process> holders_of(const std::string& directory) {
 
 std::vector<kit::process> hidden_by_mount(const std::string& directory) {
     constexpr std::size_t dots = 2;
-    bool empty = kit::entries_of(directory).size() == dots;
-    return kit::processes_that(
-        [&](const std::string& process) { return (!empty || kit::is_of_root(process)) && holds(process, directory); });
+    if (kit::entries_of(directory).size() != dots) return holders_of(directory);
+    // Not by descriptors: any user can pass one to a daemon of root's.
+    return kit::processes_that([&](const std::string& process) {
+        return kit::is_of_root(process) && !lives_elsewhere(process) && kit::link_target(process + "/cwd") == directory;
+    });
 }
 
 }  // namespace mainstay::filesystem

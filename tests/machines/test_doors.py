@@ -31,7 +31,7 @@ class Doors(MachinesCase):
         self.form_as_the_readme_says()
         self.locks_and_ports_are_roots()
         self.a_package_file_of_a_user_is_not_applied()
-        self.the_lock_of_mount_holds_nothing_up()
+        self.neither_a_lock_nor_a_descriptor_holds_a_mount_up()
         self.a_report_steers_no_terminal()
         self.a_forged_signal_ends_no_job()
         self.machines.write("node1", "/root/app.conf", APP)
@@ -121,11 +121,11 @@ class Doors(MachinesCase):
         self.assertIn("says what root runs", self.refused("node1", "hactl cluster apply"))
         self.on("node1", "chown root /etc/mainstay/packages/web.conf; hactl cluster apply")
 
-    def the_lock_of_mount_holds_nothing_up(self):
+    def neither_a_lock_nor_a_descriptor_holds_a_mount_up(self):
         self.machines.write("node1", "/root/fs.conf", "package_name fs\nnode_name node1\nfs_name none\n"
                             "fs_directory /mnt\nfs_type tmpfs\nfs_mount_opt -o _netdev\n")
         self.on("node1", "mkdir -p /run/mount; flock /run/mount/utab.lock timeout 60 "
-                         "sh -ec 'hactl package add fs.conf; hactl package halt fs'")
+                         "sh -ec 'hactl package add fs.conf; hactl package halt fs' 7</mnt")
 
     def a_report_steers_no_terminal(self):
-        self.on("node1", r"printf 'a\033[2J\n' >/var/log/mainstay/x.log; hactl report r; grep -F 'a?[2J' r")
+        self.on("node1", r"printf 'a\033[\302\233\n' >/var/log/mainstay/x.log; hactl report r; grep -F 'a?[??' r")

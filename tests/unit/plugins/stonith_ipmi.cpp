@@ -158,24 +158,33 @@ while True:
 }
 
 TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: the BMC of another node is not believed, though it has the same password") {
-    auto start_other = [this](const std::string& port) {
-        test::child made({SOURCE_DIR "/tests/endtoend/lab/bmc", dir / "other", "127.0.0.1", port, dir / "power"},
-                         [this] { net.enter(); });
-        REQUIRE(test::eventually([&] { return !net.shell("ss -Hlun sport = " + port).empty(); }));
-        return made;
-    };
-    auto other = start_other("624");
-    auto three = config();
-    three.nodes.push_back({"c", {{"host", "127.0.0.1"}, {"port", "624"}}});
-    test::host_process host(three, &net);
-    for (const char* node : {"b", "c"}) REQUIRE(host.call(verb::status, node).outcome == outcome::on);
+    REQUIRE(test::host_process(config(), &net).call(verb::status, "b").outcome == outcome::on);
     bmc.kill(SIGKILL);
-    REQUIRE(test::eventually([this] { return net.shell("ss -Hlun sport = 623").empty(); }));
-    auto in_its_place = start_other("623");
-    auto reply = test::host_process(three, &net).call(verb::off, "b");
-    CHECK(reply.outcome == outcome::failed);
-    CHECK_THAT(reply.text, Contains("was at 127.0.0.1-port-624"));
-    CHECK(test::read_file(dir / "state") == "on\n");
+    REQUIRE(test::eventually([this] { return net.shell("ss -Hlun").empty(); }));
+    test::child other({SOURCE_DIR "/tests/endtoend/lab/bmc", dir / "other", "127.0.0.1", "623", dir / "power"},
+                      [this] { net.enter(); });
+    REQUIRE(test::eventually([this] { return !net.shell("ss -Hlun").empty(); }));
+    CHECK_THAT(failure(), Contains("rm " + key + ".guids/127.0.0.1-port-623"));
+    CHECK(test::host_process(config({{"check_guid", "no"}}), &net).call(verb::status, "b").outcome == outcome::on);
+}
+
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a login answer that comes in two pieces is not taken") {
+    test::child splitter({"/usr/bin/python3", "-c", R"(
+import socket
+near, far = socket.socket(type=socket.SOCK_DGRAM), socket.socket(type=socket.SOCK_DGRAM)
+near.bind(("127.0.0.1", 624))
+far.connect(("127.0.0.1", 623))
+while True:
+    data, asker = near.recvfrom(2048)
+    far.send(data)
+    data = far.recv(2048)
+    for piece in (data[:5] + b"\x15" + data[6:], data[:18]) if data[4:6] == b"\x06\x13" else (data,):
+        near.sendto(piece, asker)
+)"},
+                         [this] { net.enter(); });
+    REQUIRE(test::eventually([this] { return !net.shell("ss -Hlun sport = 624").empty(); }));
+    test::host_process host(config({{"port", "624"}, {"cipher", "3"}, {"timeout", "2s"}}), &net);
+    CHECK(host.call(verb::status, "b").outcome == outcome::unknown);
 }
 
 TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: it works when a user holds all the usual ports") {
