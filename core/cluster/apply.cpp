@@ -320,10 +320,11 @@ void fold::distrust_device(node_id lives) {
 }
 
 void fold::distrust_device(const std::string& device, const std::string& lives) {
-    raise(wrong_device_alarm(device),
+    raise(wrong_device_alarm(device, lives),
           "fencing device " + device + " said that " + lives +
               " is off, and it was not: it fences nobody by itself until it has been tried. Are cables or outlets "
-              "swapped? Then hactl node fence NODE, on one that may go down");
+              "swapped? Then hactl node fence " +
+              lives);
 }
 
 std::string fold::fenced_by(node_id node) const {
@@ -651,7 +652,9 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
     auto fence = current.fences.find(body.node);
     if (new_machine && node.status == node_status::fenced && fence != current.fences.end())
         for (const auto& device : current.config.cluster.stonith)
-            if (names_device(fence->second.result, device.name)) current.alarms.erase(wrong_device_alarm(device.name));
+            if (names_device(fence->second.result, device.name))
+                for (const auto& about : {node.name, std::string()})
+                    current.alarms.erase(wrong_device_alarm(device.name, about));
     // Nobody was left to carry out an administrator's fence. It must not strike now, long after he has asked.
     for (auto& [id, other] : current.nodes)
         if (id != body.node && other.status == node_status::up && !is_another_up(current, id))

@@ -29,6 +29,20 @@ bool switches_as_before(const std::vector<stonith_device>& devices, const stonit
                        [&](const auto& item) { return same_values(for_node(item), for_node(former)); });
 }
 
+// Where a node has lines of its own (its outlet, its BMC), only those say which machine is switched.
+bool may_be_corrected(const std::vector<stonith_device>& devices, const stonith_device& former,
+                      const std::string& node) {
+    for (const auto& item : devices) {
+        if (item.name != former.name || !item.covers(node)) continue;
+        auto only_target = former;
+        only_target.plugin = item.plugin;
+        only_target.node_params = item.node_params;
+        if (!former.node_params.contains(node)) only_target.params = item.params;
+        return !switches_as_before({only_target}, former, node);
+    }
+    return true;
+}
+
 // That a device has switched a node off says nothing of what it does since it was changed: the name goes, and with it
 // the word that this device has been seen to work.
 void forget_what_it_did(state& state, const configuration& former) {
@@ -39,11 +53,15 @@ void forget_what_it_did(state& state, const configuration& former) {
             state.alarms.erase(notifier_alarm(one.name));
     const auto& devices = state.config.cluster.stonith;
     for (const auto& device : former.cluster.stonith) {
+        bool was_wrong = is_distrusted(state, device.name);
+        for (const auto& node : former.cluster.nodes)
+            if (!state.nodes.contains(state.find_node(node.name)) || may_be_corrected(devices, device, node.name))
+                state.alarms.erase(wrong_device_alarm(device.name, node.name));
         if (std::any_of(devices.begin(), devices.end(),
                         [&device](const auto& item) { return same_values(item, device); }))
             continue;
         state.off_times = {};
-        bool was_wrong = state.alarms.erase(wrong_device_alarm(device.name)) > 0;
+        state.alarms.erase(wrong_device_alarm(device.name, ""));
         std::erase_if(state.alarms, [](const auto& item) { return item.first.starts_with(lived_on_event); });
         for (auto& [target, fence] : state.fences)
             if (fence.done && names_device(fence.result, device.name) &&

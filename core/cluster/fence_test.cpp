@@ -33,10 +33,10 @@ void fail_fence_test_of(state& now, node_id executor, wall_time when) {
     auto levels = fence_levels(now.config.cluster, now.node_name(target));
     if (levels.empty()) return;
     for (const auto* device : levels.front())
-        now.alarms[wrong_device_alarm(device->name)] = {
+        now.alarms[wrong_device_alarm(device->name, now.node_name(target))] = {
             fmt::format("{} Fencing device {} fences nobody by itself until you correct it (hactl edit) or test it "
-                        "again (hactl node fence NODE)",
-                        text, device->name),
+                        "again (hactl node fence {})",
+                        text, device->name, now.node_name(target)),
             when};
 }
 

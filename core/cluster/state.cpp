@@ -267,10 +267,18 @@ bool has_unproven_packages(const state& current, node_id node) {
                        [node](const auto& item) { return item.second.active() && item.second.owner == node; });
 }
 
-std::string wrong_device_alarm(const std::string& device) { return "wrong_device " + device; }
+std::string wrong_device_alarm(const std::string& device, const std::string& node) {
+    return "wrong_device " + device + (node.empty() ? "" : " " + node);  // older snapshots name no node
+}
+
+bool is_distrusted(const state& current, const std::string& device) {
+    auto name = wrong_device_alarm(device, "");
+    auto found = current.alarms.lower_bound(name);
+    return found != current.alarms.end() && (found->first + ' ').starts_with(name + ' ');
+}
 
 bool fences_in_vain(const state& current, const stonith_device& device) {
-    if (current.alarms.contains(wrong_device_alarm(device.name))) return true;
+    if (is_distrusted(current, device.name)) return true;
     // One that does not answer about that node at all, as a management controller of its own, says nothing of others.
     auto silent_about = [&](const std::string& target) {
         return std::any_of(current.nodes.begin(), current.nodes.end(), [&](const auto& item) {

@@ -414,7 +414,9 @@ inline constexpr const char* lived_on_event = "lived_on";
 [[nodiscard]] std::string asked_by(const std::string& node, const std::string& about);  // node1 for node3
 // It said "off" of a machine that lived. Swapped cables look like that: its next word may cost another healthy machine,
 // and proves nothing.
-[[nodiscard]] std::string wrong_device_alarm(const std::string& device);
+[[nodiscard]] std::string wrong_device_alarm(const std::string& device, const std::string& node);
+// It was wrong about some node, and has not switched that one off since.
+[[nodiscard]] bool is_distrusted(const state& current, const std::string& device);
 // It is lost, and the last try to switch it off has failed: what runs there waits for a proof.
 [[nodiscard]] bool is_unproven(const state& current, node_id node);
 // Its status has failed when `from` asked, about `target` at least.

@@ -51,9 +51,8 @@ void fencer::begin(const cluster::state& state, const cluster::fence_request& re
         std::vector<std::string> names;
         names.reserve(level.size());
         for (const auto* found : level) names.push_back(found->name);
-        auto distrusted = std::find_if(names.begin(), names.end(), [&state](const auto& name) {
-            return state.alarms.contains(cluster::wrong_device_alarm(name));
-        });
+        auto distrusted = std::find_if(names.begin(), names.end(),
+                                       [&state](const auto& name) { return cluster::is_distrusted(state, name); });
         if (distrusted == names.end() || tried) {
             item.levels.push_back(std::move(names));
         } else {
@@ -62,7 +61,7 @@ void fencer::begin(const cluster::state& state, const cluster::fence_request& re
     }
     if (item.levels.empty() && !wrong.empty())
         return finish(number, fence_outcome::failed, wrong,
-                      "it was wrong about another node, and has not been tried since");
+                      "it was wrong about a node, and has not been tried on that one since");
     if (item.levels.empty()) return finish(number, fence_outcome::failed, "", "no stonith device covers this node");
     begin_level(state, number, out);
 }

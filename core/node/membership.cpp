@@ -47,7 +47,13 @@ cluster::stay node::own_stay() const {
 std::vector<node_id> node::successors() const {
     bool configured = state_.nodes.contains(self_);
     auto own = own_stay();
-    if (configured && own <= cluster::stay::halting) return {};
+    // What has failed to halt will not be over before this node goes.
+    bool goes_now = leaving_ && own == cluster::stay::halting &&
+                    std::all_of(state_.packages.begin(), state_.packages.end(), [this](const auto& item) {
+                        return !item.second.active() || item.second.owner != self_ ||
+                               item.second.phase == cluster::package_phase::halt_failed;
+                    });
+    if (configured && own <= cluster::stay::halting && !goes_now) return {};
     if (own == cluster::stay::detached && !state_.detached.at(self_).let_go) return {};
     std::vector<node_id> list;
     for (const auto& [id, item] : state_.nodes)

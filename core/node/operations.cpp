@@ -246,7 +246,7 @@ public:
                     off += (off.empty() ? "" : ", ") + state_.node_name(id) + " (" + by.reason + ")";
         if (off.empty()) return done("done");
         return done("switching of package " + asked.package + " is on, but it is still off on " + off +
-                    ": hactl package enable " + asked.package + " NODE, for each of them");
+                    ": hactl package enable " + asked.package + " NODE, or --all-nodes");
     }
 
     template <class Other>

@@ -189,7 +189,7 @@ void forecaster::ends(const std::string& package, report as_it_should) {
     auto wanted = script_ends_.extract({package, as_it_should == report::running});
     bool in_vain =
         as_it_should == report::running && cluster::lacks_program(state_, package, state_.packages.at(package).owner);
-    if (wanted.empty() && in_vain) return says(package, report::start_exit_2, "the node lacks a program");
+    if (wanted.empty() && in_vain) return says(package, report::start_exit_2, "the node lacks a program or a disk");
     if (wanted.empty()) return says(package, as_it_should, "");
     auto how = wanted.mapped();
     const auto& config = *state_.find_package(package);

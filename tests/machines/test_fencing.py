@@ -1,6 +1,8 @@
 """Two nodes and their BMCs: no healthy machine loses its power."""
 from case import MachinesCase
 
+SWAP = "EDITOR='sed -i -e s/0.11/0.12/ -e t -e s/0.12/0.11/' hactl edit --yes"
+
 
 class Fencing(MachinesCase):
     def test_the_network_of_nodes_and_bmcs_is_away_for_a_while(self):
@@ -18,7 +20,8 @@ class Fencing(MachinesCase):
 
     def test_a_fence_test_with_swapped_bmcs(self):
         self.form_as_the_readme_says()
-        self.on("node1", "EDITOR='sed -i -e s/0.11/0.12/ -e t -e s/0.12/0.11/' hactl edit --yes")
+        self.on("node1", SWAP)
+        self.until("node2", "grep node2.host /etc/mainstay/cluster.conf", "0.11")
         self.on("node1", "hactl node fence node2", check=False)
         self.until("node2", "hactl status | tr -s ' \\n' ' '", "node1 went down while")
         self.assertFalse(self.machines.has_power("node1"))
@@ -26,3 +29,8 @@ class Fencing(MachinesCase):
         self.until("node2", "hactl status | tr -s ' \\n' ' '", "fences nobody by itself")
         self.refused("node2", "hactl status --check")
         self.assertNotIn("fence", self.on("node2", "hactl simulate"))
+        self.on("node2", "sed -i 's/user admin/&\\nstonith_param cipher 3/' /etc/mainstay/cluster.conf")
+        self.assertIn("cipher", self.on("node2", "hactl cluster apply"))
+        self.assertIn("fences nobody", self.on("node2", "hactl status --json"))
+        self.on("node2", SWAP)
+        self.assertNotIn("fences nobody", self.on("node2", "hactl status --json"))
