@@ -60,11 +60,12 @@ struct invocation {
     std::string plan_id;
     std::string to;                    // package start: the last step that is taken
     std::vector<std::string> without;  // package start: steps that are left out
-    bool partial = false;              // package halt: only what was started partly
-    bool write = false;                // cluster get: into the files of this node
-    std::string token;                 // cluster join
-    std::string fence;                 // cluster init: a command that switches machines
-    std::string bmc;                   // cluster init, cluster join, node add: its address
+    bool all_nodes = false;
+    bool partial = false;  // package halt: only what was started partly
+    bool write = false;    // cluster get: into the files of this node
+    std::string token;     // cluster join
+    std::string fence;     // cluster init: a command that switches machines
+    std::string bmc;       // cluster init, cluster join, node add: its address
     std::string bmc_user;
     std::string bmc_password_file;
     bool tell_change = false;        // --exit-code

@@ -25,6 +25,7 @@ exit_code status_for_monitoring(const context& c) {
     constexpr std::array words{"OK", "WARNING", "CRITICAL", "UNKNOWN"};
     auto told = ask_daemon(c, "status", json::object());
     auto found = told ? health_of(*told) : health{health::unknown, told.error().message};
+    if (told) found.text = each_error_once(found.text, *told);
     json both{{"health", words.at(found.level)}, {"text", found.text}};
     c.to.line(c.to.json ? both.dump(-1, ' ', false, json::error_handler_t::replace)
                         : std::string("MAINSTAY ") + words.at(found.level) + ": " + found.text);
@@ -168,6 +169,23 @@ exit_code plugin_info(context& c) {
     });
 }
 
+exit_code enable_package(context& c) {
+    auto params = package_params(c);
+    if (!c.given.all_nodes) return act(c, package_enable, params);
+    if (params.contains("node") || c.given.plan || !c.given.plan_id.empty())
+        return report(c, {exit_code::usage, "--all-nodes goes neither with a node nor with a plan", {}});
+    auto status = ask_daemon(c, "status", json::object());
+    if (!status) return report(c, status.error());
+    for (const auto& package : member(*status, "packages")) {
+        auto name = text_of(package, "name");
+        if (name.substr(0, name.find('@')) != c.given.words.front()) continue;
+        for (const auto& node : member(package, "disabled_on"))
+            if (auto done = perform(c, package_enable, {{"package", c.given.words.front()}, {"node", node}}); !done)
+                return report(c, done.error());
+    }
+    return act(c, package_enable, params);
+}
+
 constexpr std::array table_of_commands{
     command{"status", "", "how the cluster, its nodes and packages are", 0, 0, "check", status, "--check"},
     command{"watch", "", "what happens, as it happens, until interrupted", 0, 0, "package node", watch,
@@ -198,7 +216,7 @@ constexpr std::array table_of_commands{
     command{"package move", "PACKAGE [NODE]", "halt it and start it on that node, or the next", 1, 2,
             "node wait plan plan-id", on_package<package_move>, "web node2"},
     command{"package enable", "PACKAGE [NODE]", "allow automatic starts, everywhere or on one node", 1, 2,
-            "node wait plan plan-id", on_package<package_enable>, "web node1"},
+            "node all-nodes wait plan plan-id", enable_package, "web node1"},
     command{"package disable", "PACKAGE [NODE]", "forbid automatic starts; a running package keeps running", 1, 2,
             "node wait plan plan-id", on_package<package_disable>, "web"},
     command{"package maintenance", "on|off PACKAGE", "ignore its failures, start and halt it by command only", 2, 2,

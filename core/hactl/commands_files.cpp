@@ -53,7 +53,7 @@ reply<std::string> switch_on(const context& c, const package_config& package) {
     if (!enabled) {
         auto error = enabled.error();
         error.message = head + " is added, and switched off: " + error.message + ". hactl edit " + package.name +
-                        " changes it; hactl package enable " + package.name + " lets it start";
+                        " changes it; hactl package enable " + package.name + " --all-nodes lets it start";
         return tl::make_unexpected(error);
     }
     auto text = text_of(*started, "text");

@@ -94,6 +94,7 @@ po::options_description describe(invocation& out, raw_values& raw) {
     add("abandon", po::bool_switch(&out.abandon), "certify more than half of the voters; their stores are wiped first");
     add("state-dir", po::value(&out.state_dir)->value_name("DIR"),
         "where mainstayd keeps its store (/var/lib/mainstay)");
+    add("all-nodes", po::bool_switch(&out.all_nodes), "also on each node where it has failed or was disabled");
     add("yes", po::bool_switch(&out.yes), "do not ask");
     add("write", po::bool_switch(&out.write), "cluster get: make the files in /etc/mainstay what is in force");
     add("exit-code", po::bool_switch(&out.tell_change), "end with 7 if something was changed, and with 0 if not");

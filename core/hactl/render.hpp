@@ -35,6 +35,8 @@ struct health {
 [[nodiscard]] std::string pin_text(const nlohmann::json& package, std::int64_t now_us);
 // Who or what has switched it off, everywhere or on a node, for how long and why; nothing when it is as configured.
 [[nodiscard]] std::vector<std::string> switching_texts(const nlohmann::json& package, std::int64_t now_us);
+// A start that fails on each node leaves the same long reason in several places of a status.
+[[nodiscard]] std::string each_error_once(std::string text, const nlohmann::json& status);
 // Monitored subnets that are down, one line a node; empty = none.
 [[nodiscard]] std::string subnet_lines(const nlohmann::json& status, const console& to);
 // How much of its failover_limit each package has used; nothing for those that have used none.

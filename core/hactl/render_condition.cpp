@@ -56,7 +56,7 @@ std::vector<std::string> switching_texts(const json& package, std::int64_t now_u
         auto since = number_of(item, "since");
         auto reason = text_of(item, "reason");
         return fmt::format("switching off{} by {}{}{}", where, text_of(item, "by", "-"),
-                           since && *since > 0 ? " for " + age_text(now_us - *since) : "",
+                           since && *since > 0 ? ", " + age_text(now_us - *since) + " ago" : "",
                            reason.empty() ? "" : ": " + reason);
     };
     const auto& by = member(package, "switching_by");
@@ -64,7 +64,22 @@ std::vector<std::string> switching_texts(const json& package, std::int64_t now_u
     if (by.is_object() && !is_set(package, "switching", true) && !configured) out.push_back(set_by(by, ""));
     for (const auto& item : member(package, "disabled_by"))
         out.push_back(set_by(item, " on " + text_of(item, "node", "-")));
+    if (auto name = text_of(package, "name"); !member(package, "disabled_by").empty())
+        out.push_back("after a repair: hactl package enable " + name.substr(0, name.find('@')) + " --all-nodes");
     return out;
+}
+
+std::string each_error_once(std::string text, const json& status) {
+    constexpr std::string_view above = "as said before";
+    for (const auto& package : member(status, "packages"))
+        for (const auto& item : member(package, "disabled_by")) {
+            auto reason = text_of(item, "reason");
+            auto first = text.find(reason);
+            if (reason.size() < 3 * above.size() || first == std::string::npos) continue;
+            for (std::size_t at = 0; (at = text.find(reason, first + reason.size())) != std::string::npos;)
+                text.replace(at, reason.size(), above);
+        }
+    return text;
 }
 
 std::string subnet_lines(const json& status, const console& to) {

@@ -321,7 +321,7 @@ std::string render_status(const json& status, const console& to) {
         alarms +=
             text_of(alarm, "text", "-") + (since ? " (for " + age_text(now - *since) + ")" : std::string()) + '\n';
     }
-    return alarms.empty() ? out : out + '\n' + alarms;
+    return each_error_once(alarms.empty() ? out : out + '\n' + alarms, status);
 }
 
 }  // namespace mainstay::hactl

@@ -111,3 +111,11 @@ class Forming(MachinesCase):
         self.on("node3", f"{INSTALL}; {line} --bmc 10.77.0.13")
         self.until("node1", "hactl status", "node3 could not run package app")
         self.assertIn("/opt/serve", self.refused("node1", "hactl package move app node3"))
+
+    def test_a_typo_in_the_first_package_is_said_once_and_mended_as_advised(self):
+        self.form_as_the_readme_says()
+        self.on("node1", "hactl package halt web; hactl package remove web; sed -i 's/unit nginx/unit ngnix/' web.conf")
+        advice = re.search("hactl package enable [^;]*(?= lets)", self.refused("node1", "hactl package add web.conf"))
+        self.assertEqual(self.on("node1", "hactl status").count("not-found"), 1)
+        self.on("node1", "EDITOR='sed -i s/ngnix/nginx/' hactl edit web --yes; " + advice.group())
+        self.runs_on("node1")

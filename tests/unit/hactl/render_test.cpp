@@ -184,11 +184,11 @@ TEST_CASE("status says who has switched a package off, when and why") {
     web["disabled_on"] = {"node3"};
     web["disabled_by"] = json::array({disabled});
     CHECK(render_status(status, plain)
-              .find("\nweb: switching off on node3 by node3 for 5m: service_failed: service probe exit 1\n") !=
+              .find("\nweb: switching off on node3 by node3, 5m ago: service_failed: service probe exit 1\n") !=
           std::string::npos);
     web["switching"] = false;
     web["switching_by"] = flag("alice@node2", "package disable", 3);
-    CHECK(render_status(status, plain).find("\nweb: switching off by alice@node2 for 3m: package disable\n") !=
+    CHECK(render_status(status, plain).find("\nweb: switching off by alice@node2, 3m ago: package disable\n") !=
           std::string::npos);
     web["switching_by"]["reason"] = "auto_run no";
     CHECK(render_status(status, plain).find("switching off by") == std::string::npos);
