@@ -16,6 +16,8 @@ namespace {
 
 constexpr int looks_max = 2;
 
+bool is_su(const process_info& process) { return process.name == "su" || process.name == "runuser"; }
+
 }  // namespace
 
 std::string package_mark(std::string_view guard, std::string_view package) {
@@ -113,6 +115,9 @@ bool ending_tree::is_gone(const std::vector<process_info>& all, std::vector<proc
     }
     members_ = std::move(now);
     for (const auto& member : members_) {
+        // It ends with its child. Told to end, it would kill that child after 2 s, whatever time the halt allows.
+        auto is_its_child = [&member](const process_info& other) { return other.parent == member.pid; };
+        if (signal != SIGKILL && is_su(member) && std::any_of(members_.begin(), members_.end(), is_its_child)) continue;
         // SIGTERM once: some take a second one for impatience.
         bool wanted = signal == SIGKILL || (signal != 0 && told_.insert(member.pid).second);
         if (wanted) signal_process(member, signal);

@@ -94,7 +94,7 @@ constexpr std::array wrappers{
     wrapper{" flock ", " -w -E --timeout --wait ", 1},
 };
 constexpr std::string_view shells = " sh bash dash ash ksh zsh csh tcsh source ";
-constexpr std::string_view interpreters = " python perl ruby node php java tclsh lua expect ";
+constexpr std::string_view interpreters = " python perl ruby node nodejs php java tclsh lua expect ";
 
 // "/usr/bin/python3.11" is "python".
 std::string plain_name(const std::string& word) {
@@ -142,6 +142,7 @@ private:
                 }
                 if (open.names == " systemd-run " && (word + words[1]).find("User=") != nowhere) return {};
                 if (word == "-S" || (word == "-c" && open.names == " flock ")) return line(words[1]), rest_of_command();
+                if (word.starts_with("--chdir=")) directory_ = absolute(word.substr(word.find('=') + 1)) + '/';
                 if (word == "-C" && open.names == " env ") directory_ = absolute(words[1]) + '/';
                 if (is_among(open.options_with_value, word)) words = words.subspan(1);
             } else if (open.operands > 0) {
@@ -200,8 +201,10 @@ private:
                 return word.find('/') != nowhere || directory_ != "/" ? add(word, script) : void();
             }
             if (words.size() == 1) return;
-            if (by_shell && !word.starts_with("--") && word.find('c') != nowhere) return line(words[1]);
-            if (!by_shell && is_among(" -c -e -E -m ", word)) return;
+            if (by_shell && !word.starts_with("--") && word.find('c') != nowhere)
+                return line(words[words[1] == "--" && words.size() > 2 ? 2 : 1]);
+            if (word.starts_with("-I/")) add_list(word.substr(2));
+            if (!by_shell && (is_among(" -c -e -m ", word) || (word == "-E" && !words[1].starts_with('/')))) return;
             if (!is_among(" -I -cp -classpath --rcfile ", word) || !words[1].starts_with('/')) continue;
             add_list(words[1]);
             words = words.subspan(1);

@@ -307,7 +307,8 @@ void judge(const named_program& program, const program_looks& looks, problems& f
             program.path + " runs as root, and " + who + " may change it on " + listed(nodes) +
             "; give it and the directories above it to root, and take the right to write from others (namei -l " +
             program.path + " shows them)";
-        if (program.keyword.starts_with("service_")) text += ", or run it as that user: runuser -u USER -- PROGRAM";
+        if (program.keyword.starts_with("service_"))
+            text += ", or run it as that user: /usr/bin/setpriv --reuid USER --regid GROUP --init-groups PROGRAM";
         if (!program.in_force) {
             checking::add_error(found, program.where, program.keyword, std::move(text));
         } else {

@@ -1,1 +1,1 @@
-mainstay_plugin(event-ups-nut ups_nut.cpp nut_client.cpp LINK mainstay_plugin_kit Threads::Threads)
+mainstay_plugin(event-ups-nut ups_nut.cpp listener.cpp nut_client.cpp LINK mainstay_plugin_kit Threads::Threads)

@@ -12,6 +12,7 @@
 #include <memory>
 
 #include "common/text.hpp"
+#include "listener.hpp"
 
 namespace mainstay::ups_nut {
 
@@ -61,6 +62,10 @@ bool nut_client::connect(const std::string& host, const std::string& port, clock
         ::getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &problem, &size);
         if (problem != 0) {
             lose(where + kit::error_text(problem));
+            continue;
+        }
+        if (auto why = against_listener(socket_.get()); !why.empty()) {
+            lose(where + why);
             continue;
         }
         const int yes = 1;

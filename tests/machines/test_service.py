@@ -70,3 +70,12 @@ class Service(MachinesCase):
         self.runs_on("node2", "db")
         self.on("node2", "systemctl stop mainstay")
         self.refused("node2", "pgrep -xf 'sleep 5000'")
+
+    def test_a_server_below_runuser_has_the_time_of_its_halt(self):
+        self.form_as_the_readme_says()
+        self.machines.write("node1", "/opt/slow",
+                            "$SIG{TERM} = sub {}; mkdir q(/tmp/up); sleep; sleep 4; rmdir q(/tmp/up)")
+        self.machines.write("node1", "/root/a.conf", "package_name a\nnode_name node1\nservice_name s\n"
+                            "service_cmd /sbin/runuser -u postgres perl /opt/slow\nservice_halt_timeout 60\n"
+                            "service_ready_cmd /bin/test -e /tmp/up\n")
+        self.on("node1", "hactl package add a.conf; hactl package halt a; test ! -e /tmp/up")

@@ -122,3 +122,16 @@ TEST_CASE("event-ups-nut: ends with the daemon, even without a server that answe
     host.close_socket();
     CHECK(host.process().wait() == 0);
 }
+
+TEST_CASE("event-ups-nut: a user who listens in the place of upsd is not believed") {
+    const test::net_namespace net;
+    test::child user(
+        {"/usr/bin/python3", "-c",
+         "import os, signal, socket; os.setuid(65534); s = socket.create_server(('', 3493)); signal.pause()"},
+        [&] { net.enter(); });
+    REQUIRE(test::eventually([&] { return !net.shell("ss -Hltn").empty(); }));
+    test::host_process host(watch({{"host", "127.0.0.1"}}), &net);
+    std::string said;
+    for (const auto& [name, value] : host.await_event("ups_unreachable").args) said += value;
+    CHECK_THAT(said, Contains("uid 65534 listens there"));
+}
