@@ -42,7 +42,7 @@ std::string device_comments(const first_node& node) {
         out += fmt::format(
             "\n# {0} has a UPS. Put `power_source ups` below each node that it feeds:\n"
             "#event_name ups\n#  event_plugin event-ups-nut\n#  event_param ups {1}\n"
-            "#  event_node {0}\n",
+            "#  event_node {0}\n#  on_battery_after 300s\n",
             node.name, found.ups);
     return out;
 }

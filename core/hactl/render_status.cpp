@@ -121,7 +121,7 @@ std::string package_table(const json& status, const console& to) {
                  {{text_of(package, "node", "-")}},
                  {{since && *since > 0 ? age_text(now - *since) : "-"}},
                  switching_cell(package),
-                 {{text_of(package, "next", "-")}},
+                 {{text_of(package, "next", "-") + (is_set(package, "next_is_unfit") ? " (unfit)" : "")}},
                  {{or_dash(joined(member(package, "addresses"), " "))}}});
         auto reason = text_of(package, "reason");
         for (const auto& kept : {maintenance_text(package, now), pin_text(package, now)})
@@ -181,7 +181,7 @@ std::string headline(const json& status, const console& to) {
     auto quorum_text = is_set(quorum, "have") ? fmt::format("quorum {}", needed)
                        : present >= needed
                            ? to.paint("NO QUORUM yet", tone::bad)
-                           : to.paint(fmt::format("NO QUORUM ({} of {} needed)", present, needed), tone::bad);
+                           : to.paint(fmt::format("NO QUORUM (has {}, needs {})", present, needed), tone::bad);
     auto leader = text_of(status, "leader");
     auto leader_text = leader.empty() ? to.paint("no leader", tone::bad) : "leader " + leader;
     auto fencing = fencing_text(status, to, number_of(status, "now").value_or(0));

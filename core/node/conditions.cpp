@@ -93,7 +93,13 @@ void node::tell_conditions() {
         item.maintained(maintained.has_value());
         if (maintained && maintained->awaits_look() && settled()) item.look_for(maintained->look);
         item.ask_services(at_.now, out_);
-        item.lacks(state_.lacks(item.config(), self_), at_.now, out_);
+        auto lacks = state_.lacks(item.config(), self_);
+        // After an outage of the network, the log gets our word "down" when the subnet is up again.
+        const auto& watched = item.config().monitored_subnets;
+        auto is_up = [this](const auto& each) { return subnets_.contains(each.subnet) && subnets_.at(each.subnet); };
+        if (!lacks.empty() && std::all_of(watched.begin(), watched.end(), is_up))
+            std::erase_if(lacks, [](const auto& each) { return each.what == cluster::report::subnet_down; });
+        item.lacks(lacks, at_.now, out_);
     }
 }
 

@@ -190,6 +190,9 @@ public:
         bool off = fence != state_.fences.end() && fence->second.done &&
                    fence->second.result.outcome == cluster::fence_outcome::off_confirmed;
         if (off) return done("node " + asked.node + " was switched off");
+        if (fence != state_.fences.end() && fence->second.request.boot.machine < found->second.boot.machine &&
+            !fence->second.done)
+            return done("node " + asked.node + " has booted again; hactl history shows what the device says");
         return failed("node " + asked.node + " was not fenced: " +
                       (fence == state_.fences.end() ? std::string("it came back") : fence->second.result.detail));
     }

@@ -111,6 +111,7 @@ class Forming(MachinesCase):
         self.on("node3", f"{INSTALL}; {line} --bmc 10.77.0.13")
         self.until("node1", "hactl status", "node3 could not run package app")
         self.assertIn("/opt/serve", self.refused("node1", "hactl package move app node3"))
+        self.until("node1", "hactl status", "node2 (unfit)")
 
     def test_a_typo_in_the_first_package_is_said_once_and_mended_as_advised(self):
         self.form_as_the_readme_says()
@@ -119,3 +120,15 @@ class Forming(MachinesCase):
         self.assertEqual(self.on("node1", "hactl status").count("not-found"), 1)
         self.on("node1", "EDITOR='sed -i s/ngnix/nginx/' hactl edit web --yes; " + advice.group())
         self.runs_on("node1")
+
+    def test_two_guests_and_an_arbitrator_as_the_page_says(self):
+        self.boot(3)
+        page = Page("docs/two-guests.md", "Set it up")
+        for node, command in page.commands():
+            if copy := re.match(r"scp -p (\S+) .*:(.*)", command):  # these machines have no ssh
+                self.machines.write("node3", copy[2], self.on(node, f"cat {copy[1]}"), 0o600)
+            else:
+                page.type(self.machines, node, command)
+        self.until("node2", "hactl status", "any one of 2 nodes")
+        self.machines.cut_power("node1")
+        self.until("node2", "hactl history", "node node1 lost")

@@ -153,7 +153,7 @@ TEST_CASE("status of a cluster in trouble says what is wrong") {
     status["alarms"] =
         json::array({{{"severity", "critical"}, {"since", now_us - 61 * second}, {"text", "node2 is lost"}}});
     CHECK(render_status(status, plain) ==
-          "portal   2/3 nodes   NO QUORUM (1 of 2 needed)   no leader   FENCING NONE\n"
+          "portal   2/3 nodes   NO QUORUM (has 1, needs 2)   no leader   FENCING NONE\n"
           "node1 hears no leader; this is what it knew last.\n"
           "\n"
           "NODE   STATE    HEARTBEAT                               STONITH   LOAD  PACKAGES\n"
