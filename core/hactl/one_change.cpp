@@ -1,7 +1,10 @@
 #include "hactl/one_change.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <thread>
 
 #include "hactl/fields.hpp"
 #include "model/print.hpp"
@@ -53,6 +56,24 @@ void write_own_files(const context& c, const one_change& change, bool changed) {
         (void)runtime::write_private_file(followed.name, print_configuration(after));
 }
 
+// Which of the changed packages run nowhere because they have failed; or empty.
+std::string failed_packages(const context& c, const one_change& change) {
+    std::string out;
+    auto status = ask_daemon(c, "status", json::object()).value_or(json::object());
+    for (const auto& package : member(status, "packages")) {
+        auto name = text_of(package, "name");
+        bool changed =
+            std::any_of(change.given.begin(), change.given.end(), [&](const auto& item) { return item.name == name; });
+        if (changed && text_of(package, "state") != "running" && is_set(package, "switching") &&
+            !member(package, "disabled_on").empty())
+            out += fmt::format(
+                ". Package {0} does not run now: see hactl explain {0}. After a repair: hactl package enable {0} "
+                "--all-nodes",
+                name);
+    }
+    return out;
+}
+
 }  // namespace
 
 reply<one_change> begin_change(const context& c) {
@@ -80,7 +101,13 @@ reply<json> apply_change(const context& c, const one_change& change) {
 exit_code finish_change(const context& c, const one_change& change, const std::string& done) {
     if (c.given.plan) return act(c, "cluster.apply", request_of(c, change));
     auto applied = apply_change(c, change);
-    if (applied && is_set(*applied, "changed", true)) (*applied)["text"] = done;
+    if (!applied || !is_set(*applied, "changed", true)) return show_result(c, applied);
+    // A service with a wrong command line ends at once. No event says that it will stay, so it gets a moment.
+    bool starts = member(*applied, "changes").dump().find("starts service") != std::string::npos;
+    if (starts) std::this_thread::sleep_for(std::chrono::seconds(2));
+    auto failed = change.given.empty() ? std::string() : failed_packages(c, change);
+    if (starts && !failed.empty()) return refuse(c, done + failed);
+    (*applied)["text"] = done + failed;
     return show_result(c, applied);
 }
 

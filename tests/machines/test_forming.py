@@ -112,6 +112,10 @@ class Forming(MachinesCase):
         self.until("node1", "hactl status", "node3 could not run package app")
         self.assertIn("/opt/serve", self.refused("node1", "hactl package move app node3"))
         self.until("node1", "hactl status", "node2 (unfit)")
+        # Taking a bad change back does not start the package, and says so.
+        self.on("node1", "sed s/999/--typo/ a >b; hactl package change b", check=False)
+        self.until("node1", "hactl explain app", "no node of its list")
+        self.assertIn("enable app --all-nodes", self.on("node1", "hactl package change a"))
 
     def test_a_typo_in_the_first_package_is_said_once_and_mended_as_advised(self):
         self.form_as_the_readme_says()
