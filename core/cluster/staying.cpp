@@ -29,9 +29,17 @@ stay longest_stay(const state& now, const std::function<bool(node_id)>& could) {
     return longest;
 }
 
+bool has_only_failed_halts(const state& now, node_id node) {
+    return std::all_of(now.packages.begin(), now.packages.end(), [node](const auto& item) {
+        return !item.second.active() || item.second.owner != node || item.second.phase == package_phase::halt_failed;
+    });
+}
+
 // Of several that an administrator has halted one is enough: the leader.
 bool gives_vote_up(const state& now, node_id node, stay longest) {
     auto own = stay_of(now, node);
+    // Without its vote the next failure may need a tie-break, which takes longer than its lease.
+    if (own == stay::halting && !has_only_failed_halts(now, node)) return false;
     return own > longest || own == stay::halted;
 }
 

@@ -22,6 +22,8 @@ enum class stay : std::uint8_t {
 [[nodiscard]] stay stay_of(const state& now, node_id node);
 // The first that any node has which is up and `could` have a vote now; `stopping` when there is none.
 [[nodiscard]] stay longest_stay(const state& now, const std::function<bool(node_id)>& could);
+// No package of that node runs or halts any more, but some may have failed to halt.
+[[nodiscard]] bool has_only_failed_halts(const state& now, node_id node);
 // It ought to leave its vote to others while `longest` is what they have.
 [[nodiscard]] bool gives_vote_up(const state& now, node_id node, stay longest);
 

@@ -48,11 +48,7 @@ std::vector<node_id> node::successors() const {
     bool configured = state_.nodes.contains(self_);
     auto own = own_stay();
     // What has failed to halt will not be over before this node goes.
-    bool goes_now = leaving_ && own == cluster::stay::halting &&
-                    std::all_of(state_.packages.begin(), state_.packages.end(), [this](const auto& item) {
-                        return !item.second.active() || item.second.owner != self_ ||
-                               item.second.phase == cluster::package_phase::halt_failed;
-                    });
+    bool goes_now = leaving_ && own == cluster::stay::halting && cluster::has_only_failed_halts(state_, self_);
     if (configured && own <= cluster::stay::halting && !goes_now) return {};
     if (own == cluster::stay::detached && !state_.detached.at(self_).let_go) return {};
     std::vector<node_id> list;
