@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "hactl/fields.hpp"
 #include "hactl/one_change.hpp"
 #include "hactl/render.hpp"
 #include "hactl/setting_up.hpp"
