@@ -97,8 +97,9 @@ bool answer_all(int fd, arb::service& service) {
             say(out.error().message);
             return false;
         }
-        if (*out)
-            (void)::sendto(fd, (*out)->data(), (*out)->size(), MSG_NOSIGNAL, reinterpret_cast<sockaddr*>(&from), size);
+        if (!*out) continue;
+        const auto& reply = **out;
+        (void)::sendto(fd, reply.data(), reply.size(), MSG_NOSIGNAL, reinterpret_cast<sockaddr*>(&from), size);
     }
     return true;
 }
