@@ -72,7 +72,7 @@ TEST_CASE("who stays the longest has the votes") {
     REQUIRE(lab.say(cluster::node_admin{"n3", false}, "shutdown@n3").accepted);
     CHECK(givers() == "vv-");
     REQUIRE(lab.say(cluster::node_admin{"n1", false}, "shutdown@n1").accepted);
-    CHECK(givers() == "-v-");
+    CHECK(givers() == "vv-");  // n1 keeps its vote while web halts there
     // All stop: the one whose package is not over yet needs its lease.
     REQUIRE(lab.say(cluster::node_admin{"n2", false}, "shutdown@n2").accepted);
     CHECK(givers() == "v--");
