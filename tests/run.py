@@ -107,7 +107,7 @@ def mutations():
 
 
 def quick_checks():
-    return counted(["tests/checks/run.py", "layering", "house", "names", "pages", "format"], 120)
+    return counted(["tests/checks/run.py", "layering", "house", "names", "pages", "references", "format"], 120)
 
 
 def suites(level):

@@ -10,6 +10,7 @@ import house  # noqa: E402
 import layering  # noqa: E402
 import names  # noqa: E402
 import pages  # noqa: E402
+import references  # noqa: E402
 import shipped  # noqa: E402
 import tidy  # noqa: E402
 
@@ -18,6 +19,7 @@ CHECKS = {
     "house": lambda everything: house.problems(),
     "names": lambda everything: names.problems(),
     "pages": lambda everything: pages.problems(),
+    "references": lambda everything: references.problems(),
     "format": lambda everything: formatting.problems(),
     "shipped": lambda everything: shipped.problems(),
     "headers": lambda everything: headers.problems(),
