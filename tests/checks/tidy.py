@@ -74,7 +74,8 @@ def problems(everything=False):
     most = int(os.environ.get("MAINSTAY_TIDY_MAX", len(todo)))
     if len(todo) > most:
         print(f"tidy looks at {most} of {len(todo)} changed files; ./dev check tidy looks at all", flush=True)
-        todo = sorted(todo, key=lambda item: item[1])[:most]
+        # The same files for everybody who tests this state, wherever the tree lies.
+        todo = sorted(todo, key=lambda item: fingerprint({item[0]}, {}))[:most]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         for (_, stamp), problem in zip(todo, pool.map(lambda t: run_tidy(t[0]), todo)):
             if problem:
