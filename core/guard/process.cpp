@@ -120,6 +120,23 @@ void process::look_at_end() {
     signal_ = by_exit ? 0 : info.si_status;
 }
 
+// su and runuser stop themselves when their child is paused, and stay stopped when it goes on. They would never tell
+// of its end.
+void process::wake_su(std::int64_t now_us) {
+    siginfo_t info{};
+    bool stopped = may_be_su_ && !ended_ && !adopted_ && !what_.package.empty() &&
+                   ::waitid(P_PID, static_cast<id_t>(child_.pid), &info, WSTOPPED | WNOHANG | WNOWAIT) == 0 &&
+                   info.si_pid != 0;
+    if (stopped && wake_us_ != never_us && now_us < wake_us_) return;
+    wake_us_ = stopped ? now_us + second_us : never_us;
+    auto all = stopped ? table_.look_at_states() : std::nullopt;
+    if (!all) return;
+    auto is_own_su = [this](const process_info& other) { return other.pid == child_.pid && is_su(other); };
+    auto is_server = [this](const process_info& other) { return other.parent == child_.pid && !other.zombie; };
+    may_be_su_ = std::any_of(all->begin(), all->end(), is_own_su);
+    if (may_be_su_ && std::none_of(all->begin(), all->end(), is_server)) signal(SIGCONT);
+}
+
 bool process::tree_is_gone(int signal) {
     auto seen = table_.look();
     if (!seen) return false;
@@ -183,6 +200,7 @@ bool process::is_over(std::int64_t now_us) {
 process::news process::step(std::int64_t now_us) {
     read_output();
     look_at_end();
+    wake_su(now_us);
     if (child_.exec_error && read_exec_result()) {
         if (exec_errno_ != 0) {
             read_all_output();

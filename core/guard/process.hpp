@@ -4,6 +4,7 @@
 
 #include <poll.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "guard/log_file.hpp"
 #include "guard/process_table.hpp"
 #include "guard/protocol.hpp"
+#include "guard/times.hpp"
 
 namespace mainstay::guard {
 
@@ -37,7 +39,7 @@ public:
     // After poll(): reads what is there. `now_us` is CLOCK_BOOTTIME.
     [[nodiscard]] news step(std::int64_t now_us);
     // When step() is due even if nothing is readable; never: INT64_MAX.
-    [[nodiscard]] std::int64_t next_due_us() const { return due_us_; }
+    [[nodiscard]] std::int64_t next_due_us() const { return std::min(due_us_, wake_us_); }
 
     // SIGTERM now, SIGKILL after `grace`.
     void end(std::int64_t now_us, duration grace, bool whole_tree);
@@ -63,6 +65,7 @@ private:
     void read_output();
     [[nodiscard]] bool read_exec_result();
     void look_at_end();
+    void wake_su(std::int64_t now_us);
     // False while members of the tree live.
     [[nodiscard]] bool tree_is_gone(int signal);
     [[nodiscard]] bool is_over(std::int64_t now_us);
@@ -81,12 +84,14 @@ private:
     std::set<std::string> calls_;  // marks of those
     bool ended_ = false;
     bool adopted_ = false;
+    bool may_be_su_ = true;
     std::uint64_t start_ = 0;  // of an adopted one: its number may be somebody else's by now
     bool timed_out_ = false;
     int exit_code_ = 0;
     int signal_ = 0;
     int exec_errno_ = 0;
     std::int64_t due_us_;
+    std::int64_t wake_us_ = never_us;  // it is stopped, and is looked at again then
     std::int64_t kill_at_us_ = 0;
 };
 

@@ -16,9 +16,9 @@ namespace {
 
 constexpr int looks_max = 2;
 
-bool is_su(const process_info& process) { return process.name == "su" || process.name == "runuser"; }
-
 }  // namespace
+
+bool is_su(const process_info& process) { return process.name == "su" || process.name == "runuser"; }
 
 std::string package_mark(std::string_view guard, std::string_view package) {
     return std::string(guard) + '/' + std::string(package) + '/';

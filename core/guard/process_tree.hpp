@@ -25,6 +25,8 @@ struct process_info {
     std::uint64_t brand = 0;  // looked for where there is no mark; 0 = none
 };
 
+[[nodiscard]] bool is_su(const process_info& process);  // or runuser
+
 // Mark of a process: GUARD/PACKAGE/REQUEST. A package's processes all start with the first two. What a plugin starts
 // for a part of a package has GUARD/PACKAGE/PART/REQUEST, with the request of its host.
 [[nodiscard]] std::string process_mark(std::string_view guard, std::string_view package, std::uint64_t request);

@@ -41,6 +41,16 @@ TEST_CASE("a signal is told as a signal") {
     CHECK(g.expect<exited>().signal == SIGUSR1);
 }
 
+TEST_CASE("the end of a server is told although a pause has stopped its runuser") {
+    real_guard g;
+    g.connect();
+    // The helper waits until runuser has stopped itself, and ends the server then.
+    g.run(R"x(exec /sbin/runuser -u root -- sh -c '(until grep -q "^State:.T" /proc/$PPID/status; do :; done;)x"
+          R"x( kill -KILL $$) & kill -STOP $$')x",
+          {.package = "web"});
+    CHECK(g.expect<exited>().exit_code == 128 + SIGKILL);
+}
+
 TEST_CASE("what cannot be started is said, with the reason") {
     real_guard g;
     g.connect();
