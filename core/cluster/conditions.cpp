@@ -109,6 +109,20 @@ std::string state::resource_text(const std::string& name, node_id node) const {
     return value == 1 ? "up" : "down";
 }
 
+bool state::has_subnet_grace(node_id node, const std::string& subnet) const {
+    bool runs = false;
+    for (const auto& [name, item] : packages) {
+        const auto* package = item.owner == node ? find_package(name) : nullptr;
+        if (package == nullptr) continue;
+        const auto& watched = package->monitored_subnets;
+        if (std::none_of(watched.begin(), watched.end(), [&](const auto& one) { return one.subnet == subnet; }))
+            continue;
+        if (item.phase == package_phase::starting) return false;
+        runs = runs || item.phase == package_phase::running;
+    }
+    return runs;
+}
+
 std::vector<std::string> state::monitored_subnets() const {
     std::set<std::string> all;
     for (const auto& package : config.packages)

@@ -11,6 +11,10 @@
 
 namespace mainstay {
 
+// A monitored subnet may be down for so long before a running package is halted for it. A port that negotiates anew, or
+// a bond that changes its cable, is back sooner than a failover is done.
+inline constexpr duration subnet_grace{2'000'000};
+
 struct timings {
     duration member_timeout{};                                  // T
     duration heartbeat_interval{};                              // h

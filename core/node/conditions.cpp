@@ -1,14 +1,15 @@
 // Monitored subnets and generic resources, as they concern this node: what it has to say about them, and what
 // its packages have to know (SG 3.5, 3.7).
 #include <algorithm>
+#include <utility>
 
 #include "node/node.hpp"
 
 namespace mainstay::node {
 
 void node::handle(const subnets_seen& item) {
-    subnets_.clear();
-    subnets_.insert(item.subnets.begin(), item.subnets.end());
+    auto former = std::exchange(subnets_, {});
+    for (const auto& [subnet, up] : item.subnets) (subnets_[subnet] = former[subnet]).seen(up, at_.now);
 }
 
 // Only what differs from the log; one word about a subnet at a time.
@@ -20,9 +21,10 @@ void node::report_subnets() {
         if (seen == subnets_.end() || words_open_.contains(subnet)) continue;
         auto logged =
             known == state_.subnets.end() ? decltype(known->second.find(subnet)){} : known->second.find(subnet);
-        bool same = known != state_.subnets.end() && logged != known->second.end() && logged->second.up == seen->second;
-        if (same) continue;
-        words_open_[subnet] = submit_command(cluster::subnet_seen{self_, boot_, subnet, seen->second}, name_);
+        bool up = seen->second.is_up();
+        if (known != state_.subnets.end() && logged != known->second.end() && logged->second.up == up) continue;
+        if (seen->second.is_in_grace(at_.now) && state_.has_subnet_grace(self_, subnet)) continue;
+        words_open_[subnet] = submit_command(cluster::subnet_seen{self_, boot_, subnet, up}, name_);
     }
 }
 
@@ -96,7 +98,9 @@ void node::tell_conditions() {
         auto lacks = state_.lacks(item.config(), self_);
         // After an outage of the network, the log gets our word "down" when the subnet is up again.
         const auto& watched = item.config().monitored_subnets;
-        auto is_up = [this](const auto& each) { return subnets_.contains(each.subnet) && subnets_.at(each.subnet); };
+        auto is_up = [this](const auto& each) {
+            return subnets_.contains(each.subnet) && subnets_.at(each.subnet).is_up();
+        };
         if (!lacks.empty() && std::all_of(watched.begin(), watched.end(), is_up))
             std::erase_if(lacks, [](const auto& each) { return each.what == cluster::report::subnet_down; });
         item.lacks(lacks, at_.now, out_);

@@ -25,6 +25,7 @@
 #include "node/local_record.hpp"
 #include "node/on_its_way.hpp"
 #include "node/operations.hpp"
+#include "node/own_subnet.hpp"
 #include "node/peers.hpp"
 #include "node/posted.hpp"
 #include "node/runner.hpp"
@@ -635,7 +636,7 @@ private:
     std::map<request_id, std::string> probes_;  // open conflict probes: address
     std::map<std::string, time_point> free_;    // addresses that nobody answered for then
     std::vector<std::string> event_sources_;
-    std::map<std::string, bool> subnets_;              // as last seen by this machine
+    std::map<std::string, own_subnet> subnets_;        // as last seen by this machine
     std::map<std::string, std::uint64_t> words_open_;  // of subnets and links: serials, until they are counted
     std::set<std::string> dead_links_;                 // as last seen by this machine
     strays_seen strays_;                               // the same

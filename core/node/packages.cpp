@@ -286,7 +286,7 @@ void node::runner_says(const std::string& name, runner& item) {
 bool node::has_subnet_down(const package_config& config) const {
     return std::any_of(config.addresses.begin(), config.addresses.end(), [this](const auto& item) {
         auto seen = subnets_.find(item.subnet);
-        return seen != subnets_.end() && !seen->second;
+        return seen != subnets_.end() && !seen->second.is_up();
     });
 }
 
@@ -320,6 +320,7 @@ void node::record_parts(bool ticked) {
     record_phases();
     parts_due_ = never;
     for (const auto& [name, item] : runners_) parts_due_ = std::min(parts_due_, item.deadline());
+    for (const auto& [name, item] : subnets_) parts_due_ = std::min(parts_due_, item.deadline(at_.now));
     parts_busy_ = ticked;  // what that has changed the next turn has to see
 }
 

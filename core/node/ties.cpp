@@ -47,8 +47,8 @@ bool node::preferred(const consensus::tie_wanted& wanted) const {
 // First who is preferred, then the other half, and after both whom the clients can't reach.
 duration node::wait_for_turn(const consensus::tie_wanted& wanted) const {
     std::set<std::string> down;
-    for (const auto& [subnet, up] : subnets_)
-        if (!up) down.insert(subnet);
+    for (const auto& [subnet, seen] : subnets_)
+        if (!seen.is_up()) down.insert(subnet);
     int before = preferred(wanted) ? 0 : 1;
     if (wanted.half.size() == 1 && cluster::serves_nobody(state_, name_, down)) before += 2;
     return before * tie_delay(wanted.kind);

@@ -136,6 +136,8 @@ std::string forecaster::begin(const happening& item) {
     }
     const auto& wish = std::get<asked>(item);
     if (auto wrong = against_sending(state_, wish.body); !wrong.empty()) return wrong;
+    if (const auto* told = std::get_if<cluster::subnet_seen>(&wish.body); told != nullptr && !told->up)
+        lose_subnets(told->node, {told->subnet});
     auto former = state_.config.packages;
     auto outcome = say(wish.body, wish.actor);
     if (outcome.configuration_changed) replace_services(former);
@@ -267,10 +269,12 @@ void forecaster::follow_services() {
     for (const auto& [name, item] : state_.packages) {
         auto& own = gaps_[name];
         bool serving = serves(item);
-        // A node that is cut off still runs its packages, but no client reaches an address on a link that has failed.
-        if (const auto* config = cut_off_.contains(item.owner) ? state_.find_package(name) : nullptr)
+        // The node may still run the package, but no client reaches an address on a link that has failed.
+        bool cut = cut_off_.contains(item.owner);
+        if (const auto* config = cut || !subnets_lost_.empty() ? state_.find_package(name) : nullptr)
             for (const auto& address : config->addresses)
-                serving = serving && !subnets_gone(item.owner).contains(address.subnet);
+                serving = serving && !subnets_lost_.contains({item.owner, address.subnet}) &&
+                          !(cut && subnets_gone(item.owner).contains(address.subnet));
         if (serving == own.serving) continue;
         own.serving = serving;
         if (!serving) {

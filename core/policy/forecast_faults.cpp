@@ -39,6 +39,7 @@ std::string forecaster::come_back(node_id node) {
     dead_.erase(node);
     cut_off_.erase(node);
     links_gone_.erase(node);
+    std::erase_if(subnets_lost_, [node](const auto& lost) { return lost.first == node; });
     for (auto* flags : {&seen_.silent, &seen_.heard_again, &seen_.heard_dead}) flags->erase(node);
     seen_.lost_for_sure.erase(node);
     consensus::boot_entry life;
@@ -109,12 +110,23 @@ std::string forecaster::fail_link(const link_fails& item) {
         return "node " + name + " has no heartbeat link " + item.link;
     if (!left.empty()) {
         tell("node " + name + " is heard over " + left + " alone", "link_down", "warning", item.node);
+        lose_subnets(item.node, subnets_gone(item.node));
         for (const auto& subnet : subnets_gone(item.node))
             say(cluster::subnet_seen{item.node, state_.nodes.at(item.node).boot, subnet, false}, name);
         return {};
     }
     for (auto other : losers(item.node)) cut_off(other);
     return {};
+}
+
+void forecaster::lose_subnets(node_id node, const std::set<std::string>& subnets) {
+    bool waits = false;
+    for (const auto& subnet : subnets) {
+        subnets_lost_.emplace(node, subnet);
+        waits = waits || state_.has_subnet_grace(node, subnet);
+    }
+    follow_services();
+    if (waits) to(later(subnet_grace));
 }
 
 std::set<std::string> forecaster::subnets_gone(node_id node) const {

@@ -85,6 +85,8 @@ private:
     std::string fail_link(const link_fails& item);
     // The monitored subnets that the node had over the links that are gone there.
     [[nodiscard]] std::set<std::string> subnets_gone(node_id node) const;
+    // Clients lose their packages at once. Time goes on to the moment in which the node reports it.
+    void lose_subnets(node_id node, const std::set<std::string>& subnets);
     void die(node_id node, const std::string& resets_because = {});
     // It goes on, and nobody hears it.
     void cut_off(node_id node);
@@ -106,6 +108,7 @@ private:
     std::set<node_id> dead_;     // whatever the log says yet
     std::set<node_id> cut_off_;  // of the dead, those that go on until they are fenced, or their lease ends
     std::map<node_id, std::set<std::string>> links_gone_;
+    std::set<std::pair<node_id, std::string>> subnets_lost_;
     std::map<std::pair<std::string, bool>, cluster::report> script_ends_;  // by instance, and whether it is a start
     bool stopped_ = false;
 
