@@ -82,7 +82,8 @@ po::options_description describe(invocation& out, raw_values& raw) {
     add("file", po::value(&out.file)->value_name("FILE"),
         "key: the file to write (/etc/mainstay/key) | arbitrator: its key (/etc/mainstay/arbitrator.key)");
     add("force", po::bool_switch(&out.force),
-        "arbitrator: go on although the disk looks used | cluster: go on although the fencing device does not answer");
+        "arbitrator: go on although the disk looks used | cluster: go on although the fencing device does not answer"
+        " | node: go on although the cluster loses its quorum");
     add("port", po::value(&out.port)->value_name("PORT"),
         "arbitrator: its UDP port (5406) | cluster: the TCP port of the invitation (405)");
     add("wait", po::value(&raw.wait)->value_name("TIME"), "how long to wait for a leader (30s)");

@@ -58,6 +58,10 @@ table::cell stonith_cell(const json& node, std::int64_t now) {
         auto state = text_of(device, "state", "unknown");
         auto how = state == "failed" ? tone::bad : tone::plain;
         out.push_back({text_of(device, "name", "-") + ' ' + (state == "unknown" ? "untried" : state), how});
+        // Devices are asked only now and then.
+        constexpr std::int64_t worth_a_word_us = 60'000'000;
+        auto age = now - number_of(device, "checked_at").value_or(now);
+        if (state == "ok" && age >= worth_a_word_us) out.push_back({' ' + age_text(age) + " ago", tone::dim});
     }
     const auto& watchdog = member(node, "watchdog");
     if (watchdog.is_object()) {

@@ -152,6 +152,7 @@ std::string print_package(const package_config& package) {
     print_needs(out, package);
     print_storage(out, package);
     print_addresses(out, package);
+    out.indent(0);
     // Older versions do not know it: it stands there only when it says something.
     if (package.resource_check_interval != resource_check_interval_default)
         out.time("resource_check_interval", package.resource_check_interval);

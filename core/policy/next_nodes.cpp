@@ -1,5 +1,7 @@
 #include "policy/next_nodes.hpp"
 
+#include "cluster/lacking_programs.hpp"
+
 namespace mainstay::policy {
 
 namespace {
@@ -33,10 +35,10 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
     if (found == state.packages.end() || !found->second.active() || state.alarms.empty()) return {};
     auto owner = found->second.owner;
     auto node = move.node.empty() ? plan(state).without(owner).find(move.package)->where : state.find_node(move.node);
-    auto alarm = state.alarms.find(move.package + ' ' + cluster::program_event + ' ' + state.node_name(node));
-    if (node == owner || alarm == state.alarms.end()) return {};
-    return alarm->second.text + ". The node looks again every 5 s. To try it all the same: hactl package halt " +
-           move.package + ", then hactl package start";
+    auto lack = cluster::lack_text(state, move.package, node);
+    if (node == owner || lack.empty()) return {};
+    return lack + ". The node looks again every 5 s. To try it all the same: hactl package halt " + move.package +
+           ", then hactl package start";
 }
 
 }  // namespace

@@ -100,6 +100,7 @@ public:
         if (state_.formed() && state_.config.cluster.fencing == cluster_config::fencing_mode::none)
             out["alarms"].push_back({{"severity", "critical"},
                                      {"since", nullptr},
+                                     {"configured", true},
                                      {"text", "fencing none: nothing proves that a lost node is dead"}});
         return out;
     }
@@ -264,7 +265,9 @@ private:
     }
 
     // About this node, when a node that is up has asked. No node asks about itself, so it has this from the others.
+    // Without a leader no repair is written down, so the log's word is too old.
     [[nodiscard]] bool fails_about(const stonith_device& device, const std::string& target) const {
+        if (!is_fresh()) return false;
         return std::any_of(state_.nodes.begin(), state_.nodes.end(), [&](const auto& item) {
             return item.second.status == node_status::up &&
                    cluster::device_fails(state_, device.name, item.second.name, target);

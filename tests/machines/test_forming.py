@@ -112,6 +112,7 @@ class Forming(MachinesCase):
         self.until("node1", "hactl status", "node3 could not run package app")
         self.assertIn("/opt/serve", self.refused("node1", "hactl package move app node3"))
         self.until("node1", "hactl status", "node2 (unfit)")
+        self.assertIn("likely to fail, because node node2", self.on("node1", "hactl explain app"))
         # Taking a bad change back does not start the package, and says so.
         self.on("node1", "sed s/999/--typo/ a >b; hactl package change b", check=False)
         self.until("node1", "hactl explain app", "no node of its list")

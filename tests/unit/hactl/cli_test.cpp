@@ -41,6 +41,20 @@ TEST_CASE("a command that takes time shows its steps and ends with the result") 
     CHECK(run.err.empty());
 }
 
+TEST_CASE("a node that the cluster can't do without is fenced only by force") {
+    const std::string plan = R"({"id":@ID,"result":{"stopped":"no quorum: 0 of 1 voters are left"}})"
+                             "\n";
+    auto run = run_command({"node", "fence", "node1"}, {{"node.fence", {plan}}});
+    CHECK(run.code == exit_code::refused);
+    CHECK_THAT(run.err, Catch::Contains("no quorum") && Catch::Contains("--force"));
+    CHECK(run.requests == std::vector<std::string>{R"({"node":"node1","plan":true})"});
+
+    const std::string failed = R"({"id":@ID,"error":{"code":2,"message":"the device does not answer"}})"
+                               "\n";
+    run = run_command({"node", "fence", "node1", "--force"}, {{"node.fence", {failed}}});
+    CHECK(run.requests == std::vector<std::string>{R"({"node":"node1","wait_ms":30000})"});
+}
+
 TEST_CASE("an empty argument, as an unset variable gives, is refused and nobody is asked") {
     const std::vector<std::string> lines[] = {{"package", "halt", "web", "--node", ""},
                                               {"package", "halt", "web", ""},

@@ -28,6 +28,9 @@ TEST_CASE("the health of a cluster, and what it is busy with") {
     auto status = nlohmann::json::parse(R"({"quorum":{"have":true},"nodes":[{"name":"n1","state":"running"}],
         "packages":[{"name":"web","node":"n1","state":"running","switching":true,"start_took_us":4100000}]})");
     CHECK(health_of(status).level == health::ok);
+    auto unfenced = status;
+    unfenced["alarms"] = nlohmann::json::parse(R"([{"severity":"critical","configured":true,"text":"fencing none"}])");
+    CHECK(health_of(unfenced).level == health::warning);
     status["packages"][0]["state"] = "starting";
     CHECK(health_of(status).level == health::warning);
     CHECK(things_under_way(status).at(0) == "web is still starting on n1; last time that took 4.10 s");

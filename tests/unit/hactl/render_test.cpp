@@ -82,6 +82,12 @@ TEST_CASE("status of a healthy cluster") {
           "web      running  node1  3d 4h  on         node2  10.77.0.100\n");
 }
 
+TEST_CASE("a device that answered some time ago says when") {
+    auto status = portal();
+    status["nodes"][2]["stonith"][0]["checked_at"] = status["now"].get<std::int64_t>() - 250'000'000;
+    CHECK_THAT(render_status(status, plain), Catch::Contains("strip ok 4m ago"));
+}
+
 TEST_CASE("a fence that takes long is seen while it is under way") {
     auto status = portal();
     status["nodes"][2]["state"] = "lost";
