@@ -623,6 +623,9 @@ void links::worker::take(link& from, const seals::opened& item, time_point now) 
     bool data = item.kind == frame_kind::beat || item.kind == frame_kind::data;
     // What comes a second time over the same link says nothing of it: anybody can send a copy.
     bool repeated = peer.session == item.session && item.counter <= peer.counter;
+    // A recording of what this node once missed must keep neither a sender nor a link alive. On a slow line beats do
+    // overtake.
+    if (item.overdue && !from.slow) return;
     if (!repeated) {
         if (std::exchange(peer.session, item.session) != item.session) peer.beats = {};  // a restart is no loss
         peer.counter = item.counter;
@@ -630,9 +633,7 @@ void links::worker::take(link& from, const seals::opened& item, time_point now) 
         if (item.kind == frame_kind::beat) peer.beats.count(now);
         if (!data) return control(from, item, now);
     }
-    // A recording of what this node once missed must not keep a dead sender alive. On a slow line beats do overtake.
-    bool recorded = item.overdue && !from.slow;
-    if (data && item.first_copy && !recorded) arrived.push_back({from.config.name, item.body, item.sender});
+    if (data && item.first_copy) arrived.push_back({from.config.name, item.body, item.sender});
 }
 
 void links::worker::control(link& from, const seals::opened& item, time_point now) {

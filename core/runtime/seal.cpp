@@ -20,8 +20,9 @@ constexpr duration echo_patience{5'000'000};  // a serial line is slow
 constexpr duration asked_again{50'000};
 constexpr std::string_view of_greetings = "greeting";
 constexpr std::string_view for_one = "for one node";
-// The end of a session's id says that its daemon opens frames with an addressee. Older ones don't.
-constexpr std::string_view reads_addressee = "to:1";
+// The end of a session's id says that its daemon opens frames with an addressee, and reads the counter in an echo.
+// Older ones do neither.
+constexpr std::string_view newer_session = "to:1";
 constexpr duration overtaken_patience{500'000};
 // A serial line needs seconds to carry what introduces a session.
 constexpr duration both_sessions{10'000'000};
@@ -29,12 +30,14 @@ constexpr duration former_key{20'000'000};
 
 std::string_view view_of(const session_id& id) { return {reinterpret_cast<const char*>(id.data()), id.size()}; }
 
-// What a frame's seal holds for as well.
-bytes place_of(const session_id& id, std::uint64_t counter) {
-    bytes out(view_of(id));
+bytes as_little(std::uint64_t counter) {
+    bytes out;
     for (std::size_t i = 0; i < counter_bytes; ++i) out.push_back(static_cast<char>(counter >> (8 * i)));
     return out;
 }
+
+// What a frame's seal holds for as well.
+bytes place_of(const session_id& id, std::uint64_t counter) { return bytes(view_of(id)) + as_little(counter); }
 
 std::uint64_t read_little(std::string_view data) {
     std::uint64_t value = 0;
@@ -69,7 +72,7 @@ struct seals::greeting {
     bytes asked;    // challenge: whose echo is wanted
     bytes random;   // challenge and echo: the same
     bytes half;     // challenge and echo: the sender's end of the agreement
-    bytes key;      // echo: of the session, sealed with what both agree on
+    bytes key;      // echo: of the session, and its counter, sealed with what both agree on
     static void fields(auto& self, auto&& visit) {
         visit("kind", self.kind);
         visit("sender", self.sender);
@@ -85,7 +88,7 @@ struct seals::greeting {
 session new_session() {
     session made;
     randombytes_buf(made.id.data(), made.id.size());
-    std::copy(reads_addressee.rbegin(), reads_addressee.rend(), made.id.rbegin());
+    std::copy(newer_session.rbegin(), newer_session.rend(), made.id.rbegin());
     made.key = secret::new_key();
     return made;
 }
@@ -110,7 +113,7 @@ seals::seals(const cluster_keys& keys, const session& own, std::string name)
 
 bytes seals::seal(frame_kind kind, bytes body, const std::string& to) {
     bool older = std::any_of(known_.begin(), known_.end(), [&to](const auto& item) {
-        return item.second.sender == to && !view_of(item.first).ends_with(reads_addressee);
+        return item.second.sender == to && !view_of(item.first).ends_with(newer_session);
     });
     auto place = place_of(own_.id, ++own_.counter);
     return place + secret::seal(own_.key, older ? place : place + to, encode(frame{kind, std::move(body)}));
@@ -155,6 +158,7 @@ std::optional<seals::opened> seals::open(std::string_view datagram, std::optiona
     opened out;
     out.counter = whole ? read_little(datagram.substr(1 + session_bytes, counter_bytes))
                         : whole_counter(from.newest, read_little(datagram.substr(1, short_counter_bytes)));
+    if (out.counter <= from.introduced_at) return std::nullopt;
     auto place = place_of(id, out.counter);
     auto sealed = datagram.substr(whole ? long_head : short_head);
     auto text = secret::open(from.key, place, sealed);
@@ -265,7 +269,9 @@ std::optional<bytes> seals::answer(const seal_key& with, const greeting& asked) 
     item.session = asked.asked;
     item.random = asked.random;
     item.half = secret::view_of(half_.open);
-    item.key = secret::seal(*agreed, asked.asked + asked.random, secret::view_of(own->key));
+    bytes told(secret::view_of(own->key));
+    if (asked.session.ends_with(newer_session)) told += as_little(own->counter);
+    item.key = secret::seal(*agreed, asked.asked + asked.random, told);
     return write(with, std::move(item));
 }
 
@@ -277,7 +283,7 @@ void seals::trust(const seal_key& with, const greeting& echo, time_point now) {
     auto other = secret::key_from(echo.half);
     auto agreed = other ? secret::agree(with, half_, *other) : std::nullopt;
     auto raw = agreed ? secret::open(*agreed, echo.session + echo.random, echo.key) : std::nullopt;
-    auto key = raw ? secret::key_from(*raw) : std::nullopt;
+    auto key = raw ? secret::key_from(raw->substr(0, sizeof(seal_key))) : std::nullopt;
     if (!key) return;
     std::erase_if(known_, [&](const auto& item) { return !item.second.spoke && item.second.sender == echo.sender; });
     window fresh;
@@ -285,6 +291,7 @@ void seals::trust(const seal_key& with, const greeting& echo, time_point now) {
     fresh.key = *key;
     fresh.half = *other;
     fresh.introduced_by = with;
+    fresh.newest = fresh.introduced_at = read_little(raw->substr(sizeof(seal_key), counter_bytes));
     known_.emplace(*id, fresh);
     // An earlier session of the same sender may be among those that were asked before: its echo, held back by somebody,
     // must not bring it back. Others are asked again with their next hello.

@@ -4,7 +4,7 @@
 // to each node that shows that it has the cluster's key, for that node alone (secret::agree). So who finds the
 // cluster's key later opens nothing that he has recorded. The cluster's key seals three kinds of greetings only:
 // `hello` names a session, a `challenge` asks who does not know it, and the `echo` of a fresh challenge brings the
-// session's key. Without that old sessions could be replayed to a restarted receiver.
+// session's key and counter. Without them old sessions, or old frames, could be replayed to a restarted receiver.
 //
 // One thread, no clock.
 #pragma once
@@ -124,8 +124,9 @@ private:
     struct window {
         std::string sender;
         seal_key key{};
-        seal_key half{};           // its end of the agreement
-        seal_key introduced_by{};  // the cluster's key then
+        seal_key half{};                  // its end of the agreement
+        seal_key introduced_by{};         // the cluster's key then
+        std::uint64_t introduced_at = 0;  // its counter then: frames up to this one may be a recording
         bool spoke = false;
         std::uint64_t newest = 0;
         std::uint64_t overdue_below = 0;

@@ -407,3 +407,14 @@ TEST_CASE("a frame that was missed is overdue a second after a newer one came") 
     CHECK(line.n1.open(missed)->overdue);
     CHECK_FALSE(line.n1.open(line.n2.say("three"))->overdue);
 }
+
+TEST_CASE("a daemon that starts opens no frame that is older than itself") {
+    node_at n2{"n2", 10};
+    auto recorded = n2.say("validate");
+    node_at n1{"n1", 9};
+    n1.sealing = seals({key_of(1), {}}, new_session(), "n1");
+    REQUIRE(greets(n1, n2, n1.sealing.hello().front()));
+    CHECK_FALSE(n1.open(recorded));
+    CHECK(n1.open(n2.say("new")));
+    CHECK_FALSE(n1.open(recorded));
+}
