@@ -2,12 +2,16 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sched.h>
 #include <sys/eventfd.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
 #include <atomic>
 #include <cerrno>
+#include <cstddef>
 
 #include "guard/beside.hpp"
 #include "guard/unique_fd.hpp"
@@ -16,6 +20,7 @@ namespace mainstay::guard {
 
 namespace {
 
+constexpr std::size_t child_stack_bytes = 32U << 10U;
 constexpr int drain_rounds = 16;
 constexpr std::size_t drain_bytes = 64U << 10U;  // all that a pipe holds
 
@@ -31,7 +36,26 @@ struct pipe_reader::reading {
     unique_fd done{::eventfd(0, EFD_CLOEXEC)};
     std::array<char, drain_bytes> text{};
     std::atomic<ssize_t> size = 0;
+
+    void read() { size = ::read(pipe.get(), text.data(), text.size()); }
+    void read_in_a_child();
 };
+
+// Not even SIGKILL ends the wait for a pipe's lock, and a process can't end before its last thread. So a child reads
+// into our memory, and this thread only waits for it. The child keeps nothing else open: it may outlive the guard.
+void pipe_reader::reading::read_in_a_child() {
+    auto body = [](void* given) {
+        auto* self = static_cast<reading*>(given);
+        ::syscall(SYS_close_range, 0, self->pipe.get() - 1, 0);
+        ::syscall(SYS_close_range, self->pipe.get() + 1, ~0U, 0);
+        self->read();
+        return 0;
+    };
+    alignas(std::max_align_t) std::array<char, child_stack_bytes> stack;
+    auto child = ::clone(body, stack.data() + stack.size(), CLONE_VM | CLONE_VFORK, this);
+    if (child < 0) return read();
+    ::waitpid(child, nullptr, __WCLONE);
+}
 
 bool pipe_reader::read(int pipe, log_file& log, tail_buffer* tail) {
     collect(0, log, tail);
@@ -39,9 +63,9 @@ bool pipe_reader::read(int pipe, log_file& log, tail_buffer* tail) {
     if (events == 0) return true;
     if ((events & POLLHUP) != 0) return drain(pipe, log, tail);
     auto next = std::make_shared<reading>();
-    next->pipe.reset(::fcntl(pipe, F_DUPFD_CLOEXEC, 0));
+    next->pipe.reset(::fcntl(pipe, F_DUPFD_CLOEXEC, 1));
     auto work = [next] {
-        next->size = ::read(next->pipe.get(), next->text.data(), next->text.size());
+        next->read_in_a_child();
         ::eventfd_write(next->done.get(), 1);
     };
     // Without a thread it is read all the same: a service stands still when its pipe is full.

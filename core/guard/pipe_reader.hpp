@@ -1,5 +1,5 @@
 // Moves the output of a package's process into its log. A writer can hold the kernel's lock of a pipe for ever (with
-// splice), and then even a read with O_NONBLOCK waits. So a thread reads, as long as the pipe has a writer.
+// splice), and then even a read with O_NONBLOCK waits. So it is read aside, as long as the pipe has a writer.
 #pragma once
 
 #include <memory>

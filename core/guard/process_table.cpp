@@ -52,12 +52,13 @@ std::string_view unified_group(std::string_view cgroups) {
 }
 
 // Anybody can copy a brand, but only root can move a process out of a login session or out of another service. A
-// package's own processes may be elsewhere too: `su -` puts them into a session that is no login ("session-c1").
-bool is_of_somebody_else(std::string_view group, std::string_view own) {
+// package's own processes may be elsewhere too: `su -` puts them into a session that is no login ("session-c1"). A user
+// can make such a session as well, but he takes the login uid of his login or cron job along.
+bool is_of_somebody_else(std::string_view group, std::string_view own, bool other_login) {
     auto has = [group](std::string_view part) { return group.find(part) != std::string_view::npos; };
     if (own.empty() || group.starts_with(own)) return false;
     if (has("/user@")) return true;
-    return !has("/mainstay") && (has(".service") || (has("/session-") && !has("/session-c")));
+    return !has("/mainstay") && (has(".service") || (has("/session-") && (other_login || !has("/session-c"))));
 }
 
 // The user of a service can give his processes the marks of another package, but he can't leave the control group of
@@ -216,10 +217,13 @@ std::optional<std::vector<process_info>> process_table::look() {
     };
     auto own_groups = read_short(path_of(proc_, root_, "cgroup"), blind);
     if (took_over_) {
+        auto own_login = read_short(path_of(proc_, root_, "loginuid"), blind);
         for (auto& process : *all) {
             read_its_brand(process);
-            auto groups = process.brand == 0 ? "" : read_short(path_of(proc_, process.pid, "cgroup"), blind);
-            if (is_of_somebody_else(unified_group(groups), unified_group(own_groups))) process.brand = 0;
+            if (process.brand == 0) continue;
+            auto groups = read_short(path_of(proc_, process.pid, "cgroup"), blind);
+            bool other_login = read_short(path_of(proc_, process.pid, "loginuid"), blind) != own_login;
+            if (is_of_somebody_else(unified_group(groups), unified_group(own_groups), other_login)) process.brand = 0;
         }
     }
     for (auto* process : own) read_its_brand(*process);

@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -250,4 +251,33 @@ TEST_CASE("detached is put on record though others have filled the disk") {
     std::thread([&] { found = record_on_a_full_disk(directory); }).join();
     CHECK(found == 0);
     ::rmdir(directory.c_str());
+}
+
+TEST_CASE("a service that holds the lock of its output does not keep a guard from ending") {
+    real_guard g;
+    g.connect();
+    line_pipe told(g.path("told"));
+    line_pipe go(g.path("go"));
+    g.run(
+        "exec perl -MSocket -e 'alarm 200; socketpair(A, B, AF_UNIX, SOCK_STREAM, 0);"
+        " open(T, q(>" +
+            told.path() + ")); syswrite(T, qq($$\\n)); open(G, q(" + go.path() +
+            ")); <G>; syswrite(STDOUT, q(x)); syscall(" + std::to_string(SYS_splice) + ", fileno(A), 0, 1, 0, 10, 0)'",
+        {.label = "service:web", .package = "web", .ends_whole = true});
+    auto service = static_cast<pid_t>(std::stol(told.read_line()));
+    auto is_in_call = [call = "/proc/" + std::to_string(service) + "/syscall"](long number) {
+        return text_of(call).starts_with(std::to_string(number) + ' ');
+    };
+    // The guard is paused until the service has written and has taken the lock, so its read has to wait.
+    ::kill(g.pid(), SIGSTOP);
+    std::ofstream(go.path()) << "now" << std::endl;
+    for (auto end = std::chrono::steady_clock::now() + limit; !is_in_call(SYS_splice);) {
+        REQUIRE(std::chrono::steady_clock::now() < end);
+        std::this_thread::yield();
+    }
+    ::kill(g.pid(), SIGCONT);
+    g.send(set_lease{boot_now(), false, true});
+    end_guard(g);
+    CHECK(is_in_call(SYS_splice));
+    ::kill(service, SIGKILL);
 }

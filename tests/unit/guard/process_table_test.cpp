@@ -30,6 +30,10 @@ public:
         std::ofstream(directory + "/environ") << environment;
         std::ofstream(directory + "/limits") << "Max file locks            77          77          locks     \n";
     }
+    void place(pid_t pid, const std::string& group, const std::string& login) const {
+        std::ofstream(path_ + '/' + std::to_string(pid) + "/cgroup") << "0::" << group << '\n';
+        std::ofstream(path_ + '/' + std::to_string(pid) + "/loginuid") << login;
+    }
     // Whoever reads it waits for ever.
     void hold(pid_t pid) const {
         auto file = path_ + '/' + std::to_string(pid) + "/environ";
@@ -75,6 +79,21 @@ TEST_CASE("marks are read of descendants alone, and the brands of others after a
     REQUIRE(all);
     CHECK(of(*all, 20).mark.empty());
     CHECK(of(*all, 20).brand == 77);
+}
+
+TEST_CASE("a brand counts in a session that a package has made with su, and not in one of a user") {
+    const std::string no_login = "4294967295";
+    made_up_proc proc;
+    for (pid_t pid : {10, 20, 30}) proc.add(pid, 0, "");
+    proc.place(10, "/system.slice/mainstay.service", no_login);
+    proc.place(20, "/user.slice/user-104.slice/session-c1.scope", no_login);
+    proc.place(30, "/user.slice/user-1000.slice/session-c2.scope", "1000");
+    process_table table(proc.path(), 10);
+    table.take_over();
+    auto all = table.look();
+    REQUIRE(all);
+    CHECK(of(*all, 20).brand == 77);
+    CHECK(of(*all, 30).brand == 0);
 }
 
 TEST_CASE("a process whose parent nobody has seen counts as ours") {
