@@ -2,6 +2,9 @@
 #include <mainstay/plugin.hpp>
 
 #include <chrono>
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
 #include <optional>
 #include <string>
 #include <utility>
@@ -54,7 +57,9 @@ public:
         // Two would run after the next boot of a node that does not run the package.
         if (before.file == "enabled")
             host_.log(sdk::severity::warning, unit_ + " is started at boot as well: systemctl disable " + unit_);
-        systemd.let_cluster_stop(unit_);
+        if (!systemd.let_cluster_stop(unit_))
+            host_.log(sdk::severity::warning,
+                      unit_ + " is ordered after mainstay.service, so a shutdown ends it before its package is halted");
         for (const auto& part : parts_of(systemd, unit_)) systemd.let_cluster_stop(part);
         restarts_ = restarts_when_well_ = 0;
         auto end = systemd.start(unit_, limit("start_timeout"));
@@ -74,7 +79,7 @@ public:
                 continue;
             if (now.active == "active" && unit != unit_) {
                 host_.log(sdk::severity::info, unit + " is stopped together with " + unit_);
-                stopped_with_it_.push_back(unit);
+                remember_dependent(unit);
             }
             auto end = systemd.stop(unit, limit("stop_timeout"));
             if (end != "done") return {sdk::outcome::failed, unit + " did not stop: " + why(end)};
@@ -102,9 +107,19 @@ public:
     }
 
 private:
+    // In a file, because this process ends with the daemon. The next boot starts what is enabled.
+    [[nodiscard]] std::string dependents_file() const { return "/run/systemd/system/" + unit_ + ".d/mainstay-stopped"; }
+    void remember_dependent(const std::string& unit) const {
+        std::error_code ignored;
+        std::filesystem::create_directories(std::filesystem::path(dependents_file()).parent_path(), ignored);
+        std::ofstream(dependents_file(), std::ios::app) << unit << '\n';
+    }
+
     // As after `systemctl restart`. A unit of another package is left to that one. The start does not wait for them.
     void start_dependents(unit_manager& systemd) {
-        for (const auto& unit : std::exchange(stopped_with_it_, {})) {
+        std::ifstream stopped(dependents_file());
+        (void)std::remove(dependents_file().c_str());
+        for (std::string unit; stopped >> unit;) {
             try {
                 if (!unit_manager::is_of_cluster(unit)) (void)systemd.start(unit, 0ms);
             } catch (const std::runtime_error& error) {
@@ -155,7 +170,6 @@ private:
     sdk::values params_;
     sdk::host host_;
     std::string unit_;
-    std::vector<std::string> stopped_with_it_;
     std::optional<unsigned> restarts_;  // at the last status
     unsigned restarts_when_well_ = 0;
     std::optional<mainstay::systemd_unit::unit_watch> watch_;

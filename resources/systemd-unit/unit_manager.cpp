@@ -3,12 +3,15 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <set>
 #include <stdexcept>
+#include <string_view>
 #include <thread>
 
 namespace mainstay::systemd_unit {
@@ -20,6 +23,8 @@ using clock = std::chrono::steady_clock;
 constexpr const char* service = "org.freedesktop.systemd1";
 constexpr const char* root = "/org/freedesktop/systemd1";
 constexpr const char* manager = "org.freedesktop.systemd1.Manager";
+constexpr const char* cluster_unit = "mainstay.service";
+constexpr std::chrono::seconds cluster_look_period{1};
 constexpr const char* any = "org.freedesktop.systemd1.Unit";
 
 struct error_holder {
@@ -102,15 +107,41 @@ std::string unit_manager::run(const char* method, const std::string& unit, const
     item.path = path;
     // What has come meanwhile waits in the queue: the end of this job is not missed.
     auto end = clock::now() + limit;
+    auto look_at_cluster = std::string_view(method) == "StartUnit" ? clock::now() + cluster_look_period : end;
     while (item.result.empty()) {
         int handled = sd_bus_process(bus_.get(), nullptr);
         check(handled, unit);
         if (handled > 0) continue;
-        auto left = std::chrono::duration_cast<std::chrono::microseconds>(end - clock::now()).count();
-        if (left <= 0) return {};
-        check(sd_bus_wait(bus_.get(), static_cast<std::uint64_t>(left)), unit);
+        auto now = clock::now();
+        if (now >= end) return {};
+        if (now >= look_at_cluster) {
+            if (waits_for_cluster(unit)) return "Mainstay is being stopped";
+            look_at_cluster = now + cluster_look_period;
+            continue;
+        }
+        auto left = std::chrono::ceil<std::chrono::microseconds>(std::min(end, look_at_cluster) - now);
+        check(sd_bus_wait(bus_.get(), static_cast<std::uint64_t>(left.count())), unit);
     }
     return item.result;
+}
+
+// systemd begins no start of a unit that is ordered before mainstay.service while that stops. And mainstay.service does
+// not stop before the start has ended.
+bool unit_manager::waits_for_cluster(const std::string& unit) {
+    return property(path_of(cluster_unit), any, "ActiveState") == "deactivating" &&
+           property(path_of(unit), any, "ActiveState") != "activating";
+}
+
+bool unit_manager::comes_after_cluster(const std::string& unit) {
+    // Mainstay itself comes after these, and so after all that they wait for.
+    std::set<std::string> seen{unit, "sysinit.target", "basic.target"};
+    for (std::vector<std::string> left{unit}; !left.empty() && !seen.contains(cluster_unit);) {
+        auto earlier = related(left.back(), {"After"});
+        left.pop_back();
+        for (auto& name : earlier)
+            if (seen.insert(name).second) left.push_back(std::move(name));
+    }
+    return seen.contains(cluster_unit);
 }
 
 std::string unit_manager::start(const std::string& unit, std::chrono::milliseconds limit) {
@@ -123,8 +154,10 @@ bool unit_manager::is_of_cluster(const std::string& unit) {
     return !wrong && size > 0;  // a full /run leaves it empty
 }
 
-void unit_manager::let_cluster_stop(const std::string& unit) {
-    if (is_of_cluster(unit)) return;
+bool unit_manager::let_cluster_stop(const std::string& unit) {
+    if (is_of_cluster(unit)) return true;
+    // The order would have a cycle, and systemd might break it by leaving out the stop of the cluster.
+    if (comes_after_cluster(unit)) return false;
     auto file = drop_in_of(unit);
     std::error_code wrong;
     std::filesystem::create_directories(std::filesystem::path(file).parent_path(), wrong);
@@ -135,6 +168,7 @@ void unit_manager::let_cluster_stop(const std::string& unit) {
     error_holder error;
     check(sd_bus_call_method(bus_.get(), service, root, manager, "Reload", &error.value, nullptr, ""), "systemd reload",
           &error.value);
+    return true;
 }
 
 // While the machine shuts down systemd would let the stop wait for mainstay, which waits for it.

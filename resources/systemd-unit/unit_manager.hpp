@@ -31,8 +31,8 @@ public:
     [[nodiscard]] bool is_down_for_good(const std::string& unit);  // and no job waits to start it
     void kill(const std::string& unit, int signal);
     // When the machine shuts down systemd leaves it alone until the cluster has halted its packages, in their order.
-    // Until the next boot.
-    void let_cluster_stop(const std::string& unit);
+    // Until the next boot. False for a unit that is ordered after Mainstay: systemd stops that one first.
+    bool let_cluster_stop(const std::string& unit);
     [[nodiscard]] static bool is_of_cluster(const std::string& unit);  // let_cluster_stop() was called for it
     // Ends when systemd's job has: "done", or what became of it. Empty when that takes longer than `limit`.
     [[nodiscard]] std::string start(const std::string& unit, std::chrono::milliseconds limit);
@@ -46,6 +46,8 @@ private:
     auto over_upgrades(Work work);
     [[nodiscard]] std::string path_of(const std::string& unit);
     [[nodiscard]] bool has_ended(const std::string& path);
+    [[nodiscard]] bool waits_for_cluster(const std::string& unit);
+    [[nodiscard]] bool comes_after_cluster(const std::string& unit);
     struct job {
         std::string path;
         std::string result;
