@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cluster/fold.hpp"
+#include "cluster/staying.hpp"
 
 namespace mainstay::cluster {
 
@@ -157,8 +158,9 @@ void fold::failed_or_halted(package_state& item, const package_report& body, con
         case report::halt_exit_1:
         case report::halt_exit_3:
         case report::halt_timeout:
-            // Something of it may be left: only its node, or a proof of that node's death, ends it.
-            switched_off(item, reason);
+            // Something of it may be left: only its node, or a proof of that node's death, ends it. A machine that
+            // shuts down may have taken away what the halt needs. Its next boot is a proof, and the package fails over.
+            if (!is_shutting_down(state_, body.node)) switched_off(item, reason);
             item.phase = package_phase::halt_failed;
             item.phase_by = by(reason);
             break;

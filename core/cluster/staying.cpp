@@ -13,13 +13,18 @@ bool owns_something(const state& now, node_id node) {
 
 }  // namespace
 
+bool is_shutting_down(const state& now, node_id node) {
+    auto found = now.nodes.find(node);
+    return found != now.nodes.end() && found->second.halted && found->second.halted_by.actor.starts_with("shutdown@");
+}
+
 stay stay_of(const state& now, node_id node) {
     auto found = now.nodes.find(node);
     if (now.is_detached(node)) return stay::detached;
     if (found == now.nodes.end()) return stay::in_cluster;
     if (!found->second.halted) return now.lacks_power(node) ? stay::unpowered : stay::in_cluster;
     if (owns_something(now, node)) return stay::halting;
-    return found->second.halted_by.actor.starts_with("shutdown@") ? stay::stopping : stay::halted;
+    return is_shutting_down(now, node) ? stay::stopping : stay::halted;
 }
 
 stay longest_stay(const state& now, const std::function<bool(node_id)>& could) {

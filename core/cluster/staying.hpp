@@ -19,6 +19,8 @@ enum class stay : std::uint8_t {
     stopping,   // its service is ending, and it has nothing left to do
 };
 
+// It is halted because its service or its machine is being stopped, not by a command.
+[[nodiscard]] bool is_shutting_down(const state& now, node_id node);
 [[nodiscard]] stay stay_of(const state& now, node_id node);
 // The first that any node has which is up and `could` have a vote now; `stopping` when there is none.
 [[nodiscard]] stay longest_stay(const state& now, const std::function<bool(node_id)>& could);

@@ -255,7 +255,10 @@ struct strays_seen {
     static constexpr const char* name_ = "strays_seen";
     std::map<std::string, std::string> parts;
     std::map<std::string, std::string> missing;
+    bool complete = true;  // false: this daemon has not looked often enough to say that something is gone
+    bool operator==(const strays_seen&) const = default;
     static void fields(auto& self, auto&& visit) {
+        visit("complete", self.complete);
         visit("parts", self.parts);
         visit("missing", self.missing);
     }

@@ -396,6 +396,7 @@ private:
 
     // packages.cpp: what runs here
     void reconcile();
+    void tell_repairs();
     void tell_parts_gone();
     void record_parts(bool ticked);
     void reconcile(const std::string& name, const cluster::package_state& item);
@@ -639,7 +640,7 @@ private:
     std::map<std::string, own_subnet> subnets_;        // as last seen by this machine
     std::map<std::string, std::uint64_t> words_open_;  // of subnets and links: serials, until they are counted
     std::set<std::string> dead_links_;                 // as last seen by this machine
-    strays_seen strays_;                               // the same
+    strays_seen strays_{.complete = false};            // the same
     std::vector<std::string> unlisted_;                // the same
     std::map<node_id, duration> clocks_ahead_;         // of this node's, when they last wrote something down
     std::map<std::string, std::string> links_;         // what is wrong with each here; empty = nothing

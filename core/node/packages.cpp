@@ -53,6 +53,7 @@ void node::reconcile() {
         if (found != state_.packages.end() && found->second.generation > runner.generation()) say_active_twice(name);
         runner.halt(out_);
     }
+    tell_repairs();
     tell_parts_gone();
     tell_conditions();
     forget_ended();
@@ -61,6 +62,17 @@ void node::reconcile() {
     report_links();
     report_strays();
     report_clocks();
+}
+
+// systemd stops the units that require the one which is restarted, whatever package they belong to.
+void node::tell_repairs() {
+    std::vector<std::string> repairing;
+    for (const auto& [name, item] : runners_)
+        if (item.repairs()) repairing.push_back(cluster::package_of(name));
+    for (auto& [name, item] : runners_) {
+        auto is_needed = [&config = item.config()](const std::string& other) { return config.needs(other); };
+        item.needed_repairs(std::any_of(repairing.begin(), repairing.end(), is_needed), at_.now);
+    }
 }
 
 // What was taken out of a running package may go to another one now.

@@ -9,6 +9,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cluster/commands.hpp"
@@ -153,6 +154,12 @@ public:
     void needed_by_others(bool needed) { needed_ = needed; }
     // A service or a resource of another package, which this one needs, is being started again.
     void needed_restarts(time_point now) { unsteady_until_ = now + unsteady; }
+    // One of its resources is being restarted in place.
+    [[nodiscard]] bool repairs() const { return changing_ >= part_change::stopping_resource; }
+    // A package that this one needs does that on this node. Resources that have gone with it wait for the end.
+    void needed_repairs(bool under_way, time_point now) {
+        if (std::exchange(needed_repairs_, under_way) || under_way) needed_restarts(now);
+    }
     // SG 7.2: what ends or takes too long is not a failure.
     void maintained(bool on) { maintained_ = on; }
     // Look at all parts at once, for the entry that asks for it; and that entry, when it has been done and is not told.
@@ -225,6 +232,8 @@ public:
         visit("hurried", self.hurried_);
         visit("changing_resource", self.changing_resource_);
         visit("unsteady_until", self.unsteady_until_);
+        visit("looked_unsteady", self.looked_unsteady_);
+        visit("needed_repairs", self.needed_repairs_);
     }
 
 private:
@@ -297,7 +306,7 @@ private:
         starting_script,
         stopping_script,
         adding_storage,
-        stopping_resource,
+        stopping_resource,  // from here on: the steps of a repair
         clearing_resource,
         checking_resource,
         starting_resource,
@@ -515,6 +524,8 @@ private:
     own_parts::storage changing_storage_;
     stop_check stopping_ = stop_check::none;  // of the call under way
     time_point unsteady_until_ = time_point::min();
+    bool looked_unsteady_ = false;  // the last look at its parts began before that
+    bool needed_repairs_ = false;
 };
 
 }  // namespace mainstay::node

@@ -10,15 +10,20 @@ namespace mainstay::node {
 bool runner::repair(const std::string& part, const std::string& what, effects& out) {
     bool resource = part.find(' ') == std::string::npos;  // addresses and storage are named by two words
     auto& seen = seen_[part];
-    if (!resource || (config_.resource_restart && seen.restarts >= *config_.resource_restart)) return false;
+    // It may have ended because a package that it needs was restarted. That is no failure of its own.
+    bool counts = !looked_unsteady_ && !needed_repairs_;
+    if (!resource || (counts && config_.resource_restart && seen.restarts >= *config_.resource_restart)) return false;
     // Something else comes or goes just now, or this daemon does not know yet what has been decided since it was
     // restarted; it is looked at again.
-    if (behind_ || waiting_ || changing_ != part_change::none || wants_record_ || record_after_ > 0)
+    if (needed_repairs_ || behind_ || waiting_ || changing_ != part_change::none || wants_record_ || record_after_ > 0)
         return look_soon_ = true;
-    ++seen.restarts;
     seen.gone = false;
     seen.broken = 0;
-    tell("resource_restarted", what + "; restart " + std::to_string(seen.restarts), part);
+    if (counts) {
+        tell("resource_restarted", what + "; restart " + std::to_string(++seen.restarts), part);
+    } else {
+        log_frame(what + "; it is started again, which does not count: what the package needs has restarted", out);
+    }
     changing_resource_ = part;
     call_own_resource(part_change::stopping_resource, "stop", out);
     return true;

@@ -35,6 +35,7 @@ void runner::look(time_point now, effects& out) {
     }
     if (std::exchange(look_soon_, false)) look_at_ = std::min(look_at_, now + look_soon_after);
     if (look_at_ > now) return;
+    looked_unsteady_ = now < unsteady_until_;
     bool all = look_at_all_ <= now;
     if (all) look_at_all_ = now + look_period;
     look_at_ = std::min(now + period, look_at_all_);

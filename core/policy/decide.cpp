@@ -69,11 +69,11 @@ private:
         return node.status == node_status::up && (is_set(seen_.silent, id) || seen_.deaf.contains(id));
     }
 
-    // A node that was stopped in good order may still hold a package whose halt failed. While that is switched off it
-    // starts nowhere, and nobody waits for the end of a healthy machine.
+    // A node that was stopped in good order may still hold a package whose halt failed. The machine is healthy, so it
+    // is not switched off unless somebody has asked for the package since.
     [[nodiscard]] static bool waits_for_proof(const package_state& item, const cluster::node_state& node) {
         bool stopped = node.halted && node.halted_by.actor.starts_with("shutdown@");
-        bool wanted = item.switching || item.target || item.target_any;
+        bool wanted = (item.switching && item.switching_by.when > item.phase_by.when) || item.target || item.target_any;
         return item.active() && (item.phase != package_phase::halt_failed || wanted || !stopped);
     }
 

@@ -8,6 +8,7 @@
 #include <array>
 #include <cerrno>
 #include <chrono>
+#include <csignal>
 #include <cstdio>
 #include <optional>
 #include <span>
@@ -53,6 +54,15 @@ int try_out(int socket) {
     return tell(mainstay::plugin::encode_trials(mainstay::plugin::try_instances(*list, try_limit)), socket);
 }
 
+// `systemctl kill` and a forced reboot signal every process. The daemon then halts its packages, and needs their
+// plugins. A handler, because the programs that a plugin runs would inherit SIG_IGN.
+void outlive_sigterm() {
+    struct sigaction how {};
+    how.sa_handler = [](int) {};
+    how.sa_flags = SA_RESTART;
+    ::sigaction(SIGTERM, &how, nullptr);
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -81,5 +91,6 @@ int main(int argc, char** argv) {
     }
     if (tries) return try_out(static_cast<int>(socket.value_or(0)));
     if (directory) return describe(*directory, static_cast<int>(socket.value_or(1)));
+    outlive_sigterm();
     return mainstay::plugin::serve(static_cast<int>(socket.value_or(3)));
 }
