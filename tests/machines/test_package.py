@@ -27,7 +27,10 @@ class Package(MachinesCase):
         self.machines.cut_power("node2")
         self.runs_on("node1")
         self.assertIn("nginx", self.on("node1", "curl -sf 10.77.0.100"))
-        self.on("node1", "apt purge -y mainstay")
+        # A detached node that is removed must not leave its packages behind.
+        self.on("node1", "hactl node detach node1; systemctl stop mainstay")
+        self.assertIn("Nothing was removed", self.refused("node1", "apt purge -y mainstay"))
+        self.on("node1", "systemctl start mainstay; apt purge -y mainstay")
         self.assertEqual(self.on("node1", "find /etc /usr /var/lib /var/log -name '*mainstay*' -o -name hactl"), "")
         self.refused("node1", "pgrep 'mainstay|nginx'")
 
