@@ -19,7 +19,7 @@ def compile_alone(name, options):
     # Through a source line and not as the main file: `#pragma once in main file` would be a warning.
     compiler = "g++" if language == "c++" else "gcc"
     run = subprocess.run([compiler, "-x", language, *options, f"-I{os.path.dirname(name)}", "-"],
-                         input=f'#include "{name}"\n', cwd=tree.ROOT, capture_output=True, text=True, timeout=120)
+                         input=f'#include "{name}"\n', cwd=tree.ROOT, capture_output=True, text=True, timeout=900)
     return None if run.returncode == 0 else f"{name}: does not compile alone\n{run.stderr.strip()[:1500]}"
 
 

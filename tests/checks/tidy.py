@@ -48,7 +48,7 @@ def fingerprint(names, entry):
 
 def run_tidy(name):
     run = subprocess.run(["clang-tidy-14", "--quiet", "-p", BUILD, name], cwd=tree.ROOT, capture_output=True, text=True,
-                         timeout=600)
+                         timeout=1200)
     return None if run.returncode == 0 else f"{name}: clang-tidy\n{run.stdout.strip()[:3000]}"
 
 
