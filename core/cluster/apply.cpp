@@ -10,6 +10,7 @@
 
 #include "cluster/configuration.hpp"
 #include "cluster/plan_id.hpp"
+#include "cluster/unfit_node.hpp"
 #include "model/mutation.hpp"
 #include "model/print.hpp"
 #include "model/timing.hpp"
@@ -377,8 +378,8 @@ std::string stray_text(const cluster_event& body) {
     head += " has a part of package " + body.source + " by itself, and the package does not run there: " + said;
     if (said.starts_with("resource ")) return head + ". Stop it there, and switch off its start at boot";
     return head +
-           ". Take it out of the machine's own settings (network, /etc/fstab): two that have it disturb each other, "
-           "and the package can't start there";
+           ". Take it out of the machine's own settings (network, /etc/fstab): two that have it disturb each other, " +
+           std::string(stray_blocks_start);
 }
 
 // On a lost node it may run on, and serve: nothing is known of it.

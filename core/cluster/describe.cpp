@@ -275,6 +275,9 @@ private:
             return say(body.event, body.severity,
                        "node " + node(body.node) + " calls scripts with `validate` for " + detail_of(body, "for") +
                            ": " + detail_of(body, "script"));
+        if (body.event == "key_given")
+            return say(body.event, body.severity,
+                       "node " + node(body.node) + " gives the cluster's key to " + detail_of(body, "to"));
         if (body.event == "key_changed") {
             auto without = detail_of(body, "without");
             return say(body.event, body.severity,

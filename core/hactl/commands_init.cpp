@@ -129,11 +129,8 @@ exit_code show_next_step(const context& c, json made) {
                                         : fmt::format("This machine is a node of {} already.\n", cluster.name);
     if (cluster.nodes.size() > 1) {
         made["text"] = head + "hactl cluster invite lets one more machine join.";
-    } else if (cluster.stonith.empty() && cluster.fencing == cluster_config::fencing_mode::required) {
-        made["text"] = head +
-                       "It has no fencing device, so a second machine can't join yet. Next: hactl stonith add, "
-                       "then hactl cluster invite. For virtual machines without one, see "
-                       "/usr/share/doc/mainstay/docs/two-guests.md.";
+    } else if (auto why = against_second_node(cluster); !why.empty()) {
+        made["text"] = head + "It has " + why + '.';
     } else {
         auto invited = open_invitation(c, false);
         if (!invited) return refuse(c, head + invited.error().message);

@@ -16,6 +16,7 @@
 #include "hactl/join_port.hpp"
 #include "hactl/letting_in.hpp"
 #include "hactl/one_change.hpp"
+#include "hactl/setting_up.hpp"
 #include "model/node_changes.hpp"
 #include "runtime/clock.hpp"
 
@@ -122,6 +123,7 @@ reply<json> open_invitation(const context& c, bool anew) {
     if (sodium_init() < 0) return refusal("libsodium does not start");
     auto now = begin_change(c);
     if (!now) return tl::make_unexpected(now.error());
+    if (auto why = against_second_node(now->before.cluster); !why.empty()) return refusal("the cluster has " + why);
     auto path = run_dir(c) + "/invitation";
     runtime::unique_fd record(::open(path.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
     if (!record) return refusal(path + ": " + std::strerror(errno));

@@ -78,6 +78,8 @@ result<void> come_in(const context& c) {
         if (led && (state == "running" || state == "halted" || state == "detached")) return {};
         auto waited = std::chrono::steady_clock::now() - begin;
         auto why = text_of(status, "waiting", joined(member(status, "hints"), "; ").c_str());
+        if (why.find("kept running: restart the machine") != std::string::npos)
+            return fail("this machine has the key and the configuration, and comes in after a reboot. " + why);
         if (waited > 5s && told.empty() && !why.empty()) c.to.err("hactl: still waiting: " + (told = why) + '\n');
         if (waited > 60s)
             return fail(

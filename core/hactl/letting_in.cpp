@@ -72,6 +72,8 @@ std::string against_name(const cluster_config& cluster, const json& status, cons
 }
 
 json welcome(const context& c, const configuration& config, const std::string& name, std::string notes) {
+    if (auto told = perform(c, "cluster.key_given", {{"name", name}}); !told)
+        return said_no("the history can't be told who gets the key: " + told.error().message + ". Try again");
     const auto& dir = c.around.config_dir;
     json files = json::object();
     for (const auto& item : as_written(config, runtime::read_own_files(dir), dir)) {

@@ -54,6 +54,13 @@ std::string against_other_bmc(const cluster_config& cluster, const std::string& 
         node, known.empty() ? "no BMC" : "the BMC " + known, bmc);
 }
 
+std::string against_second_node(const cluster_config& cluster) {
+    bool provable = !cluster.stonith.empty() || cluster.fencing == cluster_config::fencing_mode::none;
+    if (provable || cluster.nodes.size() != 1) return {};
+    return "no fencing device, so a second machine can't join yet. Next: hactl stonith add, then hactl cluster invite. "
+           "For virtual machines without one, see /usr/share/doc/mainstay/docs/two-guests.md";
+}
+
 std::string how_to_leave(const context& c) {
     return fmt::format(
         "To take it out: systemctl stop mainstay; hactl node reset; mv {0} {0}.old; and on a node that "

@@ -21,6 +21,8 @@ namespace mainstay::hactl {
                                             const std::string& bmc);
 
 // Says how a machine leaves the cluster that it has.
+// What a cluster of one lacks for a second node, to follow "it has"; or empty.
+[[nodiscard]] std::string against_second_node(const cluster_config& cluster);
 [[nodiscard]] std::string how_to_leave(const context& c);
 
 // The value of an option; else the administrator's answer; else `found`, which is also the answer that Enter gives.

@@ -209,6 +209,7 @@ void judge_address(const named_program& item, const program_looks& looks, proble
 
 void judge_unit(const named_program& item, const program_looks& looks, problems& found) {
     std::vector<std::string> missing;
+    std::vector<std::string> active;
     std::map<std::string, std::vector<std::string>> enabled;  // nodes, by the unit to disable
     for (const auto& node : item.nodes) {
         auto look = looks.find(node);
@@ -216,12 +217,17 @@ void judge_unit(const named_program& item, const program_looks& looks, problems&
         const auto& seen = look->second.seen.at(item.path);
         if (seen.what != program_seen::kind::good) missing.push_back(node);
         if (seen.at_boot) enabled[seen.writer].push_back(node);
+        if (seen.script && !seen.at_boot && item.is_new) active.push_back(node);
     }
     auto unit = item.path.substr(unit_prefix.size());
     // Only a warning: a script of the package may bring the unit.
     if (!missing.empty())
         checking::add_warning(found, item.where, item.keyword,
                               unit + " is missing or masked on " + listed(missing) + "; install or unmask it there");
+    if (!active.empty())
+        checking::add_error(found, item.where, item.keyword,
+                            unit + " runs already on " + listed(active) +
+                                ", so it could run on two nodes at once; run there: systemctl stop " + unit);
     for (const auto& [starter, nodes] : enabled) {
         auto text = unit + " starts at boot on " + listed(nodes);
         // With --now the command would also stop a package that the cluster runs already.
@@ -231,6 +237,7 @@ void judge_unit(const named_program& item, const program_looks& looks, problems&
         if (item.required) {
             checking::add_error(found, item.where, item.keyword, std::move(text));
         } else {
+            text += ", and stop it on each node where the package does not run";
             checking::add_warning(found, item.where, item.keyword, std::move(text));
         }
     }
@@ -407,7 +414,13 @@ void spare_unchanged(std::vector<named_program>& programs, const configuration& 
     const auto& after = wanted.cluster.arbitrators;
     bool same_arbitrators = std::equal(before.begin(), before.end(), after.begin(), after.end(), same_values);
     bool same_cluster = print_cluster(in_force.cluster) == print_cluster(wanted.cluster);
+    std::set<std::string> known;
+    for (const auto& item : programs_of(in_force)) known.insert(item.path);
+    std::set<std::string> failover;
+    for (const auto& package : wanted.packages)
+        if (!package.everywhere()) failover.insert(package.name);
     for (auto& program : programs) {
+        program.is_new = failover.contains(program.package) && !known.contains(program.path);
         program.in_force = program.package.empty() ? same_cluster : unchanged.contains(program.package);
         if (program.data && same_arbitrators) program.required = false;
         bool in_use = program.keyword == heartbeat_address && addresses.contains({program.nodes.front(), program.path});

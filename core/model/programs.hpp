@@ -31,6 +31,7 @@ struct program_seen {
     bytes digest;            // of good: SHA-256 of the contents; empty = too large to be compared
     bool at_boot = false;    // an init script or a unit that the machine starts by itself
     // For a unit, `digest` has its real name and those of the units that start with it, with a blank after each.
+    // For a unit, `script` says that it is active.
     // For a unit that starts at boot, `writer` is the enabled unit that starts it.
     std::string writer;  // who but root may change it or its place: "uid 1001", "gid 1001", "anybody"
     static void fields(auto& self, auto&& visit) {
@@ -80,6 +81,7 @@ struct named_program {
     bool in_force = false;   // its package, or the cluster's own part, stays as it is
     bool code = false;       // of data: root runs what is in it
     bool needed = false;     // the start fails without it, and no script runs before that could bring it
+    bool is_new = false;     // of a unit: it may run on one node only, and no package in force has it
 };
 
 // The script of a resource with the plugin init-script, as that reads it; `where` becomes the line. Empty = none.

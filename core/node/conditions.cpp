@@ -63,6 +63,7 @@ void node::report_strays() {
 
 // Only what differs from the log. `said` empty: nothing is wrong with it here.
 void node::report_of_package(const std::string& package, const char* event, const std::string& said) {
+    if (said.empty() && !strays_.complete) return;
     auto subject = package + ' ' + event + ' ' + name_;
     if (said.empty() != state_.alarms.contains(subject) || words_open_.contains(subject)) return;
     string_pairs details{{"target", name_}};

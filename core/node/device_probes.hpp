@@ -1,5 +1,5 @@
 // Does a fencing device work before it is needed? Each node asks each device that it may have to use for the status of
-// the other nodes: at the start, after each change of the configuration, and every stonith_probe_interval.
+// the other nodes: at the start, after each change of the configuration or of a link, and every stonith_probe_interval.
 #pragma once
 
 #include <map>
@@ -57,7 +57,7 @@ public:
     // `heard`: nodes that this one hears. A device that calls one of them off switches something else.
     bool answered(const cluster::state& state, const plugin_answer& item, const std::set<std::string>& heard,
                   moment at);
-    // The configuration has changed: what was seen may be of another device.
+    // The configuration or the network has changed: what was seen may be out of date.
     void ask_again();
     [[nodiscard]] const std::map<std::string, look>& all() const { return devices_; }
     // How long another node may need to have this one switched off: level after level until one that works, by what the

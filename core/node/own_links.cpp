@@ -2,6 +2,7 @@
 // that says nothing about the others: it fences nobody. A lost carrier on a cable from node to node is no reason of
 // its own: there a dead peer looks like that.
 #include <algorithm>
+#include <utility>
 
 #include "model/mutation.hpp"
 #include "node/node.hpp"
@@ -22,11 +23,12 @@ std::string node::local_reasons() const {
 
 void node::handle(const links_seen& item) {
     bool was = cut_off();
-    links_.clear();
-    links_.insert(item.links.begin(), item.links.end());
+    auto former = std::exchange(links_, {item.links.begin(), item.links.end()});
     reached_since_ = item.since;
     reached_ = {item.reached.begin(), item.reached.end()};
-    dead_links_ = {item.dead.begin(), item.dead.end()};
+    auto dead_before = std::exchange(dead_links_, {item.dead.begin(), item.dead.end()});
+    // The way to a fencing device may lead over the same cable.
+    if (!cut_off() && !former.empty() && (former != links_ || dead_before != dead_links_)) devices_.ask_again();
     unlisted_ = item.unlisted;
     if (was && !cut_off()) {
         // The silence until now was our own: the others are judged by what they send from now on.

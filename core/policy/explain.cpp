@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "cluster/lacking_programs.hpp"
 #include "cluster/service_warnings.hpp"
+#include "cluster/unfit_node.hpp"
 #include "model/value.hpp"
 #include "policy/decide.hpp"
 #include "policy/next_nodes.hpp"
@@ -232,8 +232,8 @@ explanation explain(const cluster::state& state, const std::string& package, std
         if (found.eligible && !others.empty()) found = {false, others, obstacle::others};
         if (found.eligible && now.phase == package_phase::halt_failed)
             found = {false, "something of it may be left on " + state.node_name(now.owner), obstacle::none};
-        if (found.eligible && cluster::lacks_program(state, package, node))
-            found.reason += "; but a start is likely to fail, because " + cluster::lack_text(state, package, node);
+        if (found.eligible && cluster::is_unfit(state, package, node))
+            found.reason += "; but a start is likely to fail, because " + cluster::why_unfit(state, package, node);
         one.text = found.reason;
         if (now.active() && node == now.owner) {
             one.verdict = candidate::verdict_type::here;

@@ -3,8 +3,8 @@
 
 #include "cluster/configuration.hpp"
 #include "cluster/fail_fast.hpp"
-#include "cluster/lacking_programs.hpp"
 #include "cluster/tie_preference.hpp"
+#include "cluster/unfit_node.hpp"
 #include "consensus/voters.hpp"
 #include "policy/forecaster.hpp"
 
@@ -187,9 +187,9 @@ void forecaster::work_ends(const pending& item) {
 // As it should, or as script_ends wants it.
 void forecaster::ends(const std::string& package, report as_it_should) {
     auto wanted = script_ends_.extract({package, as_it_should == report::running});
-    bool in_vain =
-        as_it_should == report::running && cluster::lacks_program(state_, package, state_.packages.at(package).owner);
-    if (wanted.empty() && in_vain) return says(package, report::start_exit_2, "the node lacks a program or a disk");
+    auto unfit = cluster::why_unfit(state_, package, state_.packages.at(package).owner);
+    if (wanted.empty() && as_it_should == report::running && !unfit.empty())
+        return says(package, report::start_exit_2, unfit);
     if (wanted.empty()) return says(package, as_it_should, "");
     auto how = wanted.mapped();
     const auto& config = *state_.find_package(package);

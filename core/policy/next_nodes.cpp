@@ -1,6 +1,6 @@
 #include "policy/next_nodes.hpp"
 
-#include "cluster/lacking_programs.hpp"
+#include "cluster/unfit_node.hpp"
 
 namespace mainstay::policy {
 
@@ -35,7 +35,7 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
     if (found == state.packages.end() || !found->second.active() || state.alarms.empty()) return {};
     auto owner = found->second.owner;
     auto node = move.node.empty() ? plan(state).without(owner).find(move.package)->where : state.find_node(move.node);
-    auto lack = cluster::lack_text(state, move.package, node);
+    auto lack = cluster::why_unfit(state, move.package, node);
     if (node == owner || lack.empty()) return {};
     return lack + ". The node looks again every 5 s. To try it all the same: hactl package halt " + move.package +
            ", then hactl package start";

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/unfit_node.hpp"
 #include "model/assert.hpp"
 #include "policy/decide.hpp"
 
@@ -387,6 +388,10 @@ bool plan::may_fail_back(std::size_t index) const {
     if (!item.of->fails_back || !item.now->switching || item.of->list.empty() || weak(item.of->list.front()))
         return false;
     if (item.pinned != nullptr || strays(item, item.of->list.front())) return false;
+    // A package that serves is not halted for a start that is known to fail.
+    if (item.here && item.here != item.of->list.front() &&
+        cluster::is_unfit(*state_, item.name(), item.of->list.front()))
+        return false;
     return std::all_of(item.of->dependents.begin(), item.of->dependents.end(), [&](std::size_t other) {
         return !all_[other].now->active() || all_[other].of->rank > item.of->rank;
     });

@@ -3,7 +3,8 @@
 #include <algorithm>
 
 #include "cluster/apply.hpp"
-#include "cluster/lacking_programs.hpp"
+#include "cluster/unfit_node.hpp"
+#include "model/address.hpp"
 #include "model/print.hpp"
 #include "model/timing.hpp"
 #include "policy/decide.hpp"
@@ -18,16 +19,29 @@ bool contains(const std::vector<std::string>& names, const std::string& name) {
     return std::find(names.begin(), names.end(), name) != names.end();
 }
 
+bool has_address_in(const plugin_instance& item, const ip_subnet& subnet) {
+    auto any = [&subnet](const std::vector<parameter>& params) {
+        return std::any_of(params.begin(), params.end(), [&subnet](const parameter& param) {
+            auto address = parse_address(param.value);
+            return address && mainstay::contains(subnet, *address);
+        });
+    };
+    return any(item.params) || std::any_of(item.node_params.begin(), item.node_params.end(),
+                                           [&](const auto& own) { return any(own.second); });
+}
+
 // What would be gone with the fault that is looked at; empty = nothing of that kind.
 struct missing {
     std::string stonith;
     std::string arbitrator;
     std::string network_switch;
     std::string power_source;
+    std::optional<ip_subnet> network;
 
     [[nodiscard]] bool takes(const plugin_instance& item, const std::string& by_name) const {
         auto is = [](const std::string& gone, const std::string& name) { return !gone.empty() && gone == name; };
-        return is(by_name, item.name) || is(network_switch, item.network_switch) || is(power_source, item.power_source);
+        return is(by_name, item.name) || is(network_switch, item.network_switch) ||
+               is(power_source, item.power_source) || (network && has_address_in(item, *network));
     }
 };
 
@@ -77,8 +91,15 @@ private:
 
     void links() {
         auto all = effective_links(state_.config.cluster);
-        for (const auto& link : all)
-            if (!is_down(link)) add(fault::kind::link, link.name, why_not_without(link.name, all));
+        for (const auto& link : all) {
+            if (is_down(link)) continue;
+            // The whole network may fail, and with it the way to a device or an arbitrator in it.
+            for (const auto& text : state_.config.cluster.subnets)
+                if (auto subnet = parse_subnet(text); subnet && has_address_in(link, *subnet))
+                    without_.network = subnet;
+            add(fault::kind::link, link.name, why_not_without(link.name, all));
+            without_ = {};
+        }
     }
 
     void switches() {
@@ -287,7 +308,7 @@ private:
             if (!item.active() || left.contains(item.owner)) continue;
             item.phase = cluster::package_phase::down;
             for (node_id id : left)
-                if (cluster::lacks_program(state_, name, id)) item.node_off[id].reason = "it lacks a program";
+                if (cluster::is_unfit(after, name, id)) item.node_off[id].reason = "it is unfit";
             // An instance of a multi-node package belongs to its node; what waits already is not this fault's doing.
             if (name.find('@') != std::string::npos || !now_.present.contains(item.owner)) continue;
             auto owner = state_.node_name(item.owner);

@@ -188,6 +188,9 @@ private:
             configuration_files(method == "cluster.apply");
         } else if (method == "cluster.key") {
             cluster_key();
+        } else if (method == "cluster.key_given") {
+            auto own = backend_.core().self();
+            if (need("name")) submit(cluster::cluster_event{own, "", "key_given", "info", {{"to", text("name")}}});
         } else if (method == "cluster.get") {
             cluster_get();
         } else if (method == "explain") {

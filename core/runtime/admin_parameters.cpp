@@ -79,6 +79,7 @@ constexpr std::array admin_method_table{
     admin_method{"cluster.attach", true, takes::only_reason},
     admin_method{"cluster.certify", true, takes::of_certify},
     admin_method{"cluster.key", false, takes::of_key},
+    admin_method{"cluster.key_given", true, takes::only_name},
     admin_method{"cluster.check", false, takes::of_files},
     admin_method{"cluster.apply", true, takes::of_files},
     admin_method{"cluster.get", false, takes::nothing},

@@ -276,7 +276,7 @@ private:
         follow_own_file();
         keep_files_in_force();
         reports_.repeat();
-        if (++looks_ % strays_every == 0) {
+        if (looks_++ % strays_every == 0) {
             look_for_strays();
             keep_admin_socket();
             look_at_key();
@@ -341,9 +341,9 @@ private:
             hosts_->call_apart(std::move(call));
         both.merge(stray_servers_.found());
         tell_strays({std::move(both), strays_told_.missing});
-        constexpr std::uint64_t programs_every = 120;  // 1 min, and soon after the start
+        constexpr std::uint64_t programs_every = 120;  // 1 min, and at the start
         // What is missing is looked for more often, so that its alarm goes soon after the repair.
-        bool due = std::exchange(programs_changed_, false) || looks_ % programs_every == strays_every;
+        bool due = std::exchange(programs_changed_, false) || looks_ % programs_every == 1;
         if (!due && strays_told_.missing.empty()) return;
         auto config = std::make_shared<configuration>(node_->state().config);
         auto missing = std::make_shared<std::map<std::string, std::string>>();
@@ -354,7 +354,9 @@ private:
     }
 
     void tell_strays(node::strays_seen now) {
-        if (now.parts == strays_told_.parts && now.missing == strays_told_.missing) return;
+        // A server has to be seen twice, and each answer counts at the next look.
+        now.complete = looks_ > 2 * strays_every;
+        if (now == strays_told_) return;
         strays_told_ = now;
         feed(std::move(now));
     }
@@ -650,7 +652,7 @@ private:
     silent_part silent_store_;
     std::uint64_t looks_ = 0;
     std::map<std::string, std::string> strays_;  // as the last look found them
-    node::strays_seen strays_told_;
+    node::strays_seen strays_told_{.complete = false};
     stray_servers stray_servers_;
     static constexpr std::uint64_t strays_every = 10;  // 5 s
     beside beside_{loop_};

@@ -4,9 +4,9 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "cluster/lacking_programs.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
+#include "cluster/unfit_node.hpp"
 #include "model/timing.hpp"
 #include "model/value.hpp"
 #include "policy/decide.hpp"
@@ -594,7 +594,7 @@ private:
         };
         out["failovers"] = failovers(config, item);
         auto next = nodes.of(instance);
-        if (next && cluster::lacks_program(state_, instance, next)) out["next_is_unfit"] = true;
+        if (next && cluster::is_unfit(state_, instance, next)) out["next_is_unfit"] = true;
         out["next"] = next ? json(state_.node_name(next)) : json(nullptr);
         out["addresses"] = json::array();
         for (const auto& address : config.addresses) out["addresses"].push_back(address.address);

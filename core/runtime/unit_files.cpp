@@ -68,6 +68,8 @@ std::string started_with(const std::string& unit) {
         if (!seen.insert(name).second || name == "sysinit.target") continue;
         text += name + ' ';
         read_wanted(file_of_unit(name), units);
+        if (name.ends_with(".socket") || name.ends_with(".timer") || name.ends_with(".path"))
+            units.push_back(std::filesystem::path(name).replace_extension(".service"));
         for (const auto& file : entries_in(name + ".d"))
             if (file.extension() == ".conf") read_wanted(file, units);
         for (const char* list : {".wants", ".requires"})
@@ -106,6 +108,9 @@ program_seen look_at_unit(const std::string& unit) {
     out.writer = enabled_starter(real_name(unit), visited);
     out.digest = started_with(unit);
     out.at_boot = !out.writer.empty();
+    // systemd keeps this link for as long as the unit is active.
+    std::error_code none;
+    out.script = std::filesystem::is_symlink("/run/systemd/units/invocation:" + real_name(unit), none);
     return out;
 }
 

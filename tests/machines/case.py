@@ -33,9 +33,9 @@ class MachinesCase(unittest.TestCase):
     def runs_on(self, node, package="web"):
         self.until(node, f"hactl explain {package}", f"{package} runs on {node}")
 
-    def form_as_the_readme_says(self, count=2):
+    def form_as_the_readme_says(self, count=2, networks=1):
         """Two bare machines become a cluster that runs web. Returns the outputs of the README's commands."""
-        self.boot(count)
+        self.boot(count, networks)
         readme = Page("README.md", "Have it")
         self.machines.write("node1", "/root/web.conf", readme.block("package_name web"))
         disable = "systemctl disable --now nginx"

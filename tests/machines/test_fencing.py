@@ -1,5 +1,5 @@
 """Two nodes and their BMCs: no healthy machine loses its power."""
-from case import MachinesCase
+from case import INSTALL, MachinesCase
 
 SWAP = "EDITOR='sed -i -e s/0.11/0.12/ -e t -e s/0.12/0.11/' hactl edit --yes"
 
@@ -34,3 +34,15 @@ class Fencing(MachinesCase):
         self.assertIn("fences nobody", self.on("node2", "hactl status --json"))
         self.on("node2", SWAP)
         self.assertNotIn("fences nobody", self.on("node2", "hactl status --json"))
+
+    def test_the_standby_loses_its_way_to_the_bmcs(self):
+        self.form_as_the_readme_says(networks=2)
+        self.until("node2", "hactl status", "any one of 2 nodes")
+        self.on("node2", "ip link set eth0 down")
+        self.until("node2", "hactl status", "fencing FAILED")
+        self.on("node2", "ip link set eth0 up")
+        self.until("node2", "hactl status", "any one of 2 nodes")
+        # A node that is halted takes an upgrade too.
+        self.on("node2", "hactl node halt node2")
+        self.assertNotIn("former version", self.on("node2", INSTALL))
+        self.until("node1", "hactl status | grep ^node2", "halted")

@@ -48,6 +48,7 @@ class Forming(MachinesCase):
         self.leaves_nothing("node3", f"{join} --bmc 10.77.0.13", "a machine has used it", "hactl cluster invite")
         self.without_a_leader()
         self.assertIn("no fencing device", self.on("node3", "hactl cluster init other"))
+        self.assertIn("no fencing device", self.refused("node3", "hactl cluster invite"))
         self.assertIn("belongs to cluster other", self.refused("node3", join))
 
     def mistakes_of_init(self):

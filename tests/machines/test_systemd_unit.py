@@ -17,6 +17,8 @@ UNITS = {
     "gate": "[Service]\nType=oneshot\nRemainAfterExit=yes\n"
             "ExecStart=/bin/sh -c 'while test -e /run/closed; do sleep 0.1; done'\n",
     "behind": "[Unit]\nRequires=gate.service\nAfter=gate.service\n[Service]\nExecStart=/bin/sleep 1005\n",
+    "late": "[Unit]\nAfter=mainstay.service\n[Service]\nExecStart=/bin/sleep 1006\n",
+    "client": "[Unit]\nRequires=postgresql@15-main.service\n[Service]\nExecStart=/bin/sleep 1007\n",
     "side": "[Unit]\nPartOf=app1.2.service\n[Service]\nExecStart=/bin/sleep 1003\n",
 }
 
@@ -117,3 +119,43 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "rm /run/closed")
         self.until("node1", "hactl status --check", "OK")
         self.runs_on("node1", "db")
+
+    def test_a_stop_of_the_cluster_while_a_unit_waits_for_its_start(self):
+        self.form_with("behind")
+        self.on("node2", "touch /run/closed; systemd-run hactl package move db node2")
+        self.until("node2", "systemctl list-jobs", "behind")
+        self.on("node2", "systemctl stop mainstay")
+        self.runs_on("node1", "db")
+        self.on("node2", "rm /run/closed; systemctl start gate")
+        self.refused("node2", "systemctl is-active behind")
+
+    def test_a_forced_reboot_and_a_unit_that_is_ordered_after_the_cluster(self):
+        self.form_with("late")
+        self.assertNotIn("late", self.on("node1", "systemctl show -p After mainstay"))
+        self.on("node1", "systemctl reboot --force", check=False)
+        self.until("node2", "hactl history", "(boot 2.")
+        self.until("node2", "hactl explain db", "generation 2")
+        self.until("node2", "curl -sf -m 1 10.77.0.100", "nginx")
+
+    def test_a_restart_in_place_does_not_fail_the_package_that_needs_it(self):
+        self.form_with("postgresql@15-main", "resource_restart 1\n")
+        self.machines.write("node1", "/root/app.conf", DB.replace("db", "app").replace("postgresql@15-main", "client") +
+                            "dependency_name db\ndependency_condition db = UP\n")
+        self.on("node2", "systemctl start client")
+        self.assertIn("client.service runs already on node2", self.refused("node1", "hactl package add app.conf"))
+        self.on("node2", "systemctl stop client postgresql@15-main")
+        self.on("node1", "hactl package add app.conf; systemctl kill -s KILL postgresql@15-main")
+        self.until("node1", "cat /var/log/mainstay/app.log", "does not count")
+        self.until("node1", "pgrep -ax sleep", "1007")
+        self.runs_on("node1", "app")
+        self.assertNotIn("service_failed", self.on("node1", "hactl history"))
+
+    def test_a_timer_that_a_halt_has_stopped_comes_back_after_a_restart_of_the_cluster(self):
+        self.form_as_the_readme_says()
+        self.machines.write("node1", "/etc/systemd/system/backup.timer", "[Timer]\nOnCalendar=yearly\n")
+        self.machines.write("node1", "/etc/systemd/system/backup.service",
+                            "[Unit]\nRequisite=nginx.service\n[Service]\nExecStart=/bin/true\n")
+        self.on("node1", "systemctl start backup.timer; systemctl restart mainstay")
+        self.refused("node1", "systemctl is-active backup.timer")
+        self.until("node1", "hactl package move web node1", "runs on node1")
+        self.until("node1", "systemctl show -p ActiveState backup.timer", "=active")

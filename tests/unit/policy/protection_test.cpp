@@ -320,3 +320,28 @@ TEST_CASE("a standby that lacks a program of the package is no protection") {
     s.lab.state.alarms["web program_missing n2"].text = "nginx.service is masked";
     CHECK(s.told().starts_with("n1: "));
 }
+
+TEST_CASE("a package whose address some node has by itself is not protected") {
+    situation s(text(two_strips));
+    REQUIRE(s.lab
+                .say(cluster::cluster_event{
+                    n3, "web", cluster::stray_event, "alarm", {{"target", "n3"}, {"said", "10.77.0.100, on eth0"}}})
+                .accepted);
+    CHECK(s.told().starts_with("n1: "));
+    CHECK_THAT(policy::against_sending(s.lab.state, cluster::package_move{"web", "n2"}),
+               Catch::Contains("n3 has a part"));
+}
+
+TEST_CASE("a device in the only network can't break the tie when that network fails") {
+    auto two_nodes = [](const std::string& device) {
+        situation s(text(strip + "  stonith_param host " + device + "\n"));
+        s.lab.lose(n3);
+        s.gone(n3);
+        s.now.tie = cluster_config::tie::proof;
+        s.now.voters = {n1, n2};
+        s.now.heard_on["eth1"] = {n1};
+        return s.told();
+    };
+    CHECK_THAT(two_nodes("10.99.0.9"), Catch::Contains("eth0 ok"));
+    CHECK_THAT(two_nodes("10.77.0.9"), Catch::Contains("eth0: the only one that joins the nodes"));
+}

@@ -1,0 +1,33 @@
+// What the nodes have reported that would make the start of a package fail.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "cluster/state.hpp"
+
+namespace mainstay::cluster {
+
+// The alarm about an address or a disk that a machine has by itself ends so. The alarm about a server does not.
+inline constexpr std::string_view stray_blocks_start = "and the package can't start";
+
+// The words of the alarm, or empty. The node lacks a program, or any node has an address or a disk of the package by
+// itself. A start is still tried, because the report may be a minute old. But nobody should count on it.
+[[nodiscard]] inline std::string why_unfit(const state& current, const std::string& instance, node_id node) {
+    if (current.alarms.empty()) return {};
+    auto alarm_of = [&](const char* event, node_id id) {
+        auto found = current.alarms.find(package_of(instance) + ' ' + event + ' ' + current.node_name(id));
+        return found == current.alarms.end() ? std::string() : found->second.text;
+    };
+    for (const auto& [id, other] : current.nodes)
+        if (auto text = alarm_of(stray_event, id);
+            other.status == node_status::up && text.ends_with(stray_blocks_start))
+            return text;
+    return alarm_of(program_event, node);
+}
+
+[[nodiscard]] inline bool is_unfit(const state& current, const std::string& instance, node_id node) {
+    return !why_unfit(current, instance, node).empty();
+}
+
+}  // namespace mainstay::cluster
