@@ -22,24 +22,6 @@ namespace {
 
 using packet = std::array<unsigned char, 2048>;
 
-// IPMI 2.0, table 13-8. The questions before the login have the format of version 1.5.
-bool is_version_2(const packet& data) { return data[3] == 0x07 && data[4] == 0x06; }
-
-// The three answers of the login prove themselves by the password.
-bool may_pass(const packet& data, std::size_t size, const guid_check& is_welcome) {
-    constexpr unsigned signed_bit = 0x40;
-    constexpr std::size_t status_at = 17;  // table 13-12
-    constexpr std::size_t guid_at = 40;
-    constexpr std::size_t guid_bytes = 16;
-    unsigned type = data[5];
-    // ipmitool would fill a short answer up with the bytes of the one before it.
-    if (!is_version_2(data) || size <= status_at) return false;
-    if (type == 0x13 && data[status_at] == 0 && size < guid_at + guid_bytes) return false;
-    if (type == 0x13 && data[status_at] == 0) return is_welcome({&data[guid_at], &data[guid_at + guid_bytes]});
-    bool is_command = (type & 0x3fU) == 0;
-    return is_command ? (type & signed_bit) != 0 : type == 0x11 || type == 0x13 || type == 0x15;
-}
-
 kit::unique_fd udp_socket(int family) {
     return kit::unique_fd(::socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 }
@@ -55,7 +37,7 @@ void enter_own_network() {
 }
 
 void carry(int client, int bmc, int stop, const guid_check& is_welcome) {
-    bool logs_in = false;
+    dialogue talk(is_welcome);
     std::array<pollfd, 3> wanted{{{client, POLLIN, 0}, {bmc, POLLIN, 0}, {stop, POLLIN, 0}}};
     while (::poll(wanted.data(), wanted.size(), -1) < 0 || wanted[2].revents == 0) {
         packet data{};
@@ -63,14 +45,13 @@ void carry(int client, int bmc, int stop, const guid_check& is_welcome) {
         socklen_t length = sizeof from;
         if (auto size = ::recvfrom(client, data.data(), data.size(), 0, &from, &length); size > 0) {
             (void)::connect(client, &from, length);
-            logs_in = logs_in || is_version_2(data);
-            (void)::send(bmc, data.data(), static_cast<std::size_t>(size), 0);
+            const datagram request(data.data(), static_cast<std::size_t>(size));
+            if (talk.may_send(request)) (void)::send(bmc, request.data(), request.size(), 0);
         }
-        data = {};
-        if (auto size = ::recv(bmc, data.data(), data.size(), 0);
-            size > 0 &&
-            ((!logs_in && !is_version_2(data)) || may_pass(data, static_cast<std::size_t>(size), is_welcome)))
-            (void)::send(client, data.data(), static_cast<std::size_t>(size), 0);
+        if (auto size = ::recv(bmc, data.data(), data.size(), 0); size > 0) {
+            const datagram answer(data.data(), static_cast<std::size_t>(size));
+            if (talk.may_receive(answer)) (void)::send(client, answer.data(), answer.size(), 0);
+        }
     }
 }
 

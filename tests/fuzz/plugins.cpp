@@ -11,6 +11,7 @@
 #include "runtime/plugin/describe.hpp"
 #include "runtime/plugin/host_client.hpp"
 #include "runtime/plugin/trial.hpp"
+#include "stonith-ipmi/dialogue.hpp"
 
 namespace {
 
@@ -89,12 +90,25 @@ void tool_output(std::string_view text) {
     must(kit::printable(text).find('\x1b') == std::string::npos);
 }
 
+// Requests and answers in turn. Whatever they are, no command goes to a BMC whose GUID is not welcome.
+void bmc_dialogue(std::string_view text) {
+    bool welcomed = false;
+    ipmi::dialogue talk([&welcomed](const std::string& guid) { return welcomed = guid.front() == 'w'; });
+    bool answers = true;
+    for (const auto& message : fuzz::messages_of(text)) {
+        answers = !answers;
+        bool passes = answers ? talk.may_receive(octets(message)) : talk.may_send(octets(message));
+        bool is_command = message.size() > 16 && message[3] == 7 && message[4] == 6 && (message[5] & 0x3f) == 0;
+        must(!passes || !is_command || welcomed);
+    }
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     // New readers go to the end: the corpus holds their numbers.
     constexpr std::array readers{serial_frames,    host_stream, host_reports, ups_answer,
-                                 neighbour_packet, mount_table, tool_output};
+                                 neighbour_packet, mount_table, tool_output,  bmc_dialogue};
     if (size > 0 && data[0] < readers.size()) readers.at(data[0])(fuzz::text_of(data + 1, size - 1));
     return 0;
 }

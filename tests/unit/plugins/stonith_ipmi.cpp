@@ -187,6 +187,42 @@ while True:
     CHECK(host.call(verb::status, "b").outcome == outcome::unknown);
 }
 
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: forged answers neither hide a GUID nor crash ipmitool") {
+    // `hide` leaves the first question open, marks the BMC's login answer as an error so that its GUID is not looked
+    // at, and takes the error back with an answer to that question. `long` claims a length of 64 KiB.
+    const std::string trick = GENERATE("hide", "long");
+    test::child forger({"/usr/bin/python3", "-c", R"(
+import socket, struct, sys
+near, far = socket.socket(type=socket.SOCK_DGRAM), socket.socket(type=socket.SOCK_DGRAM)
+near.bind(("127.0.0.1", 624))
+far.connect(("127.0.0.1", 623))
+def forged(number, command, code, length=8):
+    return struct.pack("<6B8xH8B8x", 6, 0, 255, 7, 6, 0x40, length, 0, 0, 0, 0x20, number, command, code, 0)
+pong = bytes([6, 0x80, 255, 6, 0, 0, 0x11, 0xbe, 0x40, 0, 0, 16]) + bytes(8) + b"\x81" + bytes(7)
+number = 0
+while True:
+    data, asker = near.recvfrom(2048)
+    if data[4] == 0 and data[19] == 0x38 and data[21] != 4:
+        number = data[18]
+        answers = [pong if sys.argv[1] == "hide" else forged(number, 0x38, 0, 0xffff)]
+    else:
+        far.send(data)
+        answers = [data := far.recv(2048)]
+        if data[4:6] == b"\x06\x13":
+            answers = [forged(0xfc, 0x77, 0xcf), data[:17] + b"\1" + data[18:], forged(number, 0x38, 0)]
+    for answer in answers:
+        near.sendto(answer, asker)
+)",
+                        trick},
+                       [this] { net.enter(); });
+    REQUIRE(test::eventually([this] { return !net.shell("ss -Hlun sport = 624").empty(); }));
+    auto reply =
+        test::host_process(config({{"port", "624"}, {"cipher", "3"}, {"timeout", "2s"}}), &net).call(verb::off, "b");
+    CHECK(reply.outcome != outcome::off);
+    CHECK_THAT(reply.text, !Contains("signal"));
+    CHECK(test::read_file(dir / "state") == "on\n");
+}
+
 TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: it works when a user holds all the usual ports") {
     net.shell("echo 40000 40000 >/proc/sys/net/ipv4/ip_local_port_range");
     test::child holder(

@@ -1,0 +1,35 @@
+// Which datagrams may pass between ipmitool and a BMC. ipmitool believes lengths, takes answers that it has not asked
+// for, and checks a signature only if the answer says that it has one. So each step of the login gets one answer, of
+// the right kind and length, and no command goes out before the BMC has named a welcome GUID.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+
+namespace mainstay::ipmi {
+
+using datagram = std::span<const unsigned char>;
+// Gets the GUID that the BMC names in the login, where the password signs it. False breaks the login off.
+using guid_check = std::function<bool(const std::string& guid)>;
+
+class dialogue {
+public:
+    explicit dialogue(guid_check is_welcome) : is_welcome_(std::move(is_welcome)) {}
+
+    [[nodiscard]] bool may_send(datagram request);
+    [[nodiscard]] bool may_receive(datagram answer);
+
+private:
+    enum class stage { greeting, login, session, refused };
+    [[nodiscard]] bool login_answered(unsigned type, datagram payload);
+
+    guid_check is_welcome_;
+    stage stage_ = stage::greeting;
+    std::optional<unsigned> awaited_;  // the type of the one answer that the login waits for
+    bool welcome_ = false;
+};
+
+}  // namespace mainstay::ipmi
