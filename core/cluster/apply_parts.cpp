@@ -58,12 +58,20 @@ bool is_critical(const std::string& subject, const alarm& item) {
            subject.find(link_alarm("", "")) == std::string::npos;
 }
 
-std::string failed_to_add(const state& current, const std::string& instance) {
+std::vector<std::string> parts_warned_of(const state& current, const std::string& instance, std::string event) {
+    std::replace(event.begin(), event.end(), '_', ' ');
+    auto words = ": " + event + ": ";
     auto begin = part_alarm(instance);
+    std::vector<std::string> parts;
     for (auto item = current.alarms.lower_bound(begin); item != current.alarms.end() && item->first.starts_with(begin);
          ++item)
-        for (const char* event : {": storage not added: ", ": script not started: "})
-            if (item->second.text.find(event) != std::string::npos) return item->first.substr(begin.size());
+        if (item->second.text.find(words) != std::string::npos) parts.push_back(item->first.substr(begin.size()));
+    return parts;
+}
+
+std::string failed_to_add(const state& current, const std::string& instance) {
+    for (const char* event : {"storage_not_added", "script_not_started"})
+        if (auto parts = parts_warned_of(current, instance, event); !parts.empty()) return parts.front();
     return {};
 }
 

@@ -1,7 +1,8 @@
-// The warnings that stand for services that are not ready, or whose checks are in doubt.
+// The warnings that stand for parts in doubt, and for services that are not ready.
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "cluster/state.hpp"
 
@@ -13,6 +14,10 @@ namespace mainstay::cluster {
 // The text of the warning, or empty. Without `service`: the first one of any service of the package.
 [[nodiscard]] std::string service_warning(const state& current, const std::string& instance,
                                           const std::string& service = {});
+
+// The parts of the package for which this event stands as a warning.
+[[nodiscard]] std::vector<std::string> parts_warned_of(const state& current, const std::string& instance,
+                                                       std::string event);
 
 // The service of this warning has started, and has not answered since.
 [[nodiscard]] inline bool says_not_ready(const std::string& warning) {

@@ -99,6 +99,9 @@ void runner::resume_asking(const cluster::state& known) {
     if (!behind_ || halt_asked_) return;
     for (std::size_t i = 0; i < services_.size(); ++i)
         services_[i].watch.resume(terms_of(i), cluster::service_warning(known, config_.name, config_.services[i].name));
+    // The next look that finds the part well takes the former daemon's warning back.
+    for (const char* event : {"resource_in_doubt", "resource_down"})
+        for (const auto& part : cluster::parts_warned_of(known, config_.name, event)) seen_[part].doubt = event;
 }
 
 }  // namespace mainstay::node

@@ -119,6 +119,7 @@ public:
             there = find_address();
         }
         if (!there || there->foreign) return {sdk::outcome::not_running, {}};
+        started_ = true;  // by the process before this one, if the daemon was replaced
         for (const auto& link : kernel_.links()) {
             if (link.index != there->link_index) continue;
             if (!link.up) return failed("its interface " + link.name + " is down");

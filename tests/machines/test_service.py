@@ -59,6 +59,15 @@ class Service(MachinesCase):
         self.on("node1", "ip address del 10.77.0.100/24 dev eth0")
         self.runs_on("node2")
 
+    def test_an_address_that_is_put_back_by_hand_after_a_reload(self):
+        self.form_as_the_readme_says()
+        self.on("node1", "systemctl reload mainstay")
+        self.on("node1", "hactl package disable web; hactl package maintenance on web")
+        self.on("node1", "hactl package maintenance off web; hactl package maintenance on web")
+        self.on("node1", "ip address del 10.77.0.100/24 dev eth0; ip address add 10.77.0.100/24 dev eth0")
+        self.on("node1", "hactl package maintenance off web; hactl package halt web")
+        self.assertNotIn("10.77.0.100", self.on("node1", "ip address"))
+
     def test_a_server_in_a_login_session_lives_until_its_halt(self):
         self.form_as_the_readme_says()
         for node in self.machines.names:

@@ -65,6 +65,18 @@ TEST_CASE("gone once is nothing") {
     CHECK(lab.told().empty());
 }
 
+TEST_CASE("a new daemon takes back the doubt of the former one") {
+    status_lab lab;
+    cluster::state known;
+    known.alarms["part " + lab.item.config().name + "/disk"].text = "package web on n1: resource in doubt: disk: slow";
+    lab.item.adopt({}, runner_phase::running, lab.out, true);
+    lab.item.resume_asking(known);
+    lab.item.tick(lab.now, lab.out);
+    lab.look();
+    lab.answer("status disk", call_outcome::ok);
+    CHECK(lab.told() == "resource_seen_again: disk");
+}
+
 TEST_CASE("who can't tell fails nothing, and is told of once") {
     status_lab lab;
     lab.up();
