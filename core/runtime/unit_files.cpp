@@ -45,16 +45,26 @@ std::vector<std::filesystem::path> entries_in(const std::string& directory) {
     return out;
 }
 
-void read_wanted(const std::filesystem::path& file, std::vector<std::string>& out) {
+// The units that a file names behind one of these keys.
+void read_units(const std::filesystem::path& file, const std::set<std::string>& keys, std::vector<std::string>& out) {
     std::error_code none;
     if (!std::filesystem::is_regular_file(file, none)) return;
     std::ifstream in(file);
     for (std::string line, word; std::getline(in, line);) {
         std::replace(line.begin(), line.end(), '=', ' ');
         std::istringstream words(line);
-        if (words >> word && (word == "Wants" || word == "Requires" || word == "BindsTo" || word == "Upholds"))
+        if (words >> word && keys.contains(word))
             while (words >> word) out.push_back(word);
     }
+}
+
+// From the unit's file and its drop-ins.
+std::vector<std::string> named_by(const std::string& unit, const std::set<std::string>& keys) {
+    std::vector<std::string> out;
+    read_units(file_of_unit(unit), keys, out);
+    for (const auto& file : entries_in(unit + ".d"))
+        if (file.extension() == ".conf") read_units(file, keys, out);
+    return out;
 }
 
 // The real name of the unit, then those of the units that systemd starts with it; with a blank after each.
@@ -67,11 +77,10 @@ std::string started_with(const std::string& unit) {
         auto name = real_name(units[i]);
         if (!seen.insert(name).second || name == "sysinit.target") continue;
         text += name + ' ';
-        read_wanted(file_of_unit(name), units);
+        for (auto& other : named_by(name, {"Wants", "Requires", "BindsTo", "Upholds"}))
+            units.push_back(std::move(other));
         if (name.ends_with(".socket") || name.ends_with(".timer") || name.ends_with(".path"))
             units.push_back(std::filesystem::path(name).replace_extension(".service"));
-        for (const auto& file : entries_in(name + ".d"))
-            if (file.extension() == ".conf") read_wanted(file, units);
         for (const char* list : {".wants", ".requires"})
             for (const auto& link : entries_in(name + list)) units.push_back(link.filename());
     }
@@ -103,14 +112,21 @@ program_seen look_at_unit(const std::string& unit) {
     if (unit.find('/') != std::string::npos) return out;
     auto file = file_of_unit(unit);
     if (file.empty() || file == "/dev/null") return out;
-    std::set<std::string> visited;
     out.what = program_seen::kind::good;
-    out.writer = enabled_starter(real_name(unit), visited);
     out.digest = started_with(unit);
+    // Its parts count as the unit does: Debian's postgresql.service is nothing but its parts.
+    const auto own = real_name(unit);
+    std::istringstream names(out.digest);
+    for (std::string name; names >> name;) {
+        auto wholes = named_by(name, {"PartOf", "BindsTo"});
+        if (name != own && std::count(wholes.begin(), wholes.end(), own) == 0) continue;
+        std::set<std::string> visited;
+        if (out.writer.empty()) out.writer = enabled_starter(name, visited);
+        // systemd keeps this link for as long as the unit is active.
+        std::error_code none;
+        out.script = out.script || std::filesystem::is_symlink("/run/systemd/units/invocation:" + name, none);
+    }
     out.at_boot = !out.writer.empty();
-    // systemd keeps this link for as long as the unit is active.
-    std::error_code none;
-    out.script = std::filesystem::is_symlink("/run/systemd/units/invocation:" + real_name(unit), none);
     return out;
 }
 

@@ -79,7 +79,7 @@ public:
                 continue;
             if (now.active == "active" && unit != unit_) {
                 host_.log(sdk::severity::info, unit + " is stopped together with " + unit_);
-                remember_dependent(unit);
+                start_later(unit, unit_);
             }
             auto end = systemd.stop(unit, limit("stop_timeout"));
             if (end != "done") return {sdk::outcome::failed, unit + " did not stop: " + why(end)};
@@ -102,26 +102,45 @@ public:
             return {sdk::outcome::unknown, unit_ + " is " + now.active};
         if (!systemd.is_down_for_good(unit_))
             return {sdk::outcome::unknown, unit_ + " waits for its start: systemctl list-jobs"};
+        if (auto rest = runs_without_unit(systemd, now); !rest.empty()) return {sdk::outcome::ok, rest};
         return {sdk::outcome::not_running,
                 unit_ + " is " + now.active + (now.active == "failed" ? " (" + now.result + ")" : "")};
     }
 
 private:
-    // In a file, because this process ends with the daemon. The next boot starts what is enabled.
-    [[nodiscard]] std::string dependents_file() const { return "/run/systemd/system/" + unit_ + ".d/mainstay-stopped"; }
-    void remember_dependent(const std::string& unit) const {
-        std::error_code ignored;
-        std::filesystem::create_directories(std::filesystem::path(dependents_file()).parent_path(), ignored);
-        std::ofstream(dependents_file(), std::ios::app) << unit << '\n';
+    // The unit is down. Its server may run all the same: as a part, or because somebody has started it by hand.
+    [[nodiscard]] std::string runs_without_unit(unit_manager& systemd,
+                                                const mainstay::systemd_unit::unit_state& now) const {
+        bool only_a_name = now.type == "oneshot" || unit_.ends_with(".target");
+        for (const auto& name : only_a_name ? parts_of(systemd, unit_) : std::vector{unit_}) {
+            auto part = only_a_name ? systemd.look_at(name) : now;
+            if (part.active == "active") return "its part " + name + " is active";
+            if (auto pid = server_outside(part))
+                return "the server of " + name + " runs outside of systemd, as process " + std::to_string(pid);
+        }
+        return {};
     }
 
-    // As after `systemctl restart`. A unit of another package is left to that one. The start does not wait for them.
+    // In a file, because this process ends with the daemon. The next boot starts what is enabled.
+    static std::string dependents_file(const std::string& unit) {
+        return "/run/systemd/system/" + unit + ".d/mainstay-stopped";
+    }
+    static void start_later(const std::string& dependent, const std::string& with) {
+        std::error_code ignored;
+        std::filesystem::create_directories(std::filesystem::path(dependents_file(with)).parent_path(), ignored);
+        std::ofstream(dependents_file(with), std::ios::app) << dependent << '\n';
+    }
+
+    // As after `systemctl restart`. Nothing is started that would start the unit of another package: that one may run
+    // elsewhere. The start does not wait for them.
     void start_dependents(unit_manager& systemd) {
-        std::ifstream stopped(dependents_file());
-        (void)std::remove(dependents_file().c_str());
+        std::ifstream stopped(dependents_file(unit_));
+        (void)std::remove(dependents_file(unit_).c_str());
         for (std::string unit; stopped >> unit;) {
             try {
-                if (!unit_manager::is_of_cluster(unit)) (void)systemd.start(unit, 0ms);
+                auto idle = idle_unit_behind(systemd, unit);
+                if (idle.empty()) (void)systemd.start(unit, 0ms);
+                if (!idle.empty() && idle != unit) start_later(unit, idle);
             } catch (const std::runtime_error& error) {
                 host_.log(sdk::severity::warning, error.what());
             }
@@ -138,7 +157,7 @@ private:
                (often && (now.active == "active" || now.active == "activating"));
     }
 
-    // A single part that is inactive may have done its work.
+    // A part of Type=oneshot that is inactive has done its work.
     [[nodiscard]] std::string dead_part(unit_manager& systemd) const {
         auto parts = parts_of(systemd, unit_);
         bool any = parts.empty();
@@ -146,7 +165,10 @@ private:
             auto now = systemd.look_at(part);
             if (now.active == "failed" || now.detail.starts_with("auto-restart"))
                 return "its part " + part + " has failed";
-            any = any || !systemd.is_down_for_good(part);
+            bool down = systemd.is_down_for_good(part);
+            bool serves = !now.type.empty() && now.type != "oneshot" && systemd.related(part, {"TriggeredBy"}).empty();
+            if (down && serves && now.was_tried) return "its part " + part + " has ended";
+            any = any || !down;
         }
         return any ? "" : "its part " + parts.front() + " is inactive";
     }

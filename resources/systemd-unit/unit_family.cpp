@@ -1,9 +1,21 @@
 #include "unit_family.hpp"
 
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
+#include <charconv>
 #include <csignal>
+#include <ctime>
+#include <fstream>
+#include <optional>
 #include <set>
+#include <sstream>
 #include <thread>
+
+#include "common/unique_fd.hpp"
 
 namespace mainstay::systemd_unit {
 
@@ -20,13 +32,79 @@ void collect(unit_manager& systemd, const std::string& unit, std::set<std::strin
     out.push_back(unit);
 }
 
+// Takes `unit` out of `left`, behind all of them that are ordered after it.
+void put_in_order(unit_manager& systemd, const std::string& unit, std::set<std::string>& left,
+                  std::vector<std::string>& out) {
+    if (left.erase(unit) == 0) return;
+    for (const auto& later : systemd.related(unit, {"Before"})) put_in_order(systemd, later, left, out);
+    out.push_back(unit);
+}
+
+// In seconds since 1970; nothing for a process that is gone.
+std::optional<std::time_t> start_of(pid_t pid) {
+    std::string line;
+    std::getline(std::ifstream("/proc/" + std::to_string(pid) + "/stat"), line);
+    // Its name may hold anything. The state is field 3, the start field 22.
+    std::istringstream fields(line.substr(line.rfind(')') + 1));
+    std::string word;
+    if (!(fields >> word) || word == "Z") return std::nullopt;
+    for (int field = 4; field < 22; ++field) fields >> word;
+    long ticks = 0;
+    timespec up{};
+    if (!(fields >> ticks) || ::clock_gettime(CLOCK_BOOTTIME, &up) != 0) return std::nullopt;
+    return std::time(nullptr) - up.tv_sec + ticks / ::sysconf(_SC_CLK_TCK);
+}
+
 }  // namespace
 
 std::vector<std::string> units_to_stop(unit_manager& systemd, const std::string& unit) {
     std::set<std::string> seen{"mainstay.service"};
+    std::vector<std::string> all;
+    collect(systemd, unit, seen, all);
     std::vector<std::string> out;
-    collect(systemd, unit, seen, out);
+    std::set<std::string> left;
+    for (const auto& name : all) {
+        bool triggers = name.ends_with(".socket") || name.ends_with(".timer") || name.ends_with(".path");
+        triggers ? out.push_back(name) : void(left.insert(name));
+    }
+    for (const auto& name : all) put_in_order(systemd, name, left, out);
     return out;
+}
+
+std::string idle_unit_behind(unit_manager& systemd, const std::string& unit) {
+    std::set<std::string> seen{unit, "sysinit.target", "basic.target"};
+    for (std::vector<std::string> left{unit}; !left.empty();) {
+        auto name = std::move(left.back());
+        left.pop_back();
+        if (unit_manager::is_of_cluster(name) && systemd.is_down_for_good(name)) {
+            // A part belongs where its whole is active.
+            auto wholes = systemd.related(name, {"PartOf", "BindsTo"});
+            auto has_it = [&](const std::string& whole) {
+                auto parts = parts_of(systemd, whole);
+                return !systemd.is_down_for_good(whole) && std::count(parts.begin(), parts.end(), name) > 0;
+            };
+            if (std::none_of(wholes.begin(), wholes.end(), has_it)) return name;
+        }
+        for (auto& other : systemd.related(name, {"Wants", "Requires", "BindsTo"}))
+            if (seen.insert(other).second) left.push_back(std::move(other));
+    }
+    return {};
+}
+
+pid_t server_outside(const unit_state& now) {
+    constexpr std::time_t rounding_s = 2;
+    // The file may be the server's own, so it may be a link or a pipe.
+    const kit::unique_fd file(::open(now.pid_file.c_str(), O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC));
+    struct stat info {};
+    std::array<char, 16> text{};
+    if (!file || ::fstat(file.get(), &info) != 0 || !S_ISREG(info.st_mode) ||
+        ::read(file.get(), text.data(), text.size()) <= 0)
+        return 0;
+    pid_t pid = 0;
+    std::from_chars(text.data(), text.data() + text.size(), pid);
+    // A process that is younger than the file has only got the same number.
+    auto start = pid > 1 ? start_of(pid) : std::nullopt;
+    return start && *start <= info.st_mtime + rounding_s ? pid : 0;
 }
 
 std::vector<std::string> parts_of(unit_manager& systemd, const std::string& unit) {

@@ -8,12 +8,18 @@
 
 namespace mainstay::systemd_unit {
 
-// The unit itself is the last. Before it come those that `systemctl stop` would end with it, and the sockets and timers
-// that would start one of them again.
+// The unit and those that `systemctl stop` would end with it, in the order in which systemd would stop them. First come
+// the sockets and timers that would start one of them again.
 [[nodiscard]] std::vector<std::string> units_to_stop(unit_manager& systemd, const std::string& unit);
 
 // The units that start and stop with it. Debian's postgresql.service has nothing else.
 [[nodiscard]] std::vector<std::string> parts_of(unit_manager& systemd, const std::string& unit);
+
+// A unit of a package that is not active here, and that a start of `unit` would start too; or empty.
+[[nodiscard]] std::string idle_unit_behind(unit_manager& systemd, const std::string& unit);
+
+// The process in the PIDFile= of a unit that is down: somebody has started the server without systemd. 0 = none.
+[[nodiscard]] pid_t server_outside(const unit_state& now);
 
 // KillMode=process leaves children alive. False if they survive SIGKILL.
 [[nodiscard]] bool end_leftovers(unit_manager& systemd, const std::string& unit);

@@ -203,12 +203,18 @@ unit_state unit_manager::look_at(const std::string& unit) {
         unsigned restarts = 0;
         (void)sd_bus_get_property_trivial(bus_.get(), service, path.c_str(), "org.freedesktop.systemd1.Service",
                                           "NRestarts", nullptr, 'u', &restarts);
+        int was_tried = 0;
+        (void)sd_bus_get_property_trivial(bus_.get(), service, path.c_str(), any, "ConditionResult", nullptr, 'b',
+                                          &was_tried);
         return {property(path, any, "LoadState"),
                 property(path, any, "ActiveState"),
                 property(path, "org.freedesktop.systemd1.Service", "Result"),
                 property(path, any, "UnitFileState"),
                 property(path, any, "SubState"),
-                restarts};
+                restarts,
+                property(path, "org.freedesktop.systemd1.Service", "Type"),
+                property(path, "org.freedesktop.systemd1.Service", "PIDFile"),
+                was_tried != 0};
     });
 }
 

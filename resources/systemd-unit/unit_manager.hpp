@@ -17,6 +17,9 @@ struct unit_state {
     std::string file;       // enabled, disabled, static
     std::string detail;     // running, exited, auto-restart
     unsigned restarts = 0;  // by its own Restart=
+    std::string type;       // of a service: simple, oneshot, ...
+    std::string pid_file;
+    bool was_tried = false;  // systemd has tried to start it, and its conditions were met
 };
 
 // Errors are exceptions with a sentence; the plugin boundary makes an answer of them.

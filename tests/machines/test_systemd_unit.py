@@ -103,6 +103,39 @@ class SystemdUnit(MachinesCase):
         self.refused("node1", QUERY)
         self.on("node2", "systemctl kill -s KILL postgresql@15-main")
         self.until("node1", QUERY, "42")
+        self.on("node2", "systemctl enable postgresql@15-main")
+        self.assertIn("disable postgresql@15-main", " ".join(self.on("node1", "hactl cluster check").split()))
+        # A server that somebody starts without systemd is a second one all the same.
+        self.on("node2", "pg_ctlcluster --skip-systemctl-redirect 15 main start >/dev/null 2>&1")
+        self.until("node1", "hactl status", "node2 has a part of package db by itself")
+
+    def test_the_parts_of_a_target(self):
+        self.form_as_the_readme_says()
+        part = "[Unit]\nPartOf=stack.target\n{}\n[Service]\nExecStart=/bin/sleep 2000\n" \
+               "ExecStopPost=/bin/sh -c 'echo %N >>/run/stopped'\n"
+        units = {"stack.target": "[Unit]\nWants=sa.service sb.service sc.service sd.service\n",
+                 "sa.service": part.format(""), "sb.service": part.format("After=sa.service"),
+                 "sc.service": part.format("After=sb.service"),
+                 "sd.service": part.format("After=sc.service\nRequires=base.service"),
+                 "base.service": "[Service]\nExecStart=/bin/sleep 2001\n",
+                 "both.service": "[Unit]\nRequires=base.service nginx.service\n[Service]\nExecStart=/bin/sleep 2002\n"}
+        for node in self.machines.names:
+            for name, text in units.items():
+                self.machines.write(node, f"/etc/systemd/system/{name}", text)
+        self.machines.write("node1", "/root/db.conf", DB.replace("postgresql@15-main", "base") +
+                            "resource_name stack\nresource_plugin systemd-unit\nresource_param unit stack.target\n"
+                            "resource_restart 1\nresource_check_interval 1\n")
+        self.on("node1", "hactl package add db.conf; systemctl kill -s KILL base")
+        self.until("node1", "cat /run/stopped; systemctl is-active sd", "sd\nactive")
+        self.on("node1", "rm /run/stopped; systemctl start both; hactl package move db node2")
+        self.assertEqual(self.on("node1", "cat /run/stopped").split(), ["sd", "sc", "sb", "sa"])
+        # `both` was stopped with db. Its start would start nginx, which runs on node2 by then.
+        self.on("node1", "hactl package move web node2; hactl package move db node1")
+        self.refused("node1", "systemctl is-active nginx")
+        self.on("node1", "hactl package move web node1")
+        self.until("node1", "pgrep -ax sleep", "2002")
+        self.on("node1", "systemctl kill sb")
+        self.until("node1", "hactl history", "sb.service has ended")
 
     def test_a_restart_in_place_brings_back_what_needs_the_unit(self):
         self.form_with("postgresql@15-main", "resource_restart 1\n")
