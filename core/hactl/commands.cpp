@@ -244,7 +244,7 @@ constexpr std::array table_of_commands{
     command{"node attach", "NODE", "manage the packages of a detached node again", 1, 1, "wait plan plan-id",
             on_node<node_attach>, "node1"},
     command{"node fence", "NODE", "switch the node's power off, even if it still answers", 1, 1,
-            "wait plan plan-id force", node_fence, "node1"},
+            "wait plan plan-id force yes", node_fence, "node1"},
     command{"node reset", "", "this node forgets what it stored and comes back as a new one; offline", 0, 0,
             "node state-dir yes", node_reset, "--yes"},
     command{"stonith add", "NAME PLUGIN [NODE:]PARAM=VALUE...",

@@ -9,6 +9,7 @@
 #include "hactl/fields.hpp"
 #include "hactl/one_change.hpp"
 #include "hactl/render.hpp"
+#include "hactl/setting_up.hpp"
 
 namespace mainstay::hactl {
 
@@ -80,6 +81,16 @@ bool promised(const context& c, const json& facts, const std::vector<std::string
     return true;
 }
 
+// A person at a terminal is asked. A script is not.
+bool may_cut_packages(const context& c, const std::string& node, const json& plan) {
+    std::string names;
+    for (const auto& item : member(plan, "packages"))
+        if (text_of(item, "before") == node) names += (names.empty() ? "" : ", ") + text_of(item, "name");
+    if (names.empty() || !may_ask(c)) return true;
+    c.to.err(node + " runs " + names + ", which would lose the power without a halt. For a test, move them first.\n");
+    return c.around.ask("Switch " + node + " off? [y/N] ", false).starts_with('y');
+}
+
 }  // namespace
 
 exit_code proof(context& c) {
@@ -114,6 +125,7 @@ exit_code node_fence(context& c) {
     if (auto stopped = text_of(plan, "stopped"); !stopped.empty())
         return refuse(c, "the cluster would stop without " + node + " (" + stopped +
                              "). Bring the other nodes back first. To switch it off all the same: --force");
+    if (!may_cut_packages(c, node, plan)) return refuse(c, "nothing was changed");
     auto fenced = perform(c, "node.fence", {{"node", node}});
     // The leader calls a proof broken when it still hears the node after twice the member_timeout.
     auto known = fenced ? begin_change(c) : tl::make_unexpected(fenced.error());

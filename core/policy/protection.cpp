@@ -90,6 +90,7 @@ private:
     }
 
     void links() {
+        if (state_.config.cluster.nodes.size() < 2) return;
         auto all = effective_links(state_.config.cluster);
         for (const auto& link : all) {
             if (is_down(link)) continue;

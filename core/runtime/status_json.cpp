@@ -274,15 +274,22 @@ private:
         });
     }
 
+    // The device may have switched another machine. Only the new boot of this one shows that it was hit.
+    [[nodiscard]] bool has_hit(node_id id) const {
+        auto fence = state_.fences.find(id);
+        auto node = state_.nodes.find(id);
+        if (fence == state_.fences.end() || !fence->second.done || node == state_.nodes.end()) return false;
+        // A device that has been changed since is not named any more.
+        const auto& result = fence->second.result;
+        return !result.device.empty() && result.outcome == cluster::fence_outcome::off_confirmed &&
+               node->second.boot.machine > fence->second.request.boot.machine;
+    }
+
     // A test of one node says nothing about the address or the outlet of another.
     [[nodiscard]] std::vector<std::string> never_switched() const {
         std::vector<std::string> names;
-        for (const auto& [id, item] : state_.nodes) {
-            auto fence = state_.fences.find(id);
-            bool seen = fence != state_.fences.end() && fence->second.done && !fence->second.result.device.empty() &&
-                        fence->second.result.outcome == cluster::fence_outcome::off_confirmed;
-            if (!seen) names.push_back(item.name);
-        }
+        for (const auto& [id, item] : state_.nodes)
+            if (!has_hit(id)) names.push_back(item.name);
         return names;
     }
 
@@ -292,10 +299,7 @@ private:
         bool failed = false;
         for (const auto& [target, fence] : state_.fences) {
             if (!fence.done) continue;
-            // A device that has been changed since is not named any more.
-            bool named = !fence.result.device.empty();
-            if (named && fence.result.outcome == cluster::fence_outcome::off_confirmed)
-                verified.us = std::max(verified.us, fence.confirmed.us);
+            if (has_hit(target)) verified.us = std::max(verified.us, fence.confirmed.us);
             bool bad = fence.result.outcome == cluster::fence_outcome::failed ||
                        fence.result.outcome == cluster::fence_outcome::unknown;
             failed = failed || (bad && !seen_since(fence.confirmed));

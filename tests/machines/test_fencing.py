@@ -25,6 +25,7 @@ class Fencing(MachinesCase):
         self.on("node1", "hactl node fence node2", check=False)
         self.until("node2", "hactl status | tr -s ' \\n' ' '", "node1 went down while")
         self.assertFalse(self.machines.has_power("node1"))
+        self.assertNotIn('"verified"', self.on("node2", "hactl status --json", check=False))
         self.machines.boot("node1")
         self.until("node2", "hactl status | tr -s ' \\n' ' '", "fences nobody by itself")
         self.refused("node2", "hactl status --check")
@@ -46,3 +47,13 @@ class Fencing(MachinesCase):
         self.on("node2", "hactl node halt node2")
         self.assertNotIn("former version", self.on("node2", INSTALL))
         self.until("node1", "hactl status | grep ^node2", "halted")
+
+    def test_a_busy_node_is_fenced_after_a_question_and_counts_as_tested_when_it_has_booted(self):
+        self.form_as_the_readme_says()
+        answer_no = "echo n | script -qec 'hactl node fence node1' /dev/null"
+        self.assertIn("node1 runs web", self.refused("node2", answer_no))
+        self.on("node1", "EDITOR='sed -i \"/^cluster_name/a fence_action off\"' hactl edit --yes")
+        self.on("node1", "hactl node fence node2")
+        self.assertNotIn("verified", self.on("node1", "hactl status"))
+        self.machines.boot("node2")
+        self.until("node1", "hactl status", "verified for 1 of 2")
