@@ -222,8 +222,9 @@ void judge_unit(const named_program& item, const program_looks& looks, problems&
     auto unit = item.path.substr(unit_prefix.size());
     // Only a warning: a script of the package may bring the unit.
     if (!missing.empty())
-        checking::add_warning(found, item.where, item.keyword,
-                              unit + " is missing or masked on " + listed(missing) + "; install or unmask it there");
+        checking::add_warning(
+            found, item.where, item.keyword,
+            unit + " is missing or masked on " + listed(missing) + ", or its program is; install or unmask it there");
     if (!active.empty())
         checking::add_error(found, item.where, item.keyword,
                             unit + " runs already on " + listed(active) +

@@ -97,7 +97,8 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
         if (!here || !runs) continue;
         if (item.path.starts_with(unit_prefix)) {
             if (!has_scripts(config, item.package) && look_at_program(item.path).what != program_seen::kind::good)
-                found[item.package] = item.path.substr(unit_prefix.size()) + " is missing or masked on " + node;
+                found[item.package] =
+                    item.path.substr(unit_prefix.size()) + " is missing or masked on " + node + ", or its program is";
             continue;
         }
         item.alone = item.needed && !is_behind_a_link(item.path);

@@ -62,7 +62,8 @@ bool stray_servers::answered(const node::plugin_answer& item) {
     for (auto& [instance, each] : servers_) {
         if (each.call != item.request) continue;
         each.call = {};
-        bool runs = item.outcome == node::call_outcome::ok;
+        // "failed" means that it runs and does not work.
+        bool runs = item.outcome == node::call_outcome::ok || item.outcome == node::call_outcome::failed;
         // A status that can't tell raises no alarm, and ends none.
         if (runs) {
             each.seen = std::min(each.seen + 1, seen_enough);

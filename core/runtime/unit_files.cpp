@@ -105,13 +105,26 @@ std::string enabled_starter(const std::string& unit, std::set<std::string>& visi
     return {};
 }
 
+// `apt remove` leaves some units behind. Only the system's own folders count: a package may mount any other.
+bool lacks_its_program(const std::string& unit) {
+    std::vector<std::string> command;
+    read_units(file_of_unit(unit), {"ExecStart"}, command);
+    // A drop-in may replace the command, or the root that it is found in.
+    if (command.empty() || command != named_by(unit, {"ExecStart", "RootDirectory", "RootImage"})) return false;
+    const std::filesystem::path program(command.front());
+    const std::set<std::filesystem::path> folders{"/usr/sbin", "/usr/bin", "/sbin", "/bin"};
+    std::error_code unknown;
+    return folders.contains(program.parent_path()) && command.front().find_first_of("%$") == std::string::npos &&
+           !std::filesystem::exists(program, unknown) && !unknown;
+}
+
 }  // namespace
 
 program_seen look_at_unit(const std::string& unit) {
     program_seen out;
     if (unit.find('/') != std::string::npos) return out;
     auto file = file_of_unit(unit);
-    if (file.empty() || file == "/dev/null") return out;
+    if (file.empty() || file == "/dev/null" || lacks_its_program(real_name(unit))) return out;
     out.what = program_seen::kind::good;
     out.digest = started_with(unit);
     // Its parts count as the unit does: Debian's postgresql.service is nothing but its parts.

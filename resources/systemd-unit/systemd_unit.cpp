@@ -63,10 +63,15 @@ public:
         for (const auto& part : parts_of(systemd, unit_)) systemd.let_cluster_stop(part);
         restarts_ = restarts_when_well_ = 0;
         auto end = systemd.start(unit_, limit("start_timeout"));
-        if (end == "done") start_dependents(systemd);
-        if (end == "done") return running(before.active == "active" ? unit_ + " was already running" : "");
-        return {sdk::outcome::failed,
-                unit_ + " did not start: " + why(end) + "; journalctl -u " + unit_ + " says more"};
+        // The job is done also when a condition of the unit is not met, or a part has failed.
+        auto wrong = end != "done"                     ? why(end)
+                     : systemd.is_down_for_good(unit_) ? "it is not active after its start"
+                                                       : dead_part(systemd, systemd.look_at(unit_));
+        if (!wrong.empty())
+            return {sdk::outcome::failed,
+                    unit_ + " did not start: " + wrong + "; journalctl -u " + unit_ + " says more"};
+        start_dependents(systemd);
+        return running(before.active == "active" ? unit_ + " was already running" : "");
     }
 
     sdk::answer stop() {
@@ -77,12 +82,16 @@ public:
             if (systemd.is_down_for_good(unit) && (unit != unit_ || now.load != "loaded") &&
                 !systemd.has_processes(unit))
                 continue;
-            if (now.active == "active" && unit != unit_) {
+            if (now.active == "active" && unit != unit_ && !mainstay::systemd_unit::is_trigger(unit_)) {
                 host_.log(sdk::severity::info, unit + " is stopped together with " + unit_);
                 start_later(unit, unit_);
             }
             auto end = systemd.stop(unit, limit("stop_timeout"));
             if (end != "done") return {sdk::outcome::failed, unit + " did not stop: " + why(end)};
+            // systemd calls the job done. But without a process of its own, only ExecStop= ends what the unit has
+            // begun.
+            if (now.detail == "exited" && systemd.look_at(unit).active == "failed")
+                return {sdk::outcome::failed, "the stop command of " + unit + " has failed: journalctl -u " + unit};
             if (!end_leftovers(systemd, unit))
                 return {sdk::outcome::failed, "processes of " + unit + " survive SIGKILL"};
         }
@@ -94,21 +103,21 @@ public:
         auto now = systemd.look_at(unit_);
         if (keeps_failing(now))
             return {sdk::outcome::failed, unit_ + " has ended, and systemd starts it again: journalctl -u " + unit_};
-        bool only_a_name = now.active == "active" && (now.detail == "exited" || unit_.ends_with(".target"));
-        if (auto dead = only_a_name ? dead_part(systemd) : ""; !dead.empty()) return {sdk::outcome::failed, dead};
+        if (auto dead = dead_part(systemd, now); !dead.empty()) return {sdk::outcome::failed, dead};
         if (now.active == "active" || now.active == "reloading") return running();
         if (now.active.empty()) return {sdk::outcome::unknown, "systemd did not tell the state of " + unit_};
         if (now.active == "activating" || now.active == "deactivating")
             return {sdk::outcome::unknown, unit_ + " is " + now.active};
         if (!systemd.is_down_for_good(unit_))
             return {sdk::outcome::unknown, unit_ + " waits for its start: systemctl list-jobs"};
-        if (auto rest = runs_without_unit(systemd, now); !rest.empty()) return {sdk::outcome::ok, rest};
+        if (auto rest = runs_without_unit(systemd, now); !rest.empty()) return {sdk::outcome::failed, rest};
         return {sdk::outcome::not_running,
                 unit_ + " is " + now.active + (now.active == "failed" ? " (" + now.result + ")" : "")};
     }
 
 private:
-    // The unit is down. Its server may run all the same: as a part, or because somebody has started it by hand.
+    // The unit is down. Its server may run all the same: as a part, or because somebody has started it by hand. That
+    // is neither well nor halted.
     [[nodiscard]] std::string runs_without_unit(unit_manager& systemd,
                                                 const mainstay::systemd_unit::unit_state& now) const {
         bool only_a_name = now.type == "oneshot" || unit_.ends_with(".target");
@@ -157,15 +166,18 @@ private:
                (often && (now.active == "active" || now.active == "activating"));
     }
 
-    // A part of Type=oneshot that is inactive has done its work.
-    [[nodiscard]] std::string dead_part(unit_manager& systemd) const {
+    // Only of a unit without a process of its own. A part of Type=oneshot that is inactive has done its work.
+    [[nodiscard]] std::string dead_part(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole) const {
+        if (whole.active != "active" || (whole.detail != "exited" && !unit_.ends_with(".target"))) return {};
         auto parts = parts_of(systemd, unit_);
+        if (parts.empty() && whole.detail == "exited" && systemd.does_nothing(unit_))
+            return "it has no parts on this node, and runs nothing itself";
         bool any = parts.empty();
         for (const auto& part : parts) {
             auto now = systemd.look_at(part);
-            if (now.active == "failed" || now.detail.starts_with("auto-restart"))
-                return "its part " + part + " has failed";
             bool down = systemd.is_down_for_good(part);
+            if ((down && now.active == "failed") || now.detail.starts_with("auto-restart"))
+                return "its part " + part + " has failed";
             bool serves = !now.type.empty() && now.type != "oneshot" && systemd.related(part, {"TriggeredBy"}).empty();
             if (down && serves && now.was_tried) return "its part " + part + " has ended";
             any = any || !down;

@@ -9,6 +9,7 @@
 #include <charconv>
 #include <csignal>
 #include <ctime>
+#include <filesystem>
 #include <fstream>
 #include <optional>
 #include <set>
@@ -24,7 +25,8 @@ namespace {
 void collect(unit_manager& systemd, const std::string& unit, std::set<std::string>& seen,
              std::vector<std::string>& out) {
     if (!seen.insert(unit).second) return;
-    for (const auto& other : systemd.related(unit, {"TriggeredBy", "ConsistsOf", "BoundBy"}))
+    for (const auto& other :
+         systemd.related(unit, {"TriggeredBy", "Triggers", "ConsistsOf", "BoundBy", "PropagatesStopTo"}))
         collect(systemd, other, seen, out);
     // A target such as local-fs.target would lead to the whole machine.
     for (const auto& other : systemd.related(unit, {"RequiredBy", "RequisiteOf"}))
@@ -57,6 +59,10 @@ std::optional<std::time_t> start_of(pid_t pid) {
 
 }  // namespace
 
+bool is_trigger(const std::string& unit) {
+    return unit.ends_with(".socket") || unit.ends_with(".timer") || unit.ends_with(".path");
+}
+
 std::vector<std::string> units_to_stop(unit_manager& systemd, const std::string& unit) {
     std::set<std::string> seen{"mainstay.service"};
     std::vector<std::string> all;
@@ -64,8 +70,7 @@ std::vector<std::string> units_to_stop(unit_manager& systemd, const std::string&
     std::vector<std::string> out;
     std::set<std::string> left;
     for (const auto& name : all) {
-        bool triggers = name.ends_with(".socket") || name.ends_with(".timer") || name.ends_with(".path");
-        triggers ? out.push_back(name) : void(left.insert(name));
+        is_trigger(name) ? out.push_back(name) : void(left.insert(name));
     }
     for (const auto& name : all) put_in_order(systemd, name, left, out);
     return out;
@@ -102,16 +107,27 @@ pid_t server_outside(const unit_state& now) {
         return 0;
     pid_t pid = 0;
     std::from_chars(text.data(), text.data() + text.size(), pid);
+    // The server's user may write any number, and where all may write, anybody may.
+    struct stat process {};
+    struct stat folder {};
+    bool is_his = ::stat(("/proc/" + std::to_string(pid)).c_str(), &process) == 0 && process.st_uid == info.st_uid &&
+                  ::stat(std::filesystem::path(now.pid_file).parent_path().c_str(), &folder) == 0 &&
+                  (folder.st_mode & S_IWOTH) == 0;
     // A process that is younger than the file has only got the same number.
-    auto start = pid > 1 ? start_of(pid) : std::nullopt;
+    auto start = pid > 1 && (info.st_uid == 0 || is_his) ? start_of(pid) : std::nullopt;
     return start && *start <= info.st_mtime + rounding_s ? pid : 0;
 }
 
 std::vector<std::string> parts_of(unit_manager& systemd, const std::string& unit) {
-    auto parts = systemd.related(unit, {"ConsistsOf", "BoundBy"});
-    auto wanted = systemd.related(unit, {"Wants", "Requires"});
-    std::erase_if(parts, [&wanted](const auto& name) { return std::count(wanted.begin(), wanted.end(), name) == 0; });
-    return parts;
+    std::vector<std::string> all{unit};
+    for (std::size_t i = 0; i < all.size(); ++i) {
+        auto wanted = systemd.related(all[i], {"Wants", "Requires"});
+        for (auto& name : systemd.related(all[i], {"ConsistsOf", "BoundBy", "PropagatesStopTo"}))
+            if (std::count(wanted.begin(), wanted.end(), name) > 0 && std::count(all.begin(), all.end(), name) == 0)
+                all.push_back(std::move(name));
+    }
+    all.erase(all.begin());
+    return all;
 }
 
 bool end_leftovers(unit_manager& systemd, const std::string& unit) {

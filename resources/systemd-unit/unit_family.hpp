@@ -8,11 +8,14 @@
 
 namespace mainstay::systemd_unit {
 
+// A socket, a timer or a path: it starts another unit.
+[[nodiscard]] bool is_trigger(const std::string& unit);
+
 // The unit and those that `systemctl stop` would end with it, in the order in which systemd would stop them. First come
 // the sockets and timers that would start one of them again.
 [[nodiscard]] std::vector<std::string> units_to_stop(unit_manager& systemd, const std::string& unit);
 
-// The units that start and stop with it. Debian's postgresql.service has nothing else.
+// The units that start and stop with it, and those of them. Debian's postgresql.service has nothing else.
 [[nodiscard]] std::vector<std::string> parts_of(unit_manager& systemd, const std::string& unit);
 
 // A unit of a package that is not active here, and that a start of `unit` would start too; or empty.

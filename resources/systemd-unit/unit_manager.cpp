@@ -233,6 +233,28 @@ std::vector<std::string> unit_manager::related(const std::string& unit, std::ini
     });
 }
 
+bool unit_manager::does_nothing(const std::string& unit) {
+    return over_upgrades([&] {
+        auto path = path_of(unit);
+        for (const char* list : {"ExecStartPre", "ExecStart", "ExecStartPost", "ExecStop"}) {
+            sd_bus_message* raw = nullptr;
+            check(sd_bus_get_property(bus_.get(), service, path.c_str(), "org.freedesktop.systemd1.Service", list,
+                                      nullptr, &raw, "a(sasbttttuii)"),
+                  unit);
+            const message answer(raw, sd_bus_message_unref);
+            check(sd_bus_message_enter_container(raw, 'a', "(sasbttttuii)"), unit);
+            while (sd_bus_message_enter_container(raw, 'r', "sasbttttuii") > 0) {
+                const char* program = nullptr;
+                check(sd_bus_message_read(raw, "s", &program), unit);
+                if (std::filesystem::path(program).filename() != "true") return false;
+                check(sd_bus_message_skip(raw, "asbttttuii"), unit);
+                check(sd_bus_message_exit_container(raw), unit);
+            }
+        }
+        return true;
+    });
+}
+
 bool unit_manager::has_processes(const std::string& unit) {
     return over_upgrades([&] {
         sd_bus_message* raw = nullptr;

@@ -30,6 +30,8 @@ public:
     [[nodiscard]] unit_state look_at(const std::string& unit);
     // The units in these lists of its properties: "Wants", "ConsistsOf".
     [[nodiscard]] std::vector<std::string> related(const std::string& unit, std::initializer_list<const char*> lists);
+    // Of a service: its only command is `true`.
+    [[nodiscard]] bool does_nothing(const std::string& unit);
     [[nodiscard]] bool has_processes(const std::string& unit);
     [[nodiscard]] bool is_down_for_good(const std::string& unit);  // and no job waits to start it
     void kill(const std::string& unit, int signal);

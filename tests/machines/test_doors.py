@@ -11,6 +11,7 @@ service_name app_s
 """
 SCRIPT = '#!/bin/sh\necho "called with $1" >>"$SG_SCRIPT_LOG_FILE"\n'
 SLOW_STOP = "[Service]\nTimeoutStopSec=100\nExecStopPost=/bin/sh -c 'until test -e /run/go; do sleep 0.1; done'\n"
+WITH_PID_FILE = "[Service]\nUser=postgres\nPIDFile=/run/app/pid\nExecStart=/bin/sleep 6000\n"
 HIDING = f"""#!/bin/sh
 case $1 in
 start) touch /run/hide; {USER} env -i MAINSTAY_PROCESS=other setsid -f sleep 4000 ;;
@@ -130,3 +131,16 @@ class Doors(MachinesCase):
 
     def a_report_steers_no_terminal(self):
         self.on("node1", r"printf 'a\033[\302\233\n' >/var/log/mainstay/x.log; hactl report r; grep -F 'a?[??' r")
+
+    def test_a_pid_file_that_names_a_process_of_root(self):
+        self.form_as_the_readme_says()
+        self.machines.write("node1", "/etc/systemd/system/app.service", WITH_PID_FILE)
+        self.machines.write("node1", "/root/app.conf", "package_name app\nnode_name node1\nresource_name r\n"
+                            "resource_plugin systemd-unit\nresource_param unit app\n")
+        self.on("node1", "install -d -o postgres /run/app; hactl package add app.conf")
+        # systemd removes the file at the end of the unit, so the user writes it again and again.
+        self.on("node1", "systemd-run -p User=postgres sh -c "
+                         "'while :; do pgrep -o systemd-journal >/run/app/new; mv /run/app/new /run/app/pid; done'")
+        self.on("node1", "for i in 1 2 3; do hactl package halt app; hactl package start app; done")
+        self.on("node1", "hactl report r")
+        self.until("node2", "cat /var/log/mainstay/mainstayd.log", "node1 reads the logs")

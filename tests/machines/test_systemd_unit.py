@@ -109,6 +109,39 @@ class SystemdUnit(MachinesCase):
         self.on("node2", "pg_ctlcluster --skip-systemctl-redirect 15 main start >/dev/null 2>&1")
         self.until("node1", "hactl status", "node2 has a part of package db by itself")
 
+    def add_unit(self, unit, files):
+        """A package of that name for the unit, on node1. Returns what `package add` has said."""
+        for name, text in files.items():
+            self.machines.write("node1", f"/etc/systemd/system/{name}", text)
+        name = unit.split(".")[0]
+        self.machines.write("node1", "/root/p.conf", f"package_name {name}\nnode_name node1\nresource_name r\n"
+                            f"resource_plugin systemd-unit\nresource_param unit {unit}\nresource_check_interval 1\n")
+        return " ".join(self.on("node1", "hactl package add p.conf", check=False).split())
+
+    def test_units_of_other_shapes(self):
+        self.form_as_the_readme_says()
+        once = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n"
+        self.add_unit("wrapper", {"wrapper.service": once + "ExecStop=/bin/false\n"})
+        self.assertIn("stop command of wrapper.service has failed", self.refused("node1", "hactl package halt wrapper"))
+        self.assertIn("or its program is", self.add_unit("gone", {"gone.service": "[Service]\nExecStart=/bin/gone\n"}))
+        self.assertIn("runs nothing itself", self.add_unit("empty", {"empty.service": once}))
+        self.assertIn("not active after its start",
+                      self.add_unit("unmet", {"unmet.service": "[Unit]\nConditionPathExists=/none\n" + once}))
+
+        self.add_unit("job.timer", {"job.timer": "[Timer]\nOnActiveSec=1ms\nAccuracySec=1ms\n",
+                                    "job.service": "[Service]\nType=oneshot\nExecStart=/bin/sleep 3001\n"})
+        self.add_unit("boss", {"boss.service": "[Unit]\nWants=help.service\nPropagatesStopTo=help.service\n"
+                                               "[Service]\nExecStart=/bin/sleep 3002\n",
+                               "help.service": "[Service]\nExecStart=/bin/sleep 3003\n"})
+        self.until("node1", "pgrep -cx sleep", "3")
+        self.on("node1", "hactl package halt job; hactl package halt boss")
+        self.refused("node1", "pgrep -x sleep")
+
+        self.add_unit("outer.target", {"outer.target": "[Unit]\nWants=postgresql.service\n",
+                                       "postgresql.service.d/outer.conf": "[Unit]\nPartOf=outer.target\n"})
+        self.on("node1", "systemctl kill -s KILL postgresql@15-main")
+        self.until("node1", "hactl history", "postgresql@15-main.service has failed")
+
     def test_the_parts_of_a_target(self):
         self.form_as_the_readme_says()
         part = "[Unit]\nPartOf=stack.target\n{}\n[Service]\nExecStart=/bin/sleep 2000\n" \
