@@ -1,5 +1,7 @@
 #include "policy/next_nodes.hpp"
 
+#include <fmt/core.h>
+
 #include "cluster/unfit_node.hpp"
 
 namespace mainstay::policy {
@@ -13,8 +15,10 @@ std::string against_leaving_down(const cluster::state& state, const std::string&
     for (const auto& name : state.active_dependents(moved)) {
         const auto& item = state.packages.at(name);
         if (item.switching || item.target || item.target_any || item.maintained) continue;
-        return "package " + name + " needs " + moved + ": it would be halted for the move and stay down, because its " +
-               "switching is off; hactl package enable " + name + " or hactl package halt " + name + " first";
+        return fmt::format(
+            "package {0} needs {1}: it would be halted for the move and stay down, because its "
+            "switching is off; hactl package enable {0} or hactl package halt {0} first",
+            name, moved);
     }
     return {};
 }

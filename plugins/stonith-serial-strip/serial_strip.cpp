@@ -230,7 +230,7 @@ private:
             // A reading that the deadline has cut short says nothing about the strip.
             if (last.empty() || clock::now() < deadline) last = seen.text;
             if (clock::now() + pause >= deadline)
-                return {sdk::outcome::unknown, (doubt.empty() ? "" : doubt + "; ") + last};
+                return {sdk::outcome::unknown, doubt.empty() ? last : doubt.append("; ").append(last)};
             std::this_thread::sleep_for(pause);
         }
     }

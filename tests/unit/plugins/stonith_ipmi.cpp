@@ -16,6 +16,8 @@ using plugin::verb;
 
 namespace {
 
+constexpr const char* bmc_program = SOURCE_DIR "/tests/endtoend/lab/bmc";
+
 // Node b has a BMC. Its power goes at the second reading after `off`, and never while the file `stuck` is there.
 struct bmc_lab {
     bmc_lab() {
@@ -32,8 +34,7 @@ esac
         test::write_file(dir / "state", "on\n");
         test::write_file(key, "secret\n");
         REQUIRE(::chmod(key.c_str(), 0600) == 0);
-        bmc = test::child({SOURCE_DIR "/tests/endtoend/lab/bmc", dir / "bmc", "127.0.0.1", "623", dir / "power"},
-                          [this] { net.enter(); });
+        bmc = test::child({bmc_program, dir / "bmc", "127.0.0.1", "623", dir / "power"}, [this] { net.enter(); });
         REQUIRE(test::eventually([this] { return !net.shell("ss -Hlun").empty(); }));
     }
 
@@ -161,8 +162,7 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: the BMC of another node is not believed
     REQUIRE(test::host_process(config(), &net).call(verb::status, "b").outcome == outcome::on);
     bmc.kill(SIGKILL);
     REQUIRE(test::eventually([this] { return net.shell("ss -Hlun").empty(); }));
-    test::child other({SOURCE_DIR "/tests/endtoend/lab/bmc", dir / "other", "127.0.0.1", "623", dir / "power"},
-                      [this] { net.enter(); });
+    test::child other({bmc_program, dir / "other", "127.0.0.1", "623", dir / "power"}, [this] { net.enter(); });
     REQUIRE(test::eventually([this] { return !net.shell("ss -Hlun").empty(); }));
     CHECK_THAT(failure(), Contains("rm " + key + ".guids/127.0.0.1-port-623"));
     CHECK(test::host_process(config({{"check_guid", "no"}}), &net).call(verb::status, "b").outcome == outcome::on);
@@ -237,8 +237,8 @@ TEST_CASE_METHOD(bmc_lab, "the time of an off, beside fence_ipmilan", "[.measure
     test::write_file(
         dir / "power",
         "#!/bin/sh\ncd ${0%/*}\nread s < state\ncase $1-$s in off-*) echo off > state ;; status-off) exit 2 ;; esac\n");
-    auto ours = [this](plugin::field_map params) {
-        REQUIRE(test::host_process(config(std::move(params)), &net).call(verb::off, "b").outcome == outcome::off);
+    auto ours = [this](const plugin::field_map& params) {
+        REQUIRE(test::host_process(config(params), &net).call(verb::off, "b").outcome == outcome::off);
     };
     const auto agent = "fence_ipmilan -P -a 127.0.0.1 -l admin -S 'cat " + key + "' -o off -C 3";
     const std::map<std::string, std::function<void()>> ways{

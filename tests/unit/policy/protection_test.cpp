@@ -12,7 +12,8 @@ std::string text(const std::string& stonith, const std::string& extra = "", cons
     auto out = "cluster_name lab\n" + extra + "\n";
     for (int i = 1; i <= 3; ++i) {
         auto number = std::to_string(i);
-        out += "node_name n" + number + "\n  network_interface eth0\n    heartbeat_ip 10.77.0." + number + "/24\n";
+        out += "node_name n" + number + "\n";
+        out += "  network_interface eth0\n    heartbeat_ip 10.77.0." + number + "/24\n";
         out += "  network_interface eth1\n    heartbeat_ip 10.78.0." + number + "/24\n";
         if (i > 1) out += "  power_source ups\n";
     }

@@ -137,6 +137,7 @@ TEST_CASE("order does not matter within a window, copies and what is far behind 
     pair_of line;
     line.meet();
     std::vector<bytes> sent;
+    sent.reserve(1'500);
     for (int i = 0; i < 1'500; ++i) sent.push_back(line.n2.say(std::to_string(i)));
     for (int i : {5, 3, 4, 1'000, 999, 0}) CHECK(line.n1.open(sent[static_cast<std::size_t>(i)])->first_copy);
     for (int i : {5, 3, 4, 1'000, 999, 0}) CHECK_FALSE(line.n1.open(sent[static_cast<std::size_t>(i)])->first_copy);
