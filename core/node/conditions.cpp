@@ -9,7 +9,11 @@ namespace mainstay::node {
 
 void node::handle(const subnets_seen& item) {
     auto former = std::exchange(subnets_, {});
-    for (const auto& [subnet, up] : item.subnets) (subnets_[subnet] = former[subnet]).seen(up, at_.now);
+    for (const auto& [subnet, up] : item.subnets) {
+        // The way to a fencing device may lead through it. With one link the loss is a tie, and the device is needed.
+        if (up != former[subnet].is_up() && links_.size() > 1) devices_.ask_again();
+        (subnets_[subnet] = former[subnet]).seen(up, at_.now);
+    }
 }
 
 // Only what differs from the log; one word about a subnet at a time.

@@ -268,8 +268,9 @@ void node::applied_entry(log_index index, const consensus::entry& entry, const c
         }
         const auto* event = item ? std::get_if<cluster::cluster_event>(&item->body) : nullptr;
         // What machines say all the time must not drive out what people have asked for.
-        bool posted = (event != nullptr && !event->source.empty()) || record.event == "resource_set" ||
-                      record.event == "service_restarted" || record.event == "resource_restarted";
+        bool posted = (event != nullptr && (!event->source.empty() || !record.package.empty())) ||
+                      record.event == "resource_set" || record.event == "service_restarted" ||
+                      record.event == "resource_restarted";
         keep_in_history(record, posted);
         if (!replay) {
             out_.add(record);

@@ -3,6 +3,7 @@
 // Not thread-safe; one owner, one input at a time, to completion.
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <optional>
@@ -253,6 +254,8 @@ public:
     [[nodiscard]] std::vector<std::string> waiting_to_form() const;  // names not heard yet
     // It leads with a quorum, or hears a leader, and the others hear it: what it knows is what is.
     [[nodiscard]] bool is_led(time_point now) const;
+    // When it last heard a leader, or led with a quorum itself.
+    [[nodiscard]] time_point last_led() const { return std::max(raft_.leader_heard(), led_until_); }
     [[nodiscard]] bool is_joining(node_id id) const;
     // Empty: what can be seen from here does not speak against it.
     [[nodiscard]] std::string against_certifying(const certify_down& asked) const;
@@ -376,6 +379,7 @@ private:
     void note_clock(node_id of, duration ahead);
     void report_clocks();
     [[nodiscard]] bool has_subnet_down(const package_config& config) const;
+    [[nodiscard]] bool went_with_subnet(const package_config& config, const std::string& failure) const;
     void tell_conditions();
     // Answered at once: a monitor repeats what is in the log already.
     bool says_nothing_new(const admin_call& item);
@@ -383,6 +387,8 @@ private:
     // programs.cpp: what the programs of packages are like elsewhere
     bool about_programs(const wire_body& body);
     void validates_for(const validation_question& call);
+    void note_reading(const std::string& reader);
+    [[nodiscard]] bool is_told_first(const std::string& subject);
 
     // own_links.cpp: who is cut off by itself judges nobody
     void tell_cut_off(bool was);
@@ -669,9 +675,9 @@ private:
     std::map<request_id, std::pair<std::string, std::uint64_t>> arbitrators_asked_;  // name, version told
     time_point look_at_arbitrators_ = never;
     std::optional<certification> certification_;
-    time_point led_at_ = time_point::min();               // a leader was heard last
-    bool told_no_leader_ = false;                         // ... and people were told since
-    std::map<std::string, time_point> validations_told_;  // when the history was told, by asker and script
+    time_point led_at_ = time_point::min();          // a leader was heard last
+    bool told_no_leader_ = false;                    // ... and people were told since
+    std::map<std::string, time_point> told_lately_;  // what other nodes have asked for, and when that was told
     std::set<std::pair<log_index, std::string>> notices_sent_;
     std::map<request_id, std::pair<log_index, std::string>> notices_open_;
     time_point look_again_ = never;

@@ -278,6 +278,8 @@ void node::runner_says(const std::string& name, runner& item) {
         if (what == report::halted && is_over_here(name, item.generation())) what = report::lease_ended;
         // The address failed because its network is down here. This node may run the package again when that is back.
         if (what == report::start_exit_2 && has_subnet_down(item.config())) what = report::halted;
+        // A restart of the network takes the addresses along. That is no reason to avoid this node.
+        if (what == report::service_failed && went_with_subnet(item.config(), news.detail)) what = report::subnet_down;
         auto& record = local_.packages[name];
         record = record_of(item, item.phase());
         bool gone = item.phase() == runner_phase::over &&
@@ -299,6 +301,14 @@ bool node::has_subnet_down(const package_config& config) const {
     return std::any_of(config.addresses.begin(), config.addresses.end(), [this](const auto& item) {
         auto seen = subnets_.find(item.subnet);
         return seen != subnets_.end() && !seen->second.is_up();
+    });
+}
+
+bool node::went_with_subnet(const package_config& config, const std::string& failure) const {
+    return std::any_of(config.addresses.begin(), config.addresses.end(), [&](const auto& item) {
+        auto seen = subnets_.find(item.subnet);
+        return failure.starts_with("address " + item.address + ' ') && seen != subnets_.end() &&
+               seen->second.was_down_lately(at_.now);
     });
 }
 

@@ -56,6 +56,7 @@ bool node::about_programs(const wire_body& body) {
     } else if (const auto* said = std::get_if<validation_answer>(&body)) {
         out_.add(validation_told{said->node, said->id, said->seen});
     } else if (const auto* report = std::get_if<report_message>(&body)) {
+        if (!report->answer && !report->log.empty()) note_reading(report->from);
         out_.add(*report);
     } else {
         return false;
@@ -63,12 +64,22 @@ bool node::about_programs(const wire_body& body) {
     return true;
 }
 
+// One report asks for hundreds of pieces.
+void node::note_reading(const std::string& reader) {
+    if (is_told_first(reader + " reads")) out_.say("info", reader + " reads the logs of this node");
+}
+
+// True once a minute for each subject.
+bool node::is_told_first(const std::string& subject) {
+    constexpr duration quiet{60'000'000};
+    std::erase_if(told_lately_, [&](const auto& item) { return at_.now - item.second >= quiet; });
+    return told_lately_.emplace(subject, at_.now).second;
+}
+
 // Each call stands in this node's log. The history has each script once a minute, so no call hides behind another.
 void node::validates_for(const validation_question& call) {
-    constexpr duration quiet{60'000'000};
     out_.say("info", call.asker + " asks what " + call.path + " says to validate");
-    std::erase_if(validations_told_, [&](const auto& item) { return at_.now - item.second >= quiet; });
-    if (!state_.formed() || !validations_told_.emplace(call.asker + ' ' + call.path, at_.now).second) return;
+    if (!state_.formed() || !is_told_first(call.asker + ' ' + call.path)) return;
     submit_command(
         cluster::cluster_event{self_, "", "scripts_validated", "info", {{"for", call.asker}, {"script", call.path}}},
         name_);

@@ -847,7 +847,7 @@ private:
     // Without a leader a node knows the past only: what it calls running may have ended with its machine.
     [[nodiscard]] json dated(json value) const {
         const auto& core = backend_.core();
-        auto heard = core.log().leads() ? time_point::min() : core.log().leader_heard();
+        auto heard = core.last_led();
         if (core.is_led(boot_now()) || !state().formed()) return value;
         auto age = heard == time_point::min() ? std::string("before")
                                               : fmt::format("{} s ago", (boot_now() - heard).count() / 1'000'000);

@@ -59,6 +59,13 @@ class Service(MachinesCase):
         self.on("node1", "ip address del 10.77.0.100/24 dev eth0")
         self.runs_on("node2")
 
+    def test_a_restart_of_the_network_switches_no_node_off(self):
+        self.form_as_the_readme_says(networks=2)
+        self.on("node1", "ip address flush dev eth0; ip link set eth0 down; sleep 0.3")
+        self.on("node1", "ip link set eth0 up; ip address add 10.77.0.1/24 dev eth0")
+        self.until("node2", "hactl explain web", "generation 2")
+        self.assertNotIn("switching disabled", self.on("node2", "hactl explain web"))
+
     def test_an_address_that_is_put_back_by_hand_after_a_reload(self):
         self.form_as_the_readme_says()
         self.on("node1", "systemctl reload mainstay")
