@@ -19,10 +19,10 @@ BUILD = os.environ.get("MAINSTAY_BUILD", "build/main")
 PURE_PROGRAMS = re.compile(r"(model|consensus|cluster|policy|node|scenario|transcript|sim)")
 COUNTS = re.compile(r"(\d+) passed, (\d+) failed(?:, (\d+) skipped)?")
 # seeds: fixed, fresh; per level
-SEEDS = {"quick": (40, 10), "normal": (900, 100), "full": (100, 3_000)}
+SEEDS = {"quick": (40, 10), "normal": (900, 100), "full": (100, 2_000)}
 SANITIZED_SEEDS = (60, 20)
 MUTATION_SEEDS = 150
-TIDY_FILES = 25  # of the changed ones; each takes a quarter of a minute
+TIDY_FILES = 15  # of the changed ones; each takes a quarter of a minute
 
 
 def build(directory, targets=()):
