@@ -1,11 +1,12 @@
 // While upsd is down, any user of this machine can take its port and report an empty battery.
 #pragma once
 
+#include <chrono>
 #include <string>
 
 namespace mainstay::ups_nut {
 
 // Why the other end of this connection is not believed. Empty if it is, or if it is on another machine.
-[[nodiscard]] std::string against_listener(int socket);
+[[nodiscard]] std::string against_listener(int socket, std::chrono::steady_clock::time_point deadline);
 
 }  // namespace mainstay::ups_nut

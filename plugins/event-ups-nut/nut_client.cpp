@@ -64,7 +64,7 @@ bool nut_client::connect(const std::string& host, const std::string& port, clock
             lose(where + kit::error_text(problem));
             continue;
         }
-        if (auto why = against_listener(socket_.get()); !why.empty()) {
+        if (auto why = against_listener(socket_.get(), deadline); !why.empty()) {
             lose(where + why);
             continue;
         }

@@ -124,13 +124,22 @@ TEST_CASE("event-ups-nut: ends with the daemon, even without a server that answe
 }
 
 TEST_CASE("event-ups-nut: a user who listens in the place of upsd is not believed") {
+    // Root listens on another address. The user closes his port as soon as he has the connection.
+    const std::string address = GENERATE("127.0.0.1", "10.9.0.2", "::1");
     const test::net_namespace net;
-    test::child user(
-        {"/usr/bin/python3", "-c",
-         "import os, signal, socket; os.setuid(65534); s = socket.create_server(('', 3493)); signal.pause()"},
-        [&] { net.enter(); });
-    REQUIRE(test::eventually([&] { return !net.shell("ss -Hltn").empty(); }));
-    test::host_process host(watch({{"host", "127.0.0.1"}}), &net);
+    net.shell("ip address add 10.9.0.1/24 dev lo; ip address add 10.9.0.2/24 dev lo");
+    test::child user({"/usr/bin/python3", "-c", R"(
+import os, signal, socket, sys
+real = socket.create_server(("10.9.0.1", 3493))
+os.setuid(65534)
+with socket.create_server((sys.argv[1], 3493), family=socket.getaddrinfo(sys.argv[1], 0)[0][0]) as his:
+    connection = his.accept()
+signal.pause()
+)",
+                      address},
+                     [&] { net.enter(); });
+    REQUIRE(test::eventually([&] { return net.shell("ss -Hltn | wc -l") == "2\n"; }));
+    test::host_process host(watch({{"host", address}}), &net);
     std::string said;
     for (const auto& [name, value] : host.await_event("ups_unreachable").args) said += value;
     CHECK_THAT(said, Contains("uid 65534 listens there"));
