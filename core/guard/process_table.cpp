@@ -53,12 +53,13 @@ std::string_view unified_group(std::string_view cgroups) {
 
 // Anybody can copy a brand, but only root can move a process out of a login session or out of another service. A
 // package's own processes may be elsewhere too: `su -` puts them into a session that is no login ("session-c1"). A user
-// can make such a session as well, but he takes the login uid of his login or cron job along.
+// can make such a session as well, but he takes the login uid of his login or cron job along. The same holds for
+// `systemd-run --scope`. Any other group, and one that can't be read, is somebody else's.
 bool is_of_somebody_else(std::string_view group, std::string_view own, bool other_login) {
     auto has = [group](std::string_view part) { return group.find(part) != std::string_view::npos; };
     if (own.empty() || group.starts_with(own)) return false;
     if (has("/user@")) return true;
-    return !has("/mainstay") && (has(".service") || (has("/session-") && (other_login || !has("/session-c"))));
+    return !has("/mainstay") && (other_login || !(has("/session-c") || has("/system.slice/run-")));
 }
 
 // The user of a service can give his processes the marks of another package, but he can't leave the control group of
@@ -75,6 +76,20 @@ void drop_foreign_marks(std::string_view group, process_info& process) {
     if (!its_brand_fits) process.brand = 0;
     // Only a resource has calls. Its marks are GUARD/PACKAGE/RESOURCE/NUMBER.
     if (std::count(process.mark.begin(), process.mark.end(), '/') < 3) process.call.clear();
+}
+
+// A user can give thousands of processes a large environment, and the guard's memory is locked.
+std::string only_marks(std::string_view environment) {
+    constexpr std::size_t mark_max = 512;
+    std::string_view mark;
+    std::string_view call;
+    while (!environment.empty()) {
+        auto entry = environment.substr(0, environment.find('\0'));
+        if (entry.starts_with(mark_variable)) mark = entry;
+        if (entry.starts_with(call_variable)) call = entry;
+        environment.remove_prefix(std::min(entry.size() + 1, environment.size()));
+    }
+    return std::string(mark.substr(0, mark_max)).append(1, '\0').append(call.substr(0, mark_max));
 }
 
 }  // namespace
@@ -197,7 +212,7 @@ bool process_table::read_environments(const std::vector<process_info*>& processe
     std::vector<std::string> paths;
     paths.reserve(processes.size());
     for (const auto* process : processes) paths.push_back(path_of(proc_, process->pid, "environ"));
-    auto found = environments_.read(paths, environment_bytes_max);
+    auto found = environments_.read(paths, environment_bytes_max, only_marks);
     if (!found) return false;
     for (std::size_t i = 0; i < processes.size(); ++i) {
         if (is_our_trouble((*found)[i].error)) return false;

@@ -39,7 +39,8 @@ timely_reader::answer read_whole(const std::string& path, std::size_t bytes_max)
 // One walk over the files, in a thread of its own.
 class timely_reader::errand {
 public:
-    errand(std::vector<std::string> paths, std::size_t bytes_max) : paths_(std::move(paths)), bytes_max_(bytes_max) {}
+    errand(std::vector<std::string> paths, std::size_t bytes_max, excerpt keep)
+        : paths_(std::move(paths)), bytes_max_(bytes_max), keep_(keep) {}
 
     void run() {
         std::unique_lock lock(mutex_);
@@ -47,6 +48,7 @@ public:
             const auto& path = paths_[answers_.size()];
             lock.unlock();
             auto found = read_whole(path, bytes_max_);
+            if (keep_ != nullptr) keep_(found.text).swap(found.text);
             lock.lock();
             answers_.push_back(std::move(found));
             came_.notify_all();
@@ -76,6 +78,7 @@ public:
 private:
     const std::vector<std::string> paths_;
     const std::size_t bytes_max_;
+    const excerpt keep_;
     std::mutex mutex_;
     std::condition_variable came_;
     std::vector<answer> answers_;
@@ -85,7 +88,7 @@ private:
 };
 
 std::optional<std::vector<timely_reader::answer>> timely_reader::read(const std::vector<std::string>& paths,
-                                                                      std::size_t bytes_max) {
+                                                                      std::size_t bytes_max, excerpt keep) {
     std::erase_if(left_, [](const auto& item) { return item->is_over(); });
     std::vector<answer> out(paths.size());
     std::vector<std::size_t> wanted;
@@ -98,7 +101,7 @@ std::optional<std::vector<timely_reader::answer>> timely_reader::read(const std:
         std::vector<std::string> asked;
         asked.reserve(wanted.size());
         for (auto i : wanted) asked.push_back(paths[i]);
-        auto walk = std::make_shared<errand>(std::move(asked), bytes_max);
+        auto walk = std::make_shared<errand>(std::move(asked), bytes_max, keep);
         // Where no thread is to be had, who is to be ended has to be found all the same.
         if (!run_beside([walk] { walk->run(); })) walk->run();
         auto came = walk->wait();

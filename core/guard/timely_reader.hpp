@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace mainstay::guard {
@@ -16,9 +17,12 @@ public:
         std::string text;
         int error = 0;  // errno
     };
+    // Returns the part of a file's text that is kept.
+    using excerpt = std::string (*)(std::string_view);
     // One for each path; an empty text for what was held up before and still is. Nothing when too many were held up
     // just now: the next call knows them.
-    [[nodiscard]] std::optional<std::vector<answer>> read(const std::vector<std::string>& paths, std::size_t bytes_max);
+    [[nodiscard]] std::optional<std::vector<answer>> read(const std::vector<std::string>& paths, std::size_t bytes_max,
+                                                          excerpt keep = nullptr);
 
 private:
     class errand;
