@@ -612,7 +612,10 @@ void links::worker::key_came(const seals::opened& item, time_point now) {
     auto raw = sealing.open_from(item.session, item.body);
     auto key = raw ? secret::key_from(*raw) : std::nullopt;
     if (!key) return;
-    if (coming.takes(item.sender, *key, now)) return tell.keys(key_offered{item.sender, *key});
+    if (coming.takes(item.sender, *key, now)) {
+        tell.log("info", item.sender + " offers a new key for the cluster");
+        return tell.keys(key_offered{item.sender, *key});
+    }
     everywhere(item.sender, plugin::heartbeat_link::send_kind::log, frame_kind::key_refused, coming.holder());
 }
 

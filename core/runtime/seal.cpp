@@ -310,7 +310,9 @@ std::optional<bytes> seals::seal_for(const std::string& node, std::string_view t
 
 std::optional<bytes> seals::open_from(const session_id& sender, std::string_view sealed) const {
     auto found = known_.find(sender);
-    auto agreed = found != known_.end() ? secret::agree({}, half_, found->second.half) : std::nullopt;
+    // A node that a new key is shutting out is heard for some seconds more. It must not offer a key of its own then.
+    bool counts = found != known_.end() && found->second.introduced_by == keys_.key;
+    auto agreed = counts ? secret::agree({}, half_, found->second.half) : std::nullopt;
     return agreed ? secret::open(*agreed, for_one, sealed) : std::nullopt;
 }
 

@@ -98,13 +98,14 @@ std::string idle_unit_behind(unit_manager& systemd, const std::string& unit) {
 
 pid_t server_outside(const unit_state& now) {
     constexpr std::time_t rounding_s = 2;
-    // The file may be the server's own, so it may be a link or a pipe.
-    const kit::unique_fd file(::open(now.pid_file.c_str(), O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC));
+    // The server's user may lead the path to a device, and opening one may already act. So it is looked at first.
+    const kit::unique_fd place(::open(now.pid_file.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
     struct stat info {};
+    if (!place || ::fstat(place.get(), &info) != 0 || !S_ISREG(info.st_mode)) return 0;
+    const auto again = "/proc/self/fd/" + std::to_string(place.get());
+    const kit::unique_fd file(::open(again.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
     std::array<char, 16> text{};
-    if (!file || ::fstat(file.get(), &info) != 0 || !S_ISREG(info.st_mode) ||
-        ::read(file.get(), text.data(), text.size()) <= 0)
-        return 0;
+    if (!file || ::read(file.get(), text.data(), text.size()) <= 0) return 0;
     pid_t pid = 0;
     std::from_chars(text.data(), text.data() + text.size(), pid);
     // The server's user may write any number, and where all may write, anybody may.

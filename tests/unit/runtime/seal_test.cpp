@@ -419,3 +419,14 @@ TEST_CASE("a daemon that starts opens no frame that is older than itself") {
     CHECK(n1.open(n2.say("new")));
     CHECK_FALSE(n1.open(recorded));
 }
+
+TEST_CASE("a node that has only the former key can offer no key") {
+    pair_of line;
+    line.meet();
+    auto offer = line.n2.sealing.seal_for("n1", "his key");
+    REQUIRE(offer);
+    CHECK(line.n1.sealing.open_from(line.n2.sealing.session_now(), *offer));
+    line.n1.sealing.accept(key_of(2));
+    line.n1.sealing.use_next(session_of(20), now);
+    CHECK_FALSE(line.n1.sealing.open_from(line.n2.sealing.session_now(), *offer));
+}
