@@ -91,7 +91,7 @@ public:
             // systemd calls the job done. But without a process of its own, only ExecStop= ends what the unit has
             // begun.
             if (now.detail == "exited" && systemd.look_at(unit).active == "failed")
-                return {sdk::outcome::failed, "the stop command of " + unit + " has failed: journalctl -u " + unit};
+                return {sdk::outcome::failed, "the stop command of " + unit + " has failed: journalctl says why"};
             if (!end_leftovers(systemd, unit))
                 return {sdk::outcome::failed, "processes of " + unit + " survive SIGKILL"};
         }
