@@ -158,7 +158,6 @@ std::optional<seals::opened> seals::open(std::string_view datagram, std::optiona
     opened out;
     out.counter = whole ? read_little(datagram.substr(1 + session_bytes, counter_bytes))
                         : whole_counter(from.newest, read_little(datagram.substr(1, short_counter_bytes)));
-    if (out.counter <= from.introduced_at) return std::nullopt;
     auto place = place_of(id, out.counter);
     auto sealed = datagram.substr(whole ? long_head : short_head);
     auto text = secret::open(from.key, place, sealed);
@@ -168,7 +167,9 @@ std::optional<seals::opened> seals::open(std::string_view datagram, std::optiona
         ++failures_;
         return std::nullopt;
     }
+    // Also by a frame that is too old: a serial line names the session in every 16th frame only.
     if (whole) link_session = id;
+    if (out.counter <= from.introduced_at) return std::nullopt;
     out.kind = content->kind;
     out.body = std::move(content->body);
     out.sender = from.sender;

@@ -26,7 +26,8 @@ class SerialCable(MainstayCase):
             self.lab.power_on(node)
         self.lab.form()
         self.begin()
-        self.lab.wait("the cable carries heartbeats", lambda: self.lab.peers_by_link("node2", "cable").get("node1"))
+        for one, other in (("node2", "node1"), ("node1", "node2")):
+            self.lab.wait("the cable carries heartbeats", lambda: self.lab.peers_by_link(one, "cable").get(other))
 
     def test_the_cable_keeps_a_node_alive_that_the_network_lost(self):
         before = self.prober.answered_by()

@@ -416,7 +416,7 @@ TEST_CASE("a daemon that starts opens no frame that is older than itself") {
     n1.sealing = seals({key_of(1), {}}, new_session(), "n1");
     REQUIRE(greets(n1, n2, n1.sealing.hello().front()));
     CHECK_FALSE(n1.open(recorded));
-    CHECK(n1.open(n2.say("new")));
+    CHECK(n1.open(short_form(n2.sealing.seal(frame_kind::beat, "new"))));
     CHECK_FALSE(n1.open(recorded));
 }
 
