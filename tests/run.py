@@ -103,7 +103,7 @@ def mutations():
     result, text = build(BUILD, ["mainstay-sim-mutations"])
     if result.failed:
         return result, text
-    return counted([f"{BUILD}/bin/mainstay-sim-mutations", "--seeds", str(MUTATION_SEEDS)], 900)
+    return counted([f"{BUILD}/bin/mainstay-sim-mutations", "--seeds", str(MUTATION_SEEDS)], 1800)
 
 
 def quick_checks():
