@@ -120,8 +120,8 @@ finding hunt(mutation what, std::uint64_t limit) {
     if (story.found && story.what != "goes another way") return story;
     auto log = by_log_tests(what);
     if (log.found) return log;
-    auto seed = by_seeds(what, limit);
-    return seed.found ? seed : story;
+    // Seeds are the last resort: a broken core can make one of them exchange messages for minutes.
+    return story.found ? story : by_seeds(what, limit);
 }
 
 // In a process of its own: an assertion of the core that stops it is a finding as well.
