@@ -23,7 +23,8 @@ mainstay_fuzz(link mainstay_runtime)
 mainstay_fuzz(plugins mainstay_plugin mainstay_plugin_kit)
 # Single sources, so that hactl and the plugins need not be built with sanitizers.
 target_sources(fuzz_sealed PRIVATE ${PROJECT_SOURCE_DIR}/core/hactl/invitation.cpp)
-foreach(source plugins/event-ups-nut/nut_client plugins/heartbeat-serial/frame plugins/stonith-ipmi/dialogue
+foreach(source plugins/event-ups-nut/listener plugins/event-ups-nut/nut_client
+    plugins/heartbeat-serial/frame plugins/stonith-ipmi/dialogue
     resources/filesystem/mounts resources/lvm/owner resources/lvm/tools resources/relocatable-ip/address
     resources/relocatable-ip/packets)
   target_sources(fuzz_plugins PRIVATE ${PROJECT_SOURCE_DIR}/${source}.cpp)
