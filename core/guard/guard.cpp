@@ -81,6 +81,7 @@ int guard::run() {
     if (exit_code_ == 0 && !detached_) forget_record(options_.run_dir);
     groups_.tidy();
     log("guard ends");
+    close_strays();
     return start_failed_ ? 1 : exit_code_;
 }
 
@@ -439,6 +440,15 @@ void guard::read_strays() {
                   [](kept_output& stray) { return !stray.reader.read(stray.pipe.get(), *stray.log, nullptr); });
 }
 
+// The last close of a pipe waits for its lock, and a writer can hold that for ever. So a child closes them last.
+void guard::close_strays() {
+    std::vector<int> pipes;
+    for (const auto& stray : strays_)
+        if (stray.pipe) pipes.push_back(stray.pipe.get());
+    auto until_closed = hold_in_a_child(std::move(pipes));
+    strays_.clear();
+}
+
 // Orphans of our processes are our children now; somebody has to collect them.
 void guard::collect_orphans() {
     collect_us_ = never_us;
@@ -449,8 +459,9 @@ void guard::collect_orphans() {
     if (!all) collect_us_ = now_us_ + collect_after_us;
     if (!all) return;
     for (const auto& process : *all) {
-        bool orphan = process.zombie && process.parent == ::getpid() && own.count(process.pid) == 0;
-        if (orphan) ::waitpid(process.pid, nullptr, WNOHANG);
+        if (process.parent != ::getpid()) continue;
+        if (process.has_threads) collect_threads(process.pid);
+        if (process.zombie && !own.contains(process.pid)) ::waitpid(process.pid, nullptr, WNOHANG);
     }
 }
 

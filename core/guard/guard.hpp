@@ -90,6 +90,7 @@ private:
     void clear_packages();
     [[nodiscard]] std::optional<std::vector<process_info>> look_at_processes(bool with_marks = true);
     void read_strays();
+    void close_strays();
     void read_signals();
     [[nodiscard]] const process* sent_by(pid_t sender) const;  // one that a package has started; else null
     void collect_orphans();

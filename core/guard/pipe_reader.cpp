@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cerrno>
@@ -88,6 +89,24 @@ void pipe_reader::collect(int patience_ms, log_file& log, tail_buffer* tail) {
     std::string_view text(came->text.data(), static_cast<std::size_t>(came->size));
     log.write(text);
     if (tail != nullptr) tail->append(text);
+}
+
+unique_fd hold_in_a_child(std::vector<int> descriptors) {
+    std::array<int, 2> ends{};
+    if (descriptors.empty() || ::pipe2(ends.data(), O_CLOEXEC) != 0) return {};
+    const unique_fd theirs(ends[0]);
+    unique_fd ours(ends[1]);
+    descriptors.push_back(theirs.get());
+    std::sort(descriptors.begin(), descriptors.end());
+    if (::fork() != 0) return ours;
+    int from = 0;
+    for (int kept : descriptors) {
+        if (from < kept) ::syscall(SYS_close_range, from, kept - 1, 0);
+        from = kept + 1;
+    }
+    ::syscall(SYS_close_range, from, ~0U, 0);
+    (void)events_of(theirs.get(), -1);
+    ::_exit(0);
 }
 
 bool drain(int fd, log_file& log, tail_buffer* tail) {

@@ -3,8 +3,10 @@
 #pragma once
 
 #include <memory>
+#include <vector>
 
 #include "guard/log_file.hpp"
+#include "guard/unique_fd.hpp"
 
 namespace mainstay::guard {
 
@@ -23,6 +25,9 @@ private:
 
     std::shared_ptr<reading> under_way_;
 };
+
+// A child keeps these descriptors open, and nothing else, until the returned one is closed.
+[[nodiscard]] unique_fd hold_in_a_child(std::vector<int> descriptors);
 
 // For a pipe that only Mainstay's own programs write; false at its end. Bounded, so that one process that prints
 // without end does not keep the guard from the others.

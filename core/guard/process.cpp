@@ -15,6 +15,8 @@ namespace mainstay::guard {
 
 namespace {
 constexpr std::int64_t kill_again_us = 100'000;
+constexpr std::string_view by_former_guard = "it was started by a former guard";
+constexpr std::string_view by_tracer = "a debugger keeps its exit code";
 
 bool is_readable(int fd) {
     pollfd one{fd, POLLIN, 0};
@@ -51,7 +53,7 @@ process::process(const kept_process& known, kept_output output, process_table& t
     if (child_.output) ::fcntl(child_.output.get(), F_SETFL, O_NONBLOCK);
     // Looked at once it is held: what has this number now is the same, or it is gone.
     if (auto start = start_of(known.pid); start != 0 && known.start != 0 && start != known.start) child_.handle.reset();
-    if (!child_.handle) ended_unseen();
+    if (!child_.handle) ended_unseen(by_former_guard);
 }
 
 kept_process process::keep() const {
@@ -66,11 +68,11 @@ kept_process process::keep() const {
             mark_};
 }
 
-void process::ended_unseen() {
+void process::ended_unseen(std::string_view why) {
     ended_ = true;
     exit_code_ = 255;
-    tail_.append("nobody saw how it ended: it was started by a former guard\n");
-    // Its number is free, and not to be taken for its own any more.
+    tail_.append("nobody saw how it ended: " + std::string(why) + '\n');
+    // Its number may be free at any moment, and is not to be taken for its own any more.
     child_.pid = 0;
     due_us_ = 0;
 }
@@ -109,11 +111,11 @@ bool process::read_exec_result() {
 
 void process::look_at_end() {
     if (ended_ || !is_readable(child_.handle.get())) return;
-    if (adopted_) return ended_unseen();
+    if (adopted_) return ended_unseen(by_former_guard);
     siginfo_t info{};
     // Left uncollected on purpose: while the zombie is there, nobody else gets its number.
     if (::waitid(P_PID, static_cast<id_t>(child_.pid), &info, WEXITED | WNOHANG | WNOWAIT) != 0) return;
-    if (info.si_pid == 0) return;
+    if (info.si_pid == 0) return has_ended(child_.pid) ? ended_unseen(by_tracer) : void();
     ended_ = true;
     bool by_exit = info.si_code == CLD_EXITED;
     exit_code_ = by_exit ? info.si_status : 0;
@@ -234,6 +236,9 @@ process::news process::step(std::int64_t now_us) {
         case phase::killing:
             due_us_ = now_us + kill_again_us;
             if (whole_tree_) (void)tree_is_gone(SIGKILL);
+            if (adopted_ || is_readable(child_.handle.get())) break;
+            collect_threads(child_.pid);
+            if (has_ended(child_.pid) && !is_readable(child_.handle.get())) ended_unseen(by_tracer);
             break;
     }
     return news::none;
@@ -244,7 +249,7 @@ std::string process::failure() const { return what_.argv.front() + ": " + exec_e
 exited process::result() const { return {what_.request, exit_code_, signal_, timed_out_, tail_.text()}; }
 
 void process::collect() {
-    if (!adopted_) ::waitpid(child_.pid, nullptr, 0);
+    if (!adopted_ && child_.pid != 0) ::waitpid(child_.pid, nullptr, 0);
 }
 
 }  // namespace mainstay::guard

@@ -61,7 +61,7 @@ private:
     enum class phase { starting, running, ending, killing };
 
     void signal(int number) const;
-    void ended_unseen();
+    void ended_unseen(std::string_view why);
     void read_output();
     [[nodiscard]] bool read_exec_result();
     void look_at_end();

@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -41,9 +42,36 @@ std::string path_of(const std::string& proc, pid_t pid, const char* file) {
     return proc + '/' + std::to_string(pid) + '/' + file;
 }
 
+// The processes in /proc, or the threads in /proc/PID/task.
+std::optional<std::vector<pid_t>> numbers_in(const std::string& directory) {
+    std::unique_ptr<DIR, int (*)(DIR*)> list(::opendir(directory.c_str()), ::closedir);
+    if (!list) return std::nullopt;
+    std::vector<pid_t> out;
+    while (const auto* entry = ::readdir(list.get())) {
+        std::string_view name = entry->d_name;
+        pid_t pid = 0;
+        auto [end, code] = std::from_chars(name.data(), name.data() + name.size(), pid);
+        if (code == std::errc{} && end == name.data() + name.size()) out.push_back(pid);
+    }
+    return out;
+}
+
+// A thread that is missing now may have started another one that is not in the list, so it counts as alive.
+bool all_threads_ended(const std::string& proc, pid_t pid, bool& blind) {
+    auto tasks = path_of(proc, pid, "task");
+    auto threads = numbers_in(tasks);
+    auto is_dead = [&](pid_t thread) {
+        process_info info;
+        return parse_status(read_short(path_of(tasks, thread, "status"), blind), info) && info.first_thread_ended;
+    };
+    return threads && std::all_of(threads->begin(), threads->end(), is_dead) && threads == numbers_in(tasks);
+}
+
 // Not from `stat`: since Linux 6.18 that waits, as the environment does, for an exec that somebody holds up.
 bool read_process(const std::string& proc, pid_t pid, process_info& out, bool& blind) {
-    return parse_status(read_short(path_of(proc, pid, "status"), blind), out);
+    if (!parse_status(read_short(path_of(proc, pid, "status"), blind), out)) return false;
+    if (out.first_thread_ended && out.has_threads) out.zombie = all_threads_ended(proc, pid, blind);
+    return true;
 }
 
 std::string_view unified_group(std::string_view cgroups) {
@@ -119,16 +147,27 @@ bool parse_status(std::string_view text, process_info& out) {
         auto name = line.substr(0, colon);
         auto value = line.substr(colon + 2);
         if (name == "Name") out.name = value;
-        if (name == "State") out.zombie = value.starts_with('Z') || value.starts_with('X');
-        // The state is that of the first thread. The process lives as long as another thread does.
-        if (name == "Threads" && number(value) > 1) out.zombie = false;
+        if (name == "State") out.first_thread_ended = value.starts_with('Z') || value.starts_with('X');
+        if (name == "Threads") out.has_threads = number(value) > 1;
         if (name == "Pid") out.pid = number(value);
         if (name == "PPid") out.parent = number(value);
         // The first number is the one in our own process namespace.
         if (name == "NSpgid") out.group = number(value);
         if (name == "NSsid") out.session = number(value);
     }
+    out.zombie = out.first_thread_ended && !out.has_threads;
     return out.pid != 0;
+}
+
+void collect_threads(pid_t child) {
+    for (auto thread : numbers_in(path_of("/proc", child, "task")).value_or(std::vector<pid_t>{}))
+        if (thread != child) ::waitpid(thread, nullptr, WNOHANG | __WALL);
+}
+
+bool has_ended(pid_t pid) {
+    process_info info;
+    bool blind = false;
+    return read_process("/proc", pid, info, blind) && info.zombie;
 }
 
 std::uint64_t start_of(pid_t pid) {
@@ -151,14 +190,10 @@ std::uint64_t parse_start(std::string_view line) {
 
 std::optional<std::vector<process_info>> process_table::look_at_states() const {
     std::vector<process_info> out;
-    std::unique_ptr<DIR, int (*)(DIR*)> proc(::opendir(proc_.c_str()), ::closedir);
-    if (!proc) return std::nullopt;
+    auto pids = numbers_in(proc_);
+    if (!pids) return std::nullopt;
     bool blind = false;
-    while (const auto* entry = ::readdir(proc.get())) {
-        std::string_view name = entry->d_name;
-        pid_t pid = 0;
-        auto [end, code] = std::from_chars(name.data(), name.data() + name.size(), pid);
-        if (code != std::errc{} || end != name.data() + name.size()) continue;
+    for (auto pid : *pids) {
         process_info info;
         bool known = read_process(proc_, pid, info, blind);
         if (blind) return std::nullopt;

@@ -42,6 +42,12 @@ private:
 // it could not be looked at in time.
 [[nodiscard]] std::uint64_t start_of(pid_t pid);
 
+// A tracer keeps a dead thread until he collects it, and its process can't end before that. Any thread can make its
+// parent its tracer, so this collects the dead threads of a child.
+void collect_threads(pid_t child);
+// True if it has ended, also when a tracer still keeps some of its dead threads.
+[[nodiscard]] bool has_ended(pid_t pid);
+
 // What /proc/PID/status says. False when it is none.
 [[nodiscard]] bool parse_status(std::string_view text, process_info& out);
 // The start time in the text of /proc/PID/stat, or 0.

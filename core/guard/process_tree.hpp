@@ -19,10 +19,12 @@ struct process_info {
     pid_t group = 0;
     pid_t session = 0;
     bool zombie = false;
-    std::string name;         // of its program, as ps shows it
-    std::string mark;         // value of MAINSTAY_PROCESS, or empty
-    std::string call;         // the plugin call that started it (call_mark), or empty
-    std::uint64_t brand = 0;  // looked for where there is no mark; 0 = none
+    bool first_thread_ended = false;
+    bool has_threads = false;  // more than one
+    std::string name;          // of its program, as ps shows it
+    std::string mark;          // value of MAINSTAY_PROCESS, or empty
+    std::string call;          // the plugin call that started it (call_mark), or empty
+    std::uint64_t brand = 0;   // looked for where there is no mark; 0 = none
 };
 
 [[nodiscard]] bool is_su(const process_info& process);  // or runuser

@@ -5,6 +5,7 @@
 #include <sys/xattr.h>
 
 #include <array>
+#include <cerrno>
 #include <deque>
 #include <filesystem>
 #include <set>
@@ -40,7 +41,12 @@ std::set<std::string> writers_on_the_way(const fs::path& path) {
         auto next = here / rest.front();
         rest.pop_front();
         struct stat info {};
-        if (::lstat(next.c_str(), &info) != 0) break;
+        if (::lstat(next.c_str(), &info) != 0) {
+            // Even root can't look into a FUSE mount of a user, and he can take it away before the program is run.
+            bool hidden = errno != ENOENT && errno != ENOTDIR && ::geteuid() == 0;
+            if (hidden) out.insert("whoever hides " + next.string() + " from root");
+            break;
+        }
         add_writers(next, info, out);
         if (!S_ISLNK(info.st_mode)) {
             here = next;

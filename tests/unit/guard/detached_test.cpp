@@ -281,3 +281,30 @@ TEST_CASE("a service that holds the lock of its output does not keep a guard fro
     CHECK(is_in_call(SYS_splice));
     ::kill(service, SIGKILL);
 }
+
+TEST_CASE("a stranger who holds the lock of a dead script's output does not keep a guard from ending") {
+    real_guard g;
+    g.connect();
+    line_pipe told(g.path("told"));
+    auto script = g.run("echo $$ > " + told.path() + "; exec sleep 100", {.package = "web"});
+    const unique_fd output(::open(("/proc/" + told.read_line() + "/fd/1").c_str(), O_WRONLY));
+    g.send(kill_process{script});
+    (void)g.expect<exited>();
+    auto stranger = ::fork();
+    if (stranger == 0) {
+        int ends[2];
+        ::alarm(200);
+        ::socketpair(AF_UNIX, SOCK_STREAM, 0, ends);
+        ::splice(ends[0], nullptr, output.get(), nullptr, 10, 0);
+        ::_exit(0);
+    }
+    auto holds = [call = "/proc/" + std::to_string(stranger) + "/syscall"] {
+        return text_of(call).starts_with(std::to_string(SYS_splice) + ' ');
+    };
+    for (auto end = std::chrono::steady_clock::now() + limit; !holds(); std::this_thread::yield())
+        REQUIRE(std::chrono::steady_clock::now() < end);
+    end_guard(g);
+    CHECK(holds());
+    ::kill(stranger, SIGKILL);
+    ::waitpid(stranger, nullptr, 0);
+}

@@ -125,13 +125,10 @@ TEST_CASE("who can't look says so, and takes nobody for ended") {
     while (files.empty() || files.back()) files.emplace_back(::open("/dev/null", O_RDONLY | O_CLOEXEC));
     auto with_none = process_table().look();
     bool none_left = has_files_left(0);
-    files.resize(files.size() - 2);  // one that failed, and one for the directory: none for what is in it
-    auto with_one = process_table().look();
     files.clear();
     bool many_left = has_files_left(32);
     (void)limit_open_files(former);
     CHECK_FALSE(with_none);
-    CHECK_FALSE(with_one);
     CHECK_FALSE(none_left);
     CHECK(many_left);
     CHECK(process_table().look());

@@ -1,6 +1,8 @@
 // Processes under the real guard.
 #include <signal.h>
+#include <sys/ptrace.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <catch2/catch.hpp>
@@ -279,4 +281,30 @@ TEST_CASE("a process that holds the lock of its output does not hold up the guar
     }
     g.send(kill_process{holder});
     CHECK(g.expect<exited>().request == holder);
+}
+
+TEST_CASE("the end of a service is told although it has made the guard the tracer of one of its threads") {
+    real_guard g;
+    g.connect();
+    g.run("exec perl -Mthreads -e 'threads->create(sub { syscall(" + std::to_string(SYS_ptrace) +
+              ", 0, 0, 0, 0) })->join; exit 7'",
+          {.package = "web"});
+    CHECK(g.expect<exited>().exit_code == 7);
+}
+
+TEST_CASE("a service ends although a debugger keeps its dead threads") {
+    real_guard g;
+    g.connect();
+    line_pipe told(g.path("told"));
+    auto service = g.run("exec perl -Mthreads -e 'alarm 100; open(T, q(>" + told.path() +
+                             ")); threads->create(sub { syswrite(T, qq($$\\n) . syscall(" + std::to_string(SYS_gettid) +
+                             ") . qq(\\n)); sleep 100 })->join'",
+                         {.package = "web"});
+    auto first = static_cast<pid_t>(std::stol(told.read_line()));
+    auto second = static_cast<pid_t>(std::stol(told.read_line()));
+    auto traced = GENERATE(true, false) ? first : second;
+    REQUIRE(::ptrace(PTRACE_SEIZE, traced, nullptr, nullptr) == 0);
+    g.send(kill_process{service});
+    CHECK(g.expect<exited>().tail == "nobody saw how it ended: a debugger keeps its exit code\n");
+    ::waitpid(traced, nullptr, __WALL);
 }
