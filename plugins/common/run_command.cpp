@@ -74,10 +74,29 @@ unique_fd group_of_package() {
     return unique_fd(path == nullptr ? -1 : ::open(path, O_WRONLY | O_CLOEXEC));
 }
 
+// Not the account `nobody`: its other processes could read this one's memory. Linux distributions give this id to no
+// account. The C library's own calls would wait for the threads of the parent.
+bool give_up_rights() {
+    constexpr long unused_id = 65529;
+    return ::syscall(SYS_setgroups, 0, nullptr) == 0 &&
+           ::syscall(SYS_setresgid, unused_id, unused_id, unused_id) == 0 &&
+           ::syscall(SYS_setresuid, unused_id, unused_id, unused_id) == 0 &&
+           ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0;
+}
+
+[[noreturn]] void give_up(int failure) {
+    const int problem = errno;
+    [[maybe_unused]] auto written = ::write(failure, &problem, sizeof problem);
+    ::_exit(127);
+}
+
 // Only calls that are allowed between fork and exec in a process with threads.
-[[noreturn]] void become(const c_list& argv, const c_list& environment, const pipes& fds, bool dies_with_us) {
+[[noreturn]] void become(const c_list& argv, const c_list& environment, const pipes& fds, const command& what) {
+    constexpr int given = 3;
+    const int failure = ::fcntl(fds.failure[1].get(), F_DUPFD_CLOEXEC, given + 1);
     ::setpgid(0, 0);
-    if (dies_with_us) ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (what.as_nobody && ::geteuid() == 0 && !give_up_rights()) give_up(failure);
+    if (what.dies_with_us) ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     sigset_t none;
     sigemptyset(&none);
     ::sigprocmask(SIG_SETMASK, &none, nullptr);
@@ -87,10 +106,10 @@ unique_fd group_of_package() {
     ::dup2(fds.output[1].get(), 2);
     // A daemon that the program leaves behind must not hold a descriptor of ours for years.
     ::syscall(SYS_close_range, 3U, ~0U, close_range_cloexec);
+    if (what.given_file >= 0 && (::dup2(what.given_file, given) < 0 || ::fcntl(given, F_SETFD, 0) != 0))
+        give_up(failure);
     ::execve(argv.get()[0], argv.get(), environment.get());
-    const int problem = errno;
-    [[maybe_unused]] auto written = ::write(fds.failure[1].get(), &problem, sizeof problem);
-    ::_exit(127);
+    give_up(failure);
 }
 
 class running {
@@ -166,7 +185,7 @@ command_end run_command(const command& what) {
     const pid_t pid = ::fork();
     if (pid < 0) return {command_end::how::not_started, errno, {}};
     if (pid == 0 && group) (void)!::write(group.get(), "0", 1);
-    if (pid == 0) become(argv, environment, fds, what.dies_with_us);
+    if (pid == 0) become(argv, environment, fds, what);
     ::setpgid(pid, pid);  // both sides do it: whoever comes first
     fds.input[1].reset();
     fds.output[1].reset();

@@ -16,6 +16,8 @@ struct command {
     std::chrono::milliseconds timeout{};                             // then it and its process group are killed
     bool dies_with_us = true;  // killed by the kernel when the calling thread ends
     std::size_t keep = 4096;   // bytes of its output, the last ones
+    bool as_nobody = false;    // under a user id that no account has, without any right
+    int given_file = -1;       // it gets this open file as descriptor 3
 };
 
 struct command_end {

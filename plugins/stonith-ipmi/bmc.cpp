@@ -1,6 +1,8 @@
 #include "bmc.hpp"
 
 #include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -56,6 +58,20 @@ std::string password_problem(const std::string& path) {
     return {};
 }
 
+// Some sites let only root run ipmitool. Fencing has to work there too.
+bool anybody_may_run(const std::string& path) {
+    struct stat info {};
+    return ::stat(path.c_str(), &info) == 0 && (info.st_mode & S_IXOTH) != 0;
+}
+
+// ipmitool reads what the BMC sends, so it runs without rights and can't open the file itself.
+kit::unique_fd copy_in_memory(const std::string& path) {
+    const kit::unique_fd file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+    kit::unique_fd copy(::memfd_create("password", MFD_CLOEXEC));
+    if (::sendfile(copy.get(), file.get(), nullptr, password_max + 1) <= 0) copy.reset();
+    return copy;
+}
+
 }  // namespace
 
 // ipmitool could ask the BMC for its ciphers. But it waits for seconds when a BMC does not know that question.
@@ -90,9 +106,9 @@ bmc::reply bmc::power(const std::string& action, clock::time_point deadline) {
 kit::command_end bmc::run(const std::string& action, clock::time_point deadline) const {
     // Only -v tells why a login has failed. A lost datagram is sent again after a second.
     std::vector<std::string> argv{find_ipmitool(), "-v", "-I", "lanplus", "-N", "1", "-R", "2", "-C", ciphers_.front()};
-    constexpr std::array options{std::pair{"-U", "user"}, std::pair{"-f", "password_file"},
-                                 std::pair{"-L", "privilege"}};
-    for (const auto& [option, name] : options) argv.insert(argv.end(), {option, node_.params.text(name)});
+    argv.insert(argv.end(), {"-U", node_.params.text("user"), "-L", node_.params.text("privilege"), "-f", "/dev/fd/3"});
+    const auto password = copy_in_memory(node_.params.text("password_file"));
+    if (!password) return {.code = errno};
     std::string guid;
     auto is_welcome = [&](const std::string& named) {
         if (guid.empty()) guid = named;
@@ -102,7 +118,9 @@ kit::command_end bmc::run(const std::string& action, clock::time_point deadline)
         through_relay(node_.params.text("host"), node_.params.text("port"), is_welcome, [&](const std::string& port) {
             argv.insert(argv.end(), {"-H", "127.0.0.1", "-p", port, "chassis", "power", action});
             return kit::run_command({.argv = std::move(argv),
-                                     .timeout = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock::now())});
+                                     .timeout = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock::now()),
+                                     .as_nobody = anybody_may_run(find_ipmitool()),
+                                     .given_file = password.get()});
         });
     if (!guid.empty() && !is_welcome(guid)) return {.output = std::string(wrong_bmc)};
     if (end.exited_with(0) && !guid.empty()) guids_.remember(guid);

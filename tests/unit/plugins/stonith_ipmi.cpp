@@ -107,7 +107,9 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: each obstacle is named with its remedy"
 TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: the password is read at each call, and is in no command line or environment") {
     test::shell("cp /usr/bin/ipmitool " + dir / "spy.real");
     test::write_file(dir / "spy",
-                     "#!/bin/sh\ncd " + dir.path() + "\n(echo \"$@\"; env) >> seen\nexec ./spy.real \"$@\"\n", true);
+                     "#!/bin/sh\ncd " + dir.path() + "\n(echo \"$@\"; env; id -u) >> seen\nexec ./spy.real \"$@\"\n",
+                     true);
+    test::shell("cd " + dir.path() + "; touch seen; chmod 755 . spy; chmod 666 seen");
     test::host_process host(config(), &net, [this] { replace_ipmitool(dir / "spy"); });
     CHECK(host.call(verb::status, "b").outcome == outcome::on);
     test::write_file(key, "xyzzy\n");
@@ -115,6 +117,7 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: the password is read at each call, and 
     auto seen = test::read_file(dir / "seen");
     CHECK(seen.find("lanplus") != std::string::npos);
     CHECK(seen.find("xyzzy") == std::string::npos);
+    CHECK_THAT(seen, Contains("\n65529\n") && !Contains("\n0\n"));
 }
 
 TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: two nodes with one BMC are refused") {
