@@ -38,6 +38,7 @@ int take_address(nl_msg* raw, void* out) {
     if (head->nlmsg_type != RTM_NEWADDR) return NL_OK;
     const auto* body = static_cast<const ifaddrmsg*>(NLMSG_DATA(head));
     assigned_address item{static_cast<int>(body->ifa_index), {body->ifa_family, {}}, body->ifa_prefixlen, true};
+    item.announced = body->ifa_family == AF_INET6 && (body->ifa_flags & IFA_F_PERMANENT) == 0;
     auto* local = nlmsg_find_attr(nlmsg_hdr(raw), sizeof(ifaddrmsg), IFA_LOCAL);
     if (local == nullptr) local = nlmsg_find_attr(nlmsg_hdr(raw), sizeof(ifaddrmsg), IFA_ADDRESS);
     if (local == nullptr) return NL_OK;

@@ -33,7 +33,8 @@ struct assigned_address {
     int link_index = 0;
     address local;
     unsigned prefix = 0;
-    bool foreign = false;  // surely not added by this plugin
+    bool foreign = false;    // surely not added by this plugin
+    bool announced = false;  // made from a router advertisement, which anybody on that network can send
 };
 
 struct route {

@@ -167,11 +167,13 @@ private:
     // The named interface, or the one that has another address in the subnet; with carrier first.
     std::optional<ip::link> find_link(std::string& problem) {
         std::optional<ip::link> best;
-        const auto addresses = kernel_.addresses(address_.family);
+        auto addresses = kernel_.addresses(address_.family);
+        std::erase_if(addresses, [this](const auto& a) { return !subnet_.contains(a.local) || a.local == address_; });
+        // An address that an administrator has set counts more than one that a router has announced.
+        if (std::any_of(addresses.begin(), addresses.end(), [](const auto& a) { return !a.announced; }))
+            std::erase_if(addresses, [](const auto& a) { return a.announced; });
         for (auto& link : kernel_.links()) {
-            auto in_subnet = [&](const ip::assigned_address& a) {
-                return a.link_index == link.index && subnet_.contains(a.local) && a.local != address_;
-            };
+            auto in_subnet = [&](const ip::assigned_address& a) { return a.link_index == link.index; };
             const bool fits = interface_.empty()
                                   ? !link.loopback && std::any_of(addresses.begin(), addresses.end(), in_subnet)
                                   : link.name == interface_;

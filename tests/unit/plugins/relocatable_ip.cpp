@@ -269,3 +269,13 @@ TEST_CASE("relocatable-ip: addresses that can't work are refused") {
     CHECK_THAT(test::host_process(address("10.98.0.1", "10.98.0.0/24", {{"gateway", "fd00::1"}})).refusal(),
                Contains("gateway 'fd00::1'"));
 }
+
+TEST_CASE("relocatable-ip: a prefix that is announced on another network does not draw the address there") {
+    test::net_namespace node;
+    node.shell("ip link add guests type veth peer name g1; ip link add clients type veth peer name c1");
+    node.shell("for i in guests g1 clients c1; do sysctl -qw net.ipv6.conf.$i.accept_dad=0; ip link set $i up; done");
+    node.shell("ip addr add fd00:98::1/64 dev clients nodad");
+    node.shell("ip addr add fd00:98::bad/64 dev guests nodad valid_lft 600 preferred_lft 600");
+    test::host_process one(address("fd00:98::100", "fd00:98::/64"), &node);
+    CHECK_THAT(one.call(verb::start).text, Contains("is on clients"));
+}
