@@ -275,6 +275,10 @@ private:
             return say(body.event, body.severity,
                        "node " + node(body.node) + " calls scripts with `validate` for " + detail_of(body, "for") +
                            ": " + detail_of(body, "script"));
+        if (body.event == "key_offered")
+            return say(body.event, body.severity,
+                       "node " + node(body.node) + " has taken the new key " + detail_of(body, "key") + " from " +
+                           detail_of(body, "by"));
         if (body.event == "key_given")
             return say(body.event, body.severity,
                        "node " + node(body.node) + " gives the cluster's key to " + detail_of(body, "to"));

@@ -59,6 +59,7 @@ constexpr std::array kinds{
     event_kind{"scripts_validated",
                "a node has called scripts of packages with `validate`, because another one checks a configuration"},
     event_kind{"key_changed", "the nodes seal what they say with another key"},
+    event_kind{"key_offered", "a node has taken a new key from another one; `key_changed` follows if all take it"},
     event_kind{"key_given", "a machine has shown the token of an invitation, and has got the cluster's key"},
     event_kind{"voters_changed", "other nodes have a vote than before"},
     event_kind{"tie_broken", "half of the voters go on alone, by a tie-break"},

@@ -399,7 +399,11 @@ private:
             asio::post(loop_, [this, item = std::move(item)]() mutable { feed(std::move(item)); });
         };
         links_ = std::make_unique<runtime::links>(options_.node, keys, options_.plugin_dir, std::move(tell));
-        key_change_ = std::make_unique<key_change>(options_.config_dir, *links_, log_line);
+        auto offered = [this](const std::string& from, const std::string& key) {
+            feed(node::plugin_event{
+                .event = "key_offered", .severity = "info", .details = {{"by", from}, {"key", key}}});
+        };
+        key_change_ = std::make_unique<key_change>(options_.config_dir, *links_, log_line, offered);
     }
 
     void start_store() {

@@ -31,10 +31,16 @@ void key_change::heard(const key_news& item) {
     if (const auto* offered = std::get_if<key_offered>(&item)) {
         auto kept = secret::write_key_file(next_file(), offered->key);
         if (!kept) return log_("error", "the cluster's next key is not taken: " + kept.error().message);
+        if (auto name = secret::name_of(offered->key); name != offered_) {
+            log_("info", offered->from + " offers a new key for the cluster");
+            tell_(offered->from, offered_ = name);
+        }
         links_.accept_key(offered->key);
         links_.key_taken(offered->from, offered->key);
     } else if (const auto* ended = std::get_if<key_spread_end>(&item)) {
         spread(*ended);
+    } else if (std::holds_alternative<next_key_given_up>(item)) {
+        ::unlink(next_file().c_str());
     } else if (auto kept = keep(); !kept) {
         log_("error", "others use the cluster's new key, and so does this node until it restarts: " +
                           kept.error().message + "; copy " + file_ + " from another node");

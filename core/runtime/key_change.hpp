@@ -17,9 +17,11 @@ public:
     // The key's name, or why nothing has changed.
     using done_handler = std::function<void(const result<std::string>&)>;
     using log_line = std::function<void(std::string severity, std::string text)>;
+    // For the history: this node has taken that key from that node.
+    using offer_handler = std::function<void(const std::string& from, const std::string& key)>;
 
-    key_change(const std::string& config_dir, links& to, log_line log)
-        : file_(config_dir + "/key"), links_(to), log_(std::move(log)) {}
+    key_change(const std::string& config_dir, links& to, log_line log, offer_handler tell)
+        : file_(config_dir + "/key"), links_(to), log_(std::move(log)), tell_(std::move(tell)) {}
 
     // These nodes take it; who is not among them is not heard any more.
     void begin(const std::vector<std::string>& nodes, done_handler done);
@@ -33,6 +35,8 @@ private:
     std::string file_;
     links& links_;
     log_line log_;
+    offer_handler tell_;
+    std::string offered_;  // the name of the last key that was taken
     done_handler done_;
     seal_key fresh_{};
 };

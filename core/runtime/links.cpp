@@ -165,6 +165,7 @@ struct links::worker {
     void note_unreadable(link& from, time_point now);
     void greet(link& on);
     void use_next_key(time_point now);
+    void drop_next_key();
     void about_keys(time_point now);
     void key_came(const seals::opened& item, time_point now);
     void greeted(link& from, std::string_view datagram, time_point now);
@@ -588,13 +589,19 @@ void links::worker::use_next_key(time_point now) {
     known_at = now + session_known;
 }
 
+void links::worker::drop_next_key() {
+    coming.free();
+    sealing.drop_next();
+    tell.keys(next_key_given_up{});
+}
+
 void links::worker::about_keys(time_point now) {
     for (const auto& node : spreading.due(now))
         if (auto sealed = sealing.seal_for(node, secret::view_of(spreading.key())))
             everywhere(node, plugin::heartbeat_link::send_kind::log, frame_kind::key_offered, std::move(*sealed));
     if (auto end = spreading.ended(now)) {
         if (!end->missing.empty() || !end->busy.empty()) {
-            coming.free();
+            drop_next_key();
             everywhere("", plugin::heartbeat_link::send_kind::log, frame_kind::key_given_up, {});
         }
         tell.keys(std::move(*end));
@@ -608,14 +615,11 @@ void links::worker::about_keys(time_point now) {
 void links::worker::key_came(const seals::opened& item, time_point now) {
     if (item.kind == frame_kind::key_taken) return spreading.taken(item.sender, item.body);
     if (item.kind == frame_kind::key_refused) return spreading.refused(item.body);
-    if (item.kind == frame_kind::key_given_up) return item.sender == coming.holder() ? coming.free() : void();
+    if (item.kind == frame_kind::key_given_up) return item.sender == coming.holder() ? drop_next_key() : void();
     auto raw = sealing.open_from(item.session, item.body);
     auto key = raw ? secret::key_from(*raw) : std::nullopt;
     if (!key) return;
-    if (coming.takes(item.sender, *key, now)) {
-        tell.log("info", item.sender + " offers a new key for the cluster");
-        return tell.keys(key_offered{item.sender, *key});
-    }
+    if (coming.takes(item.sender, *key, now)) return tell.keys(key_offered{item.sender, *key});
     everywhere(item.sender, plugin::heartbeat_link::send_kind::log, frame_kind::key_refused, coming.holder());
 }
 

@@ -52,8 +52,9 @@ struct key_offered {
     std::string from;
     seal_key key;
 };
-struct next_key_used {};  // by another node
-using key_news = std::variant<key_offered, key_spread_end, next_key_used>;
+struct next_key_used {};      // by another node
+struct next_key_given_up {};  // by the node that has offered it
+using key_news = std::variant<key_offered, key_spread_end, next_key_used, next_key_given_up>;
 
 // All are called on the heartbeat thread. `seen` tells what is wrong on this machine, whenever it changes.
 struct link_handlers {

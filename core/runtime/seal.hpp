@@ -110,6 +110,7 @@ public:
 
     // ---- another key for the cluster, while all goes on ----
     void accept(const seal_key& next) { keys_.next = next; }
+    void drop_next() { keys_.next.reset(); }
     // Everybody accepts it. A session begins beside the present one, which others know soon, and the former key opens
     // nothing any more: who has only that is not heard from some seconds later.
     void use_next(const session& own, time_point now);

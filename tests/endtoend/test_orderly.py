@@ -141,6 +141,8 @@ class NewKey(Services):
         codes = [command.wait(timeout=60) for command in commands]
         self.assertIn(1, codes, [command.stdout.read() for command in commands])
         self.lab.wait("all have the same key", lambda: len(set(self.keys().values())) == 1)
+        self.lab.wait("no key that was given up is kept", lambda: not any(
+            os.path.exists(self.lab.path(node, "/etc/mainstay/key.next")) for node in self.lab.names))
         self.lab.wait_nodes({n: "running" for n in self.lab.names})
 
     def test_nobody_notices(self):
@@ -152,6 +154,7 @@ class NewKey(Services):
         for node in self.lab.names:
             self.assertFalse(os.path.exists(self.lab.path(node, "/etc/mainstay/key.next")))
         self.lab.wait("it is written down", lambda: self.kinds("node2", kind="key_changed"))
+        self.lab.wait("so is the offer, by the nodes that took it", lambda: self.kinds("node1", kind="key_offered"))
         idle = next(n for n in self.lab.names if n not in (serves[0], "node1"))
         self.lab.wait("only the new key counts", lambda: all(
             self.said(n, "who has only the former key is not heard any more") for n in self.lab.names))
