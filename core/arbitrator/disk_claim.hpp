@@ -21,11 +21,7 @@ struct disk_answer {
     enum class outcome : std::uint8_t { granted, refused, told, unknown, count_ } what = outcome::unknown;
     std::string reason;        // of refused and unknown
     consensus::tie_told told;  // of told
-    static void fields(auto& self, auto&& visit) {
-        visit("what", self.what);
-        visit("reason", self.reason);
-        visit("told", self.told);
-    }
+    MAINSTAY_FIELDS(what, reason, told)
 };
 
 // What is to be done now. `read_all` reads head and slots; `write` puts `block` at `offset`.
@@ -33,11 +29,7 @@ struct disk_step {
     enum class kind : std::uint8_t { read_all, write, done, count_ } what = kind::done;
     std::uint64_t offset = 0;
     bytes block;
-    static void fields(auto& self, auto&& visit) {
-        visit("what", self.what);
-        visit("offset", self.offset);
-        visit("block", self.block);
-    }
+    MAINSTAY_FIELDS(what, offset, block)
 };
 
 class disk_claim {
@@ -62,19 +54,7 @@ public:
     [[nodiscard]] const disk_answer& answer() const { return answer_; }  // when next() is done
     [[nodiscard]] std::uint64_t sequence() const { return sequence_; }   // of the own slot now
 
-    static void fields(auto& self, auto&& visit) {
-        visit("self", self.self_);
-        visit("tells", self.tells_);
-        visit("request", self.request_);
-        visit("sequence", self.sequence_);
-        visit("stage", self.stage_);
-        visit("step", self.step_);
-        visit("answer", self.answer_);
-        visit("head", self.head_);
-        visit("slots", self.slots_);
-        visit("ballot", self.ballot_);
-        visit("rounds", self.rounds_);
-    }
+    MAINSTAY_FIELDS(self_, tells_, request_, sequence_, stage_, step_, answer_, head_, slots_, ballot_, rounds_)
 
 private:
     enum class stage : std::uint8_t { look, promise, promised, accept, accepted, note, bind, done, count_ };

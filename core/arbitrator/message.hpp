@@ -21,21 +21,14 @@ struct question_id {
     std::uint64_t high = 0;
     std::uint64_t low = 0;
     auto operator<=>(const question_id&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("high", self.high);
-        visit("low", self.low);
-    }
+    MAINSTAY_FIELDS(high, low)
 };
 
 struct question {
     enum class kind : std::uint8_t { grant, told, status, count_ } what = kind::status;
     question_id id;     // random; the reply carries it back
     call_request call;  // of grant and told
-    static void fields(auto& self, auto&& visit) {
-        visit("what", self.what);
-        visit("id", self.id);
-        visit("call", self.call);
-    }
+    MAINSTAY_FIELDS(what, id, call)
 };
 
 // One cluster, for `hactl arbitrator status`.
@@ -43,11 +36,7 @@ struct cluster_view {
     consensus::arbiter_record record;
     node_id last_node;             // who asked last
     std::uint32_t last_age_s = 0;  // so long ago; counts from the server's start
-    static void fields(auto& self, auto&& visit) {
-        visit("record", self.record);
-        visit("last_node", self.last_node);
-        visit("last_age_s", self.last_age_s);
-    }
+    MAINSTAY_FIELDS(record, last_node, last_age_s)
 };
 
 // Since the server's start.
@@ -58,14 +47,7 @@ struct counters {
     std::uint64_t senseless = 0;    // opens, and says nothing that is understood
     std::uint64_t granted = 0;
     std::uint64_t refused = 0;
-    static void fields(auto& self, auto&& visit) {
-        visit("received", self.received);
-        visit("unknown_key", self.unknown_key);
-        visit("forged", self.forged);
-        visit("senseless", self.senseless);
-        visit("granted", self.granted);
-        visit("refused", self.refused);
-    }
+    MAINSTAY_FIELDS(received, unknown_key, forged, senseless, granted, refused)
 };
 
 struct reply {
@@ -76,15 +58,7 @@ struct reply {
     std::vector<cluster_view> clusters;  // of the asker's key
     std::uint32_t left_out = 0;          // did not fit
     counters counts;
-    static void fields(auto& self, auto&& visit) {
-        visit("id", self.id);
-        visit("problem", self.problem);
-        visit("granted", self.granted);
-        visit("told", self.told);
-        visit("clusters", self.clusters);
-        visit("left_out", self.left_out);
-        visit("counts", self.counts);
-    }
+    MAINSTAY_FIELDS(id, problem, granted, told, clusters, left_out, counts)
 };
 
 using key_id = std::array<char, 8>;

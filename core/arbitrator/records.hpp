@@ -12,10 +12,7 @@ namespace mainstay::arbitrator {
 struct kept_record {
     consensus::arbiter_record record;
     std::string key;  // id of the key that made it: no other may use it
-    static void fields(auto& self, auto&& visit) {
-        visit("record", self.record);
-        visit("key", self.key);
-    }
+    MAINSTAY_FIELDS(record, key)
 };
 
 class records {

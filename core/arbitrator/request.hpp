@@ -14,10 +14,7 @@ using call_fields = std::map<std::string, std::string, std::less<>>;
 struct call_request {
     node_id node;                    // who asks
     consensus::tie_request request;  // of `told` without half
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("request", self.request);
-    }
+    MAINSTAY_FIELDS(node, request)
 };
 
 // The error names the field.

@@ -31,11 +31,7 @@ struct disk_head {
     store_id store;      // random, made when the device was formatted
     std::uint32_t slots = 0;
     auto operator<=>(const disk_head&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("cluster", self.cluster);
-        visit("store", self.store);
-        visit("slots", self.slots);
-    }
+    MAINSTAY_FIELDS(cluster, store, slots)
 };
 
 // A ballot is (counter, node): unique, and any node can go above any other's.
@@ -43,10 +39,7 @@ struct ballot {
     std::uint64_t counter = 0;
     node_id node;
     auto operator<=>(const ballot&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("counter", self.counter);
-        visit("node", self.node);
-    }
+    MAINSTAY_FIELDS(counter, node)
 };
 
 // One node's part in the decision which half gets a version.
@@ -55,11 +48,7 @@ struct disk_entry {
     ballot accepted;                    // 0 = none yet
     consensus::arbiter_grant proposal;  // its version; the half counts once `accepted` is set
     auto operator<=>(const disk_entry&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("promised", self.promised);
-        visit("accepted", self.accepted);
-        visit("proposal", self.proposal);
-    }
+    MAINSTAY_FIELDS(promised, accepted, proposal)
 };
 
 struct disk_slot {
@@ -70,14 +59,7 @@ struct disk_slot {
     std::uint64_t floor = 0;          // the highest version its node has told
     std::vector<disk_entry> entries;  // ascending by version
     auto operator<=>(const disk_slot&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("store", self.store);
-        visit("cluster", self.cluster);
-        visit("owner", self.owner);
-        visit("sequence", self.sequence);
-        visit("floor", self.floor);
-        visit("entries", self.entries);
-    }
+    MAINSTAY_FIELDS(store, cluster, owner, sequence, floor, entries)
 };
 
 // Whole blocks. Nothing when it does not fit into what a disk writes whole.

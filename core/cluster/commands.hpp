@@ -20,10 +20,7 @@ struct configure {
     static constexpr const char* name_ = "configure";
     std::string text;
     std::vector<std::pair<std::string, node_id>> ids;
-    static void fields(auto& self, auto&& visit) {
-        visit("text", self.text);
-        visit("ids", self.ids);
-    }
+    MAINSTAY_FIELDS(text, ids)
 };
 
 // First entry of every cluster's log after its voter set.
@@ -31,10 +28,7 @@ struct found_cluster {
     static constexpr const char* name_ = "found_cluster";
     mainstay::cluster_id cluster;
     configure first;
-    static void fields(auto& self, auto&& visit) {
-        visit("cluster", self.cluster);
-        visit("first", self.first);
-    }
+    MAINSTAY_FIELDS(cluster, first)
 };
 
 // The leader has not heard this life of a node for T, nor has a majority.
@@ -43,11 +37,7 @@ struct node_lost {
     node_id node;
     boot_id boot;
     std::string reason;
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("boot", self.boot);
-        visit("reason", self.reason);
-    }
+    MAINSTAY_FIELDS(node, boot, reason)
 };
 
 // The same life of a lost node is heard again.
@@ -55,10 +45,7 @@ struct node_back {
     static constexpr const char* name_ = "node_back";
     node_id node;
     boot_id boot;
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("boot", self.boot);
-    }
+    MAINSTAY_FIELDS(node, boot)
 };
 
 // D5: `boot` is the newest boot of `node` known when the request is made; the executor asks the
@@ -71,14 +58,7 @@ struct fence_request {
     node_id executor;
     boot_id executor_boot;
     std::string reason;
-    static void fields(auto& self, auto&& visit) {
-        visit("id", self.id);
-        visit("node", self.node);
-        visit("boot", self.boot);
-        visit("executor", self.executor);
-        visit("executor_boot", self.executor_boot);
-        visit("reason", self.reason);
-    }
+    MAINSTAY_FIELDS(id, node, boot, executor, executor_boot, reason)
 };
 
 // Unknown means not fenced.
@@ -106,12 +86,7 @@ struct fence_result {
     fence_outcome outcome = fence_outcome::unknown;
     std::string device;
     std::string detail;
-    static void fields(auto& self, auto&& visit) {
-        visit("id", self.id);
-        visit("outcome", self.outcome);
-        visit("device", self.device);
-        visit("detail", self.detail);
-    }
+    MAINSTAY_FIELDS(id, outcome, device, detail)
 };
 
 // D5: why the former owner is certainly gone. Stored with every start.
@@ -156,14 +131,7 @@ struct package_start {
     boot_id boot;
     proof_kind proof = proof_kind::never_started;
     std::string reason;
-    static void fields(auto& self, auto&& visit) {
-        visit("package", self.package);
-        visit("generation", self.generation);
-        visit("node", self.node);
-        visit("boot", self.boot);
-        visit("proof", self.proof);
-        visit("reason", self.reason);
-    }
+    MAINSTAY_FIELDS(package, generation, node, boot, proof, reason)
 };
 
 struct package_halt {
@@ -171,11 +139,7 @@ struct package_halt {
     std::string package;
     mainstay::generation generation;
     std::string reason;
-    static void fields(auto& self, auto&& visit) {
-        visit("package", self.package);
-        visit("generation", self.generation);
-        visit("reason", self.reason);
-    }
+    MAINSTAY_FIELDS(package, generation, reason)
 };
 
 // What a node says of a generation it runs. The flags' consequences are SG's matrix (4.9).
@@ -238,13 +202,7 @@ struct package_report {
     node_id node;
     report what = report::running;
     std::string detail;
-    static void fields(auto& self, auto&& visit) {
-        visit("package", self.package);
-        visit("generation", self.generation);
-        visit("node", self.node);
-        visit("what", self.what);
-        visit("detail", self.detail);
-    }
+    MAINSTAY_FIELDS(package, generation, node, what, detail)
 };
 
 struct service_restarted {
@@ -254,13 +212,7 @@ struct service_restarted {
     std::string service;
     std::uint32_t count = 0;
     std::string detail;
-    static void fields(auto& self, auto&& visit) {
-        visit("package", self.package);
-        visit("generation", self.generation);
-        visit("service", self.service);
-        visit("count", self.count);
-        visit("detail", self.detail);
-    }
+    MAINSTAY_FIELDS(package, generation, service, count, detail)
 };
 
 // ---- what an administrator asks for; refused or accepted when applied, the same on every node ----
@@ -269,36 +221,27 @@ struct package_run {  // hactl package start P [--node N]
     static constexpr const char* name_ = "package_run";
     std::string package;
     std::string node;  // empty = by policy
-    static void fields(auto& self, auto&& visit) {
-        visit("package", self.package);
-        visit("node", self.node);
-    }
+    MAINSTAY_FIELDS(package, node)
 };
 
 struct package_stop {  // hactl package halt P: switching off (SG 5.3), then halted
     static constexpr const char* name_ = "package_stop";
     std::string package;
-    static void fields(auto& self, auto&& visit) { visit("package", self.package); }
+    MAINSTAY_FIELDS(package)
 };
 
 struct package_stop_on {  // hactl package halt P --node N: only there, the others go on
     static constexpr const char* name_ = "package_stop_on";
     std::string package;
     std::string node;
-    static void fields(auto& self, auto&& visit) {
-        visit("package", self.package);
-        visit("node", self.node);
-    }
+    MAINSTAY_FIELDS(package, node)
 };
 
 struct package_move {  // hactl package move P N: an action, leaves nothing behind
     static constexpr const char* name_ = "package_move";
     std::string package;
     std::string node;  // empty = next by policy
-    static void fields(auto& self, auto&& visit) {
-        visit("package", self.package);
-        visit("node", self.node);
-    }
+    MAINSTAY_FIELDS(package, node)
 };
 
 struct package_switching {  // hactl package enable|disable P [--node N]
@@ -306,27 +249,20 @@ struct package_switching {  // hactl package enable|disable P [--node N]
     std::string package;
     std::string node;  // empty = the package flag (AUTO_RUN)
     bool enabled = true;
-    static void fields(auto& self, auto&& visit) {
-        visit("package", self.package);
-        visit("node", self.node);
-        visit("enabled", self.enabled);
-    }
+    MAINSTAY_FIELDS(package, node, enabled)
 };
 
 struct node_admin {  // hactl node run|halt N
     static constexpr const char* name_ = "node_admin";
     std::string node;
     bool run = true;
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("run", self.run);
-    }
+    MAINSTAY_FIELDS(node, run)
 };
 
 struct cluster_admin {  // hactl cluster run|halt
     static constexpr const char* name_ = "cluster_admin";
     bool run = true;
-    static void fields(auto& self, auto&& visit) { visit("run", self.run); }
+    MAINSTAY_FIELDS(run)
 };
 
 // From an event source plugin or from a node about itself (D5 alarms, UPS, conflicts).
@@ -337,13 +273,7 @@ struct cluster_event {
     std::string event;     // ups_on_battery, address_conflict, power_on_failed, ...
     std::string severity;  // info | warning | alarm
     std::vector<std::pair<std::string, std::string>> details;
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("source", self.source);
-        visit("event", self.event);
-        visit("severity", self.severity);
-        visit("details", self.details);
-    }
+    MAINSTAY_FIELDS(node, source, event, severity, details)
 };
 
 // Policy on power: a node fed by a UPS on battery gives its packages away (drain) or is halted.
@@ -352,17 +282,13 @@ struct power_action {
     node_id node;
     bool away = true;  // false = taken back, mains is back
     std::string reason;
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("away", self.away);
-        visit("reason", self.reason);
-    }
+    MAINSTAY_FIELDS(node, away, reason)
 };
 
 struct feature_level {
     static constexpr const char* name_ = "feature_level";
     std::uint32_t level = 1;
-    static void fields(auto& self, auto&& visit) { visit("level", self.level); }
+    MAINSTAY_FIELDS(level)
 };
 
 // Who has asked for what nobody asked for, as the log names it.
@@ -375,12 +301,7 @@ struct notified {
     log_index entry;
     bool ok = true;
     std::string detail;
-    static void fields(auto& self, auto&& visit) {
-        visit("notifier", self.notifier);
-        visit("entry", self.entry);
-        visit("ok", self.ok);
-        visit("detail", self.detail);
-    }
+    MAINSTAY_FIELDS(notifier, entry, ok, detail)
 };
 
 // A node that was proven dead is heard in the life that was proven dead: the device lies, or feeds another
@@ -389,17 +310,14 @@ struct proof_broken {
     static constexpr const char* name_ = "proof_broken";
     node_id node;
     boot_id boot;
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("boot", self.boot);
-    }
+    MAINSTAY_FIELDS(node, boot)
 };
 
 // hactl node fence NODE: an administrator wants it off, whatever is heard of it.
 struct fence_node {
     static constexpr const char* name_ = "fence_node";
     std::string node;
-    static void fields(auto& self, auto&& visit) { visit("node", self.node); }
+    MAINSTAY_FIELDS(node)
 };
 
 // What an administrator asked for can't be had: the package stays where it is.
@@ -407,10 +325,7 @@ struct package_wish_over {
     static constexpr const char* name_ = "package_wish_over";
     std::string package;
     std::string reason;
-    static void fields(auto& self, auto&& visit) {
-        visit("package", self.package);
-        visit("reason", self.reason);
-    }
+    MAINSTAY_FIELDS(package, reason)
 };
 
 // hactl resource set NAME up|down|VALUE [--node N]: what a monitor found (SG 3.7).
@@ -419,11 +334,7 @@ struct resource_set {
     std::string resource;
     std::string node;
     std::string value;  // up, down or a number, as it was written
-    static void fields(auto& self, auto&& visit) {
-        visit("resource", self.resource);
-        visit("node", self.node);
-        visit("value", self.value);
-    }
+    MAINSTAY_FIELDS(resource, node, value)
 };
 
 // A node about its own interface on a monitored subnet; only changes are written down.
@@ -433,12 +344,7 @@ struct subnet_seen {
     boot_id boot;
     std::string subnet;
     bool up = false;
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("boot", self.boot);
-        visit("subnet", self.subnet);
-        visit("up", self.up);
-    }
+    MAINSTAY_FIELDS(node, boot, subnet, up)
 };
 
 // hactl package maintenance on|off P (SG 7.2)
@@ -449,13 +355,7 @@ struct package_maintenance {
     bool on = true;
     std::string reason;
     std::optional<wall_time> until;
-    static void fields(auto& self, auto&& visit) {
-        visit("package", self.package);
-        visit("node", self.node);
-        visit("on", self.on);
-        visit("reason", self.reason);
-        visit("until", self.until);
-    }
+    MAINSTAY_FIELDS(package, node, on, reason, until)
 };
 
 // A service of a package in maintenance has ended; nothing follows from it.
@@ -465,12 +365,7 @@ struct service_down {
     mainstay::generation generation;
     std::string service;
     std::string detail;
-    static void fields(auto& self, auto&& visit) {
-        visit("package", self.package);
-        visit("generation", self.generation);
-        visit("service", self.service);
-        visit("detail", self.detail);
-    }
+    MAINSTAY_FIELDS(package, generation, service, detail)
 };
 
 // One of these (not another `planned`) that an administrator asks for on condition that what its plan rested on is
@@ -479,10 +374,7 @@ struct planned {
     static constexpr const char* name_ = "planned";
     std::string plan;  // the id that --plan showed
     bytes asked;       // an encoded command_body
-    static void fields(auto& self, auto&& visit) {
-        visit("plan", self.plan);
-        visit("asked", self.asked);
-    }
+    MAINSTAY_FIELDS(plan, asked)
 };
 
 // hactl node detach N, hactl cluster detach (SG 7.4): its packages run on, nobody watches them and nothing ends them.
@@ -490,17 +382,14 @@ struct node_detach {
     static constexpr const char* name_ = "node_detach";
     std::string node;  // empty = every node
     std::string reason;
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("reason", self.reason);
-    }
+    MAINSTAY_FIELDS(node, reason)
 };
 
 // hactl node attach N, hactl cluster attach: to be watched again, as soon as the node holds to its lease.
 struct node_attach {
     static constexpr const char* name_ = "node_attach";
     std::string node;  // empty = every node that is detached
-    static void fields(auto& self, auto&& visit) { visit("node", self.node); }
+    MAINSTAY_FIELDS(node)
 };
 
 // What a detached node says of itself: that it holds to no lease any more and lets its packages be, or that it holds to
@@ -511,19 +400,14 @@ struct detachment_report {
     boot_id boot;
     log_index detachment;  // which one: it may have been detached again before it heard of it
     bool attached = false;
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("boot", self.boot);
-        visit("detachment", self.detachment);
-        visit("attached", self.attached);
-    }
+    MAINSTAY_FIELDS(node, boot, detachment, attached)
 };
 
 // hactl cluster run --certify-down NODE, while there is a leader: it is off for sure, and no device says so.
 struct certify_detached {
     static constexpr const char* name_ = "certify_detached";
     std::string node;
-    static void fields(auto& self, auto&& visit) { visit("node", self.node); }
+    MAINSTAY_FIELDS(node)
 };
 
 // hactl package pin P N, hactl package unpin P; also the leader's word that a pin's time is over.
@@ -533,12 +417,7 @@ struct package_pin {
     std::string node;  // empty = unpin
     std::string reason;
     std::optional<wall_time> until;  // of an unpin by the leader: the end of the pin that is meant
-    static void fields(auto& self, auto&& visit) {
-        visit("package", self.package);
-        visit("node", self.node);
-        visit("reason", self.reason);
-        visit("until", self.until);
-    }
+    MAINSTAY_FIELDS(package, node, reason, until)
 };
 
 // hactl package start P [--node N] --to STEP --without STEP: only in maintenance (SG 7.2, cmrunpkg -m and -e). Steps as
@@ -549,19 +428,14 @@ struct package_run_partly {
     std::string node;  // empty = where it is in maintenance
     std::string last;  // the last step that is taken; empty = all
     std::vector<std::string> without;
-    static void fields(auto& self, auto&& visit) {
-        visit("package", self.package);
-        visit("node", self.node);
-        visit("last", self.last);
-        visit("without", self.without);
-    }
+    MAINSTAY_FIELDS(package, node, last, without)
 };
 
 // hactl package halt P --partial (SG 7.2, cmhaltpkg -s): only what was started partly.
 struct package_stop_partly {
     static constexpr const char* name_ = "package_stop_partly";
     std::string package;
-    static void fields(auto& self, auto&& visit) { visit("package", self.package); }
+    MAINSTAY_FIELDS(package)
 };
 
 // hactl package reset-restarts P [SERVICE] [--node N] (SG cmmodpkg -R -s): its restarts are counted from nothing again.
@@ -570,11 +444,7 @@ struct restarts_reset {
     std::string package;
     std::string node;     // of a multi-node package: the instance there; empty = all
     std::string service;  // empty = all
-    static void fields(auto& self, auto&& visit) {
-        visit("package", self.package);
-        visit("node", self.node);
-        visit("service", self.service);
-    }
+    MAINSTAY_FIELDS(package, node, service)
 };
 
 // A node reaches every other one that is up by the heartbeat links that entry `since` has configured.
@@ -583,11 +453,7 @@ struct links_reached {
     node_id node;
     boot_id boot;
     log_index since;
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("boot", self.boot);
-        visit("since", self.since);
-    }
+    MAINSTAY_FIELDS(node, boot, since)
 };
 
 // That has not come true in time: the leader takes the change of links back (D15).
@@ -596,11 +462,7 @@ struct links_back {
     log_index since;
     std::string text;  // the whole configuration, with the former links
     std::string reason;
-    static void fields(auto& self, auto&& visit) {
-        visit("since", self.since);
-        visit("text", self.text);
-        visit("reason", self.reason);
-    }
+    MAINSTAY_FIELDS(since, text, reason)
 };
 
 // The parts of a package in maintenance are to be looked at now, whoever asks; and its node's answer, after it has told
@@ -609,10 +471,7 @@ struct parts_look {
     static constexpr const char* name_ = "parts_look";
     std::string package;
     log_index asked;  // 0 = now; an answer names the entry that has asked
-    static void fields(auto& self, auto&& visit) {
-        visit("package", self.package);
-        visit("asked", self.asked);
-    }
+    MAINSTAY_FIELDS(package, asked)
 };
 
 using command_body =
@@ -633,14 +492,7 @@ struct command {
     boot_id origin_boot;
     std::uint64_t serial = 0;
     command_body body;
-    static void fields(auto& self, auto&& visit) {
-        visit("when", self.when);
-        visit("actor", self.actor);
-        visit("origin", self.origin);
-        visit("origin_boot", self.origin_boot);
-        visit("serial", self.serial);
-        visit("body", self.body);
-    }
+    MAINSTAY_FIELDS(when, actor, origin, origin_boot, serial, body)
 };
 
 // What is reckoned from a moment, as "5 minutes on battery", begins by the clock of the leader, which decides when it

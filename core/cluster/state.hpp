@@ -94,11 +94,7 @@ struct provenance {
     std::string actor;
     wall_time when;
     std::string reason;
-    static void fields(auto& self, auto&& visit) {
-        visit("actor", self.actor);
-        visit("when", self.when);
-        visit("reason", self.reason);
-    }
+    MAINSTAY_FIELDS(actor, when, reason)
 };
 
 enum class node_status : std::uint8_t {
@@ -135,21 +131,8 @@ struct node_state {
     std::uint64_t kernel = 0;             // random name of the machine's newest life
     std::string fence_asked_by;           // hactl node fence, until it is done
     std::vector<wall_time> fenced_times;  // of the last fence_limit_time, newest last
-    static void fields(auto& self, auto&& visit) {
-        visit("name", self.name);
-        visit("status", self.status);
-        visit("boot", self.boot);
-        visit("store", self.store);
-        visit("feature_level", self.feature_level);
-        visit("watchdog", self.watchdog);
-        visit("halted", self.halted);
-        visit("power_away", self.power_away);
-        visit("status_by", self.status_by);
-        visit("halted_by", self.halted_by);
-        visit("kernel", self.kernel);
-        visit("fence_asked_by", self.fence_asked_by);
-        visit("fenced_times", self.fenced_times);
-    }
+    MAINSTAY_FIELDS(name, status, boot, store, feature_level, watchdog, halted, power_away, status_by, halted_by,
+                    kernel, fence_asked_by, fenced_times)
 };
 
 // SG 7.4: the node's packages run on without their cluster. Only the end of its machine proves that they are over: it
@@ -159,12 +142,7 @@ struct detachment {
     log_index since;              // of the entry, which names it
     bool let_go = false;          // the node has said that it leaves its packages alone
     std::string attach_asked_by;  // hactl node attach, until the node has answered
-    static void fields(auto& self, auto&& visit) {
-        visit("by", self.by);
-        visit("since", self.since);
-        visit("let_go", self.let_go);
-        visit("attach_asked_by", self.attach_asked_by);
-    }
+    MAINSTAY_FIELDS(by, since, let_go, attach_asked_by)
 };
 
 enum class package_phase : std::uint8_t { down, starting, running, halting, halt_failed, count_ };
@@ -191,14 +169,7 @@ struct maintenance {
     std::set<std::string> services_down;  // ended meanwhile
     log_index look;                       // the newest entry that asks for a look at its parts
     log_index looked;                     // ... and that has been answered
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("by", self.by);
-        visit("until", self.until);
-        visit("services_down", self.services_down);
-        visit("look", self.look);
-        visit("looked", self.looked);
-    }
+    MAINSTAY_FIELDS(node, by, until, services_down, look, looked)
     [[nodiscard]] bool awaits_look() const { return looked < look; }
 };
 
@@ -207,11 +178,7 @@ struct pin {
     node_id node;
     provenance by;  // with the administrator's reason
     std::optional<wall_time> until;
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("by", self.by);
-        visit("until", self.until);
-    }
+    MAINSTAY_FIELDS(node, by, until)
 };
 
 struct package_state {
@@ -240,30 +207,9 @@ struct package_state {
     // How long its last start and its last halt took that went well: for forecasts, nothing is decided by them.
     std::optional<duration> start_took;
     std::optional<duration> halt_took;
-    static void fields(auto& self, auto&& visit) {
-        visit("phase", self.phase);
-        visit("generation", self.generation);
-        visit("owner", self.owner);
-        visit("owner_boot", self.owner_boot);
-        visit("proof", self.proof);
-        visit("switching", self.switching);
-        visit("node_off", self.node_off);
-        visit("switching_by", self.switching_by);
-        visit("target", self.target);
-        visit("target_any", self.target_any);
-        visit("avoid", self.avoid);
-        visit("asked_by", self.asked_by);
-        visit("stop_asked_by", self.stop_asked_by);
-        visit("start_by", self.start_by);
-        visit("phase_by", self.phase_by);
-        visit("restarts", self.restarts);
-        visit("failing", self.failing);
-        visit("maintained", self.maintained);
-        visit("failed", self.failed);
-        visit("failovers", self.failovers);
-        visit("start_took", self.start_took);
-        visit("halt_took", self.halt_took);
-    }
+    MAINSTAY_FIELDS(phase, generation, owner, owner_boot, proof, switching, node_off, switching_by, target, target_any,
+                    avoid, asked_by, stop_asked_by, start_by, phase_by, restarts, failing, maintained, failed,
+                    failovers, start_took, halt_took)
     [[nodiscard]] bool active() const { return phase != package_phase::down; }
 };
 
@@ -271,20 +217,14 @@ struct package_state {
 struct leaving_parts {
     mainstay::generation generation;
     std::map<std::string, log_index> parts;
-    static void fields(auto& self, auto&& visit) {
-        visit("generation", self.generation);
-        visit("parts", self.parts);
-    }
+    MAINSTAY_FIELDS(generation, parts)
 };
 
 // SG 7.2: the one generation of a package that takes these steps and no others.
 struct partial_start {
     mainstay::generation generation;  // the next one while it is asked for, then the newest
     std::vector<package_step> steps;
-    static void fields(auto& self, auto&& visit) {
-        visit("generation", self.generation);
-        visit("steps", self.steps);
-    }
+    MAINSTAY_FIELDS(generation, steps)
 };
 
 struct fence_state {
@@ -293,13 +233,7 @@ struct fence_state {
     fence_result result;
     wall_time requested;
     wall_time confirmed;
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("done", self.done);
-        visit("result", self.result);
-        visit("requested", self.requested);
-        visit("confirmed", self.confirmed);
-    }
+    MAINSTAY_FIELDS(request, done, result, requested, confirmed)
 };
 
 // How long fencing devices need to switch off a running machine. Only fences of nodes that were up are measured: a
@@ -307,10 +241,7 @@ struct fence_state {
 struct switching_off {
     std::uint64_t request = 0;  // the newest fence of such a machine
     duration longest{0};        // since the devices were changed
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("longest", self.longest);
-    }
+    MAINSTAY_FIELDS(request, longest)
 };
 
 // It, or it among those that had to act together.
@@ -323,10 +254,7 @@ struct state;
 struct submission_mark {
     boot_id boot;
     std::uint64_t serial = 0;
-    static void fields(auto& self, auto&& visit) {
-        visit("boot", self.boot);
-        visit("serial", self.serial);
-    }
+    MAINSTAY_FIELDS(boot, serial)
 };
 
 // Power as the newest event of a source says.
@@ -335,32 +263,21 @@ struct power_state {
     bool low = false;
     wall_time since;
     log_index entry;
-    static void fields(auto& self, auto&& visit) {
-        visit("on_battery", self.on_battery);
-        visit("low", self.low);
-        visit("since", self.since);
-        visit("entry", self.entry);
-    }
+    MAINSTAY_FIELDS(on_battery, low, since, entry)
 };
 
 // A generic resource on one node, as it was last set in this life of its machine.
 struct resource_value {
     std::int32_t value = 0;  // of a simple resource: 1 = up, 0 = down
     provenance by;
-    static void fields(auto& self, auto&& visit) {
-        visit("value", self.value);
-        visit("by", self.by);
-    }
+    MAINSTAY_FIELDS(value, by)
 };
 
 // A monitored subnet as one node sees it.
 struct subnet_status {
     bool up = false;
     wall_time since;
-    static void fields(auto& self, auto&& visit) {
-        visit("up", self.up);
-        visit("since", self.since);
-    }
+    MAINSTAY_FIELDS(up, since)
 };
 
 // Something that a package relies on and that is not there.
@@ -374,10 +291,7 @@ struct lacking {
 struct alarm {
     std::string text;
     wall_time since;
-    static void fields(auto& self, auto&& visit) {
-        visit("text", self.text);
-        visit("since", self.since);
-    }
+    MAINSTAY_FIELDS(text, since)
 };
 
 // Something is out of order that somebody has to see to, now; not only a thing to know.
@@ -390,13 +304,7 @@ struct pending_notice {
     std::string text;
     std::vector<std::pair<std::string, std::string>> details;
     std::vector<std::string> notifiers;  // that have not answered yet
-    static void fields(auto& self, auto&& visit) {
-        visit("entry", self.entry);
-        visit("event", self.event);
-        visit("text", self.text);
-        visit("details", self.details);
-        visit("notifiers", self.notifiers);
-    }
+    MAINSTAY_FIELDS(entry, event, text, details, notifiers)
 };
 
 inline constexpr const char* restarts_of_resource = "resource ";
@@ -453,13 +361,7 @@ struct replaced_links {
     std::string text;              // the former configuration of the cluster, without packages
     std::set<node_id> reached_by;  // who has said so
     std::set<node_id> there;       // who was up: one that is lost since may only have lost its links
-    static void fields(auto& self, auto&& visit) {
-        visit("since", self.since);
-        visit("by", self.by);
-        visit("text", self.text);
-        visit("reached_by", self.reached_by);
-        visit("there", self.there);
-    }
+    MAINSTAY_FIELDS(since, by, text, reached_by, there)
 };
 
 struct state {

@@ -19,13 +19,7 @@ struct tie_request {
     std::uint64_t version = 0;
     mainstay::term set_term;  // of the voter set's entry
     std::vector<node_id> half;
-    static void fields(auto& self, auto&& visit) {
-        visit("cluster", self.cluster);
-        visit("store", self.store);
-        visit("version", self.version);
-        visit("set_term", self.set_term);
-        visit("half", self.half);
-    }
+    MAINSTAY_FIELDS(cluster, store, version, set_term, half)
 };
 
 struct arbiter_grant {
@@ -33,11 +27,7 @@ struct arbiter_grant {
     mainstay::term set_term;    // of the first request
     std::vector<node_id> half;  // ascending
     auto operator<=>(const arbiter_grant&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("version", self.version);
-        visit("set_term", self.set_term);
-        visit("half", self.half);
-    }
+    MAINSTAY_FIELDS(version, set_term, half)
 };
 
 // All that has to survive. Grants are ascending by version, none below the floor.
@@ -51,12 +41,7 @@ struct arbiter_record {
     std::uint64_t floor = 0;  // the highest version told: nothing below it is ever granted again
     std::vector<arbiter_grant> grants;
     auto operator<=>(const arbiter_record&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("cluster", self.cluster);
-        visit("store", self.store);
-        visit("floor", self.floor);
-        visit("grants", self.grants);
-    }
+    MAINSTAY_FIELDS(cluster, store, floor, grants)
 };
 
 // False for what no arbiter would have written: bytes from a disk are looked at before they are used.
@@ -66,11 +51,7 @@ struct tie_answer {
     bool granted = false;
     bool changed = false;  // store the record before this answer leaves
     std::string reason;    // of a refusal
-    static void fields(auto& self, auto&& visit) {
-        visit("granted", self.granted);
-        visit("changed", self.changed);
-        visit("reason", self.reason);
-    }
+    MAINSTAY_FIELDS(granted, changed, reason)
 };
 
 // The first half that asks for a version gets it, now and whenever it asks again; every other half of
@@ -83,12 +64,7 @@ struct tie_told {
     bool granted = false;  // it holds a grant of exactly this version: a leader renews the set
     bool changed = false;  // store the record before this answer leaves
     auto operator<=>(const tie_told&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("store", self.store);
-        visit("floor", self.floor);
-        visit("granted", self.granted);
-        visit("changed", self.changed);
-    }
+    MAINSTAY_FIELDS(store, floor, granted, changed)
 };
 
 // A leader has committed this version. With another store than the record's nothing is noted.

@@ -43,13 +43,7 @@ public:
     // Takes another node's: entries above it stay only when the entry at its index is the same.
     void install(consensus::snapshot taken);
 
-    static void fields(auto& self, auto&& visit) {
-        visit("snapshot", self.snapshot_);
-        visit("before", self.before_);
-        visit("before_term", self.before_term_);
-        visit("entries", self.entries_);
-        visit("sets", self.sets_);
-    }
+    MAINSTAY_FIELDS(snapshot_, before_, before_term_, entries_, sets_)
 
 private:
     void drop(log_index before, const mainstay::term& term);

@@ -32,12 +32,7 @@ struct timing {
     duration rank_step;       // each next node in line waits so much longer before it stands
     duration resend;          // an unanswered append or vote request is repeated after this
     duration tie_patience;    // so long a voter leaves a tie to a candidate before it in line
-    static void fields(auto& self, auto&& visit) {
-        visit("member_timeout", self.member_timeout);
-        visit("rank_step", self.rank_step);
-        visit("resend", self.resend);
-        visit("tie_patience", self.tie_patience);
-    }
+    MAINSTAY_FIELDS(member_timeout, rank_step, resend, tie_patience)
 };
 
 // What a beat says about consensus.
@@ -61,13 +56,7 @@ struct incoming_snapshot {
     std::uint64_t write = 0;  // > 0: accepted, and durable with this write
     node_id from;
     time_point sent;
-    static void fields(auto& self, auto&& visit) {
-        visit("about", self.about);
-        visit("total", self.total);
-        visit("write", self.write);
-        visit("from", self.from);
-        visit("sent", self.sent);
-    }
+    MAINSTAY_FIELDS(about, total, write, from, sent)
 };
 
 class raft {
@@ -198,31 +187,13 @@ private:
         time_point large_until = time_point::min();  // ... which it is given until then
         time_point match_since = time_point::min();  // it is known to have stored that much
         log_index had;                               // R7: ... and has less now; 0 = no
-        static void fields(auto& self, auto&& visit) {
-            visit("store", self.store);
-            visit("next", self.next);
-            visit("match", self.match);
-            visit("sent", self.sent);
-            visit("tries", self.tries);
-            visit("snapshot", self.snapshot);
-            visit("offset", self.offset);
-            visit("large", self.large);
-            visit("large_first", self.large_first);
-            visit("large_from", self.large_from);
-            visit("large_commit", self.large_commit);
-            visit("large_offset", self.large_offset);
-            visit("large_until", self.large_until);
-            visit("match_since", self.match_since);
-            visit("had", self.had);
-        }
+        MAINSTAY_FIELDS(store, next, match, sent, tries, snapshot, offset, large, large_first, large_from, large_commit,
+                        large_offset, large_until, match_since, had)
     };
     struct touch {  // R6: our send time of the newest beat that was answered in our term
         store_id store;
         time_point when = time_point::min();
-        static void fields(auto& self, auto&& visit) {
-            visit("store", self.store);
-            visit("when", self.when);
-        }
+        MAINSTAY_FIELDS(store, when)
     };
 
     // raft_election.cpp
@@ -328,19 +299,12 @@ private:
         mainstay::term term;
         log_index last;
         log_index commit;
-        static void fields(auto& self, auto&& visit) {
-            visit("term", self.term);
-            visit("last", self.last);
-            visit("commit", self.commit);
-        }
+        MAINSTAY_FIELDS(term, last, commit)
     };
     struct held_message {
         std::uint64_t after = 0;  // released when so many writes are durable
         outgoing body;
-        static void fields(auto& self, auto&& visit) {
-            visit("after", self.after);
-            visit("body", self.body);
-        }
+        MAINSTAY_FIELDS(after, body)
     };
     std::uint64_t writes_made_ = 0;
     std::uint64_t writes_stored_ = 0;
@@ -351,56 +315,12 @@ private:
 
 public:
     // The whole value, for save and load.
-    static void fields(auto& self, auto&& visit) {
-        visit("self", self.self_);
-        visit("times", self.times_);
-        visit("random_state", self.random_state_);
-        visit("settled", self.settled_);
-        visit("mute", self.mute_);
-        visit("narrow", self.narrow_);
-        visit("barred", self.barred_);
-        visit("joined", self.joined_);
-        visit("term", self.term_);
-        visit("stable_term", self.stable_term_);
-        visit("commit", self.commit_);
-        visit("stored_commit", self.stored_commit_);
-        visit("stable_commit", self.stable_commit_);
-        visit("wanted_commit", self.wanted_commit_);
-        visit("log", self.log_);
-        visit("stable_index", self.stable_index_);
-        visit("active", self.active_);
-        visit("incoming", self.incoming_);
-        visit("role", self.role_);
-        visit("leader", self.leader_);
-        visit("leader_heard", self.leader_heard_);
-        visit("elected_at", self.elected_at_);
-        visit("stand_at", self.stand_at_);
-        visit("judge_after", self.judge_after_);
-        visit("resend_at", self.resend_at_);
-        visit("failed_tries", self.failed_tries_);
-        visit("standing_for", self.standing_for_);
-        visit("transferred", self.transferred_);
-        visit("votes", self.votes_);
-        visit("means", self.means_);
-        visit("wanted", self.wanted_);
-        visit("yielding_to", self.yielding_to_);
-        visit("yielding_since", self.yielding_since_);
-        visit("limited", self.limited_);
-        visit("limited_voters", self.limited_voters_);
-        visit("limited_index", self.limited_index_);
-        visit("learners", self.learners_);
-        visit("transfer_again", self.transfer_again_);
-        visit("progress", self.progress_);
-        visit("contact", self.contact_);
-        visit("verified", self.verified_);
-        visit("writes_made", self.writes_made_);
-        visit("writes_stored", self.writes_stored_);
-        visit("pending", self.pending_);
-        visit("held", self.held_);
-        visit("writes_out", self.writes_out_);
-        visit("messages_out", self.messages_out_);
-        visit("lost_end", self.lost_end_);
-    }
+    MAINSTAY_FIELDS(self_, times_, random_state_, settled_, mute_, narrow_, barred_, joined_, term_, stable_term_,
+                    commit_, stored_commit_, stable_commit_, wanted_commit_, log_, stable_index_, active_, incoming_,
+                    role_, leader_, leader_heard_, elected_at_, stand_at_, judge_after_, resend_at_, failed_tries_,
+                    standing_for_, transferred_, votes_, means_, wanted_, yielding_to_, yielding_since_, limited_,
+                    limited_voters_, limited_index_, learners_, transfer_again_, progress_, contact_, verified_,
+                    writes_made_, writes_stored_, pending_, held_, writes_out_, messages_out_, lost_end_)
 };
 
 }  // namespace mainstay::consensus

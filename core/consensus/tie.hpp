@@ -14,10 +14,7 @@ namespace mainstay::consensus {
 struct ballot {
     store_id store;
     bool settled = false;
-    static void fields(auto& self, auto&& visit) {
-        visit("store", self.store);
-        visit("settled", self.settled);
-    }
+    MAINSTAY_FIELDS(store, settled)
 };
 using ballots = std::map<node_id, ballot>;
 
@@ -27,11 +24,7 @@ struct tie_grant {
     mainstay::term set_term;
     std::vector<node_id> half;  // ascending
     auto operator<=>(const tie_grant&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("version", self.version);
-        visit("set_term", self.set_term);
-        visit("half", self.half);
-    }
+    MAINSTAY_FIELDS(version, set_term, half)
 };
 
 // R4(b): a proof that this candidate obtained in its present life. Good only for a term that began
@@ -39,10 +32,7 @@ struct tie_grant {
 struct tie_proof {
     death_proof proof;
     mainstay::term obtained_in;
-    static void fields(auto& self, auto&& visit) {
-        visit("proof", self.proof);
-        visit("obtained_in", self.obtained_in);
-    }
+    MAINSTAY_FIELDS(proof, obtained_in)
 };
 
 // All that a candidate holds besides its votes. In memory only.
@@ -50,11 +40,7 @@ struct tie_means {
     std::vector<tie_grant> grants;
     std::vector<tie_proof> proofs;  // the newest of each node
     std::optional<consensus::certificate> certificate;
-    static void fields(auto& self, auto&& visit) {
-        visit("grants", self.grants);
-        visit("proofs", self.proofs);
-        visit("certificate", self.certificate);
-    }
+    MAINSTAY_FIELDS(grants, proofs, certificate)
 };
 
 // Exactly half of a set stands behind the candidate, all of them settled: only a tie-break is missing.
@@ -66,14 +52,7 @@ struct tie_wanted {
     std::vector<node_id> half;    // ascending
     std::vector<node_id> silent;  // the other half
     auto operator<=>(const tie_wanted&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("version", self.version);
-        visit("set_term", self.set_term);
-        visit("kind", self.kind);
-        visit("arbitrator", self.arbitrator);
-        visit("half", self.half);
-        visit("silent", self.silent);
-    }
+    MAINSTAY_FIELDS(version, set_term, kind, arbitrator, half, silent)
 };
 
 enum class weight : std::uint8_t {

@@ -20,10 +20,7 @@ struct voter {
     node_id node;
     store_id store;
     auto operator<=>(const voter&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("store", self.store);
-    }
+    MAINSTAY_FIELDS(node, store)
 };
 
 // R4: one kind of tie-break per cluster, part of the entry. Sets of odd size need none.
@@ -39,12 +36,7 @@ struct death_proof {
     std::string device;
     std::string detail;
     auto operator<=>(const death_proof&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("boot", self.boot);
-        visit("device", self.device);
-        visit("detail", self.detail);
-    }
+    MAINSTAY_FIELDS(node, boot, device, detail)
 };
 
 // R5: nodes that an administrator has certified to be off, to stay off, and to hold nothing newer.
@@ -59,12 +51,7 @@ struct certificate {
             if (item == node) return true;
         return false;
     }
-    static void fields(auto& self, auto&& visit) {
-        visit("nodes", self.nodes);
-        visit("by", self.by);
-        visit("abandon", self.abandon);
-        visit("lineage", self.lineage);
-    }
+    MAINSTAY_FIELDS(nodes, by, abandon, lineage)
 };
 
 // Its name is (version, term of its entry).
@@ -101,11 +88,7 @@ struct active_set {
     mainstay::term term;
     log_index index;
     auto operator<=>(const active_set&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("set", self.set);
-        visit("term", self.term);
-        visit("index", self.index);
-    }
+    MAINSTAY_FIELDS(set, term, index)
 };
 
 // One life of a node, accepted by the cluster ("Two lives", R5).
@@ -119,22 +102,14 @@ struct boot_entry {
     wall_time when;
     std::uint64_t kernel = 0;  // random name of the machine's life; proves that a lost store's machine went down
     auto operator<=>(const boot_entry&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("boot", self.boot);
-        visit("store", self.store);
-        visit("feature_level", self.feature_level);
-        visit("watchdog", self.watchdog);
-        visit("when", self.when);
-        visit("kernel", self.kernel);
-    }
+    MAINSTAY_FIELDS(node, boot, store, feature_level, watchdog, when, kernel)
 };
 
 struct payload {
     static constexpr const char* name_ = "payload";
     bytes data;
     auto operator<=>(const payload&) const = default;
-    static void fields(auto& self, auto&& visit) { visit("data", self.data); }
+    MAINSTAY_FIELDS(data)
 };
 
 using entry_body = std::variant<voter_set, boot_entry, payload>;
@@ -143,10 +118,7 @@ struct entry {
     mainstay::term term;
     entry_body body;
     auto operator<=>(const entry&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("term", self.term);
-        visit("body", self.body);
-    }
+    MAINSTAY_FIELDS(term, body)
 };
 
 // What the log came to up to `index`: the base set and the newest life of each node for consensus, the
@@ -158,13 +130,7 @@ struct snapshot {
     std::map<node_id, boot_id> boots;
     bytes data;
     auto operator<=>(const snapshot&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("index", self.index);
-        visit("term", self.term);
-        visit("base", self.base);
-        visit("boots", self.boots);
-        visit("data", self.data);
-    }
+    MAINSTAY_FIELDS(index, term, base, boots, data)
 };
 
 // What one node knows to be durable. The store returns it at start; writes change it in order.
@@ -178,14 +144,7 @@ struct durable_state {
     auto operator<=>(const durable_state&) const = default;
     [[nodiscard]] bool empty() const { return before.value == 0 && log.empty(); }
     [[nodiscard]] log_index last() const { return log_index{before.value + log.size()}; }
-    static void fields(auto& self, auto&& visit) {
-        visit("term", self.term);
-        visit("commit", self.commit);
-        visit("snapshot", self.snapshot);
-        visit("before", self.before);
-        visit("before_term", self.before_term);
-        visit("log", self.log);
-    }
+    MAINSTAY_FIELDS(term, commit, snapshot, before, before_term, log)
 };
 
 // One atomic, synced change of durable_state. Writes are numbered and stored in order.
@@ -198,15 +157,7 @@ struct write {
     log_index before;                             // ... and the entries up to here are dropped; 0 = none
     mainstay::term before_term;
     [[nodiscard]] bool operator==(const write&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("term", self.term);
-        visit("commit", self.commit);
-        visit("keep", self.keep);
-        visit("append", self.append);
-        visit("snapshot", self.snapshot);
-        visit("before", self.before);
-        visit("before_term", self.before_term);
-    }
+    MAINSTAY_FIELDS(term, commit, keep, append, snapshot, before, before_term)
 };
 
 void apply_write(durable_state& state, const write& change);
@@ -221,14 +172,7 @@ struct vote_request {
     mainstay::term last_term;
     time_point sent;        // the candidate's clock, echoed in the answer (R6)
     bool transfer = false;  // the leader itself asked the candidate to stand
-    static void fields(auto& self, auto&& visit) {
-        visit("term", self.term);
-        visit("pre", self.pre);
-        visit("last_index", self.last_index);
-        visit("last_term", self.last_term);
-        visit("sent", self.sent);
-        visit("transfer", self.transfer);
-    }
+    MAINSTAY_FIELDS(term, pre, last_index, last_term, sent, transfer)
 };
 
 struct vote_answer {
@@ -240,15 +184,7 @@ struct vote_answer {
     time_point sent;
     store_id store;        // R7: a voter is (node, store)
     bool settled = false;  // R3, as of this vote
-    static void fields(auto& self, auto&& visit) {
-        visit("term", self.term);
-        visit("own_term", self.own_term);
-        visit("pre", self.pre);
-        visit("granted", self.granted);
-        visit("sent", self.sent);
-        visit("store", self.store);
-        visit("settled", self.settled);
-    }
+    MAINSTAY_FIELDS(term, own_term, pre, granted, sent, store, settled)
 };
 
 struct append_request {
@@ -259,14 +195,7 @@ struct append_request {
     std::vector<entry> entries;
     log_index commit;
     time_point sent;
-    static void fields(auto& self, auto&& visit) {
-        visit("term", self.term);
-        visit("previous_index", self.previous_index);
-        visit("previous_term", self.previous_term);
-        visit("entries", self.entries);
-        visit("commit", self.commit);
-        visit("sent", self.sent);
-    }
+    MAINSTAY_FIELDS(term, previous_index, previous_term, entries, commit, sent)
 };
 
 struct append_answer {
@@ -276,13 +205,7 @@ struct append_answer {
     log_index match;  // ok: stored up to here; else: try again from here
     time_point sent;
     store_id store;
-    static void fields(auto& self, auto&& visit) {
-        visit("term", self.term);
-        visit("ok", self.ok);
-        visit("match", self.match);
-        visit("sent", self.sent);
-        visit("store", self.store);
-    }
+    MAINSTAY_FIELDS(term, ok, match, sent, store)
 };
 
 // A follower that needs entries the leader no longer keeps gets the snapshot, piece by piece.
@@ -294,14 +217,7 @@ struct snapshot_request {
     std::uint64_t offset = 0;   // of `piece`
     bytes piece;
     time_point sent;
-    static void fields(auto& self, auto&& visit) {
-        visit("term", self.term);
-        visit("about", self.about);
-        visit("total", self.total);
-        visit("offset", self.offset);
-        visit("piece", self.piece);
-        visit("sent", self.sent);
-    }
+    MAINSTAY_FIELDS(term, about, total, offset, piece, sent)
 };
 
 struct snapshot_answer {
@@ -312,21 +228,14 @@ struct snapshot_answer {
     bool installed = false;  // durable; the log matches up to `index`
     time_point sent;
     store_id store;
-    static void fields(auto& self, auto&& visit) {
-        visit("term", self.term);
-        visit("index", self.index);
-        visit("next", self.next);
-        visit("installed", self.installed);
-        visit("sent", self.sent);
-        visit("store", self.store);
-    }
+    MAINSTAY_FIELDS(term, index, next, installed, sent, store)
 };
 
 // Leadership transfer: the leader asks a follower that holds its whole log to stand at once.
 struct stand_now {
     static constexpr const char* name_ = "stand_now";
     mainstay::term term;
-    static void fields(auto& self, auto&& visit) { visit("term", self.term); }
+    MAINSTAY_FIELDS(term)
 };
 
 // R7: the store that acknowledged entries up to `had` has less now. It is that voter no more, and has to take another
@@ -336,11 +245,7 @@ struct store_went_back {
     mainstay::term term;
     store_id store;
     log_index had;
-    static void fields(auto& self, auto&& visit) {
-        visit("term", self.term);
-        visit("store", self.store);
-        visit("had", self.had);
-    }
+    MAINSTAY_FIELDS(term, store, had)
 };
 
 using message = std::variant<vote_request, vote_answer, append_request, append_answer, snapshot_request,
@@ -349,10 +254,7 @@ using message = std::variant<vote_request, vote_answer, append_request, append_a
 struct outgoing {
     node_id to;
     message body;
-    static void fields(auto& self, auto&& visit) {
-        visit("to", self.to);
-        visit("body", self.body);
-    }
+    MAINSTAY_FIELDS(to, body)
 };
 
 }  // namespace mainstay::consensus

@@ -22,28 +22,23 @@ constexpr std::chrono::milliseconds patience{10'000};
 
 struct ask_for_all {
     std::uint32_t version = keeper_version;
-    static void fields(auto& self, auto&& visit) { visit("version", self.version); }
+    MAINSTAY_FIELDS(version)
 };
 // The keeper may go.
 struct have_all {
-    static void fields(auto&, auto&&) {}
+    MAINSTAY_FIELDS()
 };
 struct kept_head {
     std::uint32_t version = keeper_version;
     std::string identity;
     std::uint64_t processes = 0;
     std::uint64_t outputs = 0;
-    static void fields(auto& self, auto&& visit) {
-        visit("version", self.version);
-        visit("identity", self.identity);
-        visit("processes", self.processes);
-        visit("outputs", self.outputs);
-    }
+    MAINSTAY_FIELDS(version, identity, processes, outputs)
 };
 // With the pipe, if it is still open.
 struct kept_pipe {
     std::string log_path;
-    static void fields(auto& self, auto&& visit) { visit("log_path", self.log_path); }
+    MAINSTAY_FIELDS(log_path)
 };
 
 using to_keeper = std::variant<ask_for_all, have_all>;

@@ -30,17 +30,7 @@ struct kept_process {
     std::int32_t pid = 0;
     std::uint64_t start = 0;  // clock ticks since boot; with pid it names the process for good
     std::string mark;
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("label", self.label);
-        visit("package", self.package);
-        visit("command", self.command);
-        visit("log_path", self.log_path);
-        visit("ends_whole", self.ends_whole);
-        visit("pid", self.pid);
-        visit("start", self.start);
-        visit("mark", self.mark);
-    }
+    MAINSTAY_FIELDS(request, label, package, command, log_path, ends_whole, pid, start, mark)
 };
 
 // What somebody writes to, and where that goes.

@@ -25,7 +25,7 @@ inline constexpr std::size_t tail_bytes_max = 4096;
 
 struct daemon_hello {
     std::uint32_t version = protocol_version;
-    static void fields(auto& self, auto&& visit) { visit("version", self.version); }
+    MAINSTAY_FIELDS(version)
 };
 
 // Answered by `started` or `start_failed`, later by `exited`. A shell command is
@@ -49,20 +49,8 @@ struct start_process {
     bool ends_whole = false;
     // A plugin host: PACKAGE/PART, whose it is what its calls start and leave.
     std::string serves = {};
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("label", self.label);
-        visit("package", self.package);
-        visit("argv", self.argv);
-        visit("environment", self.environment);
-        visit("directory", self.directory);
-        visit("log_file", self.log_file);
-        visit("timeout", self.timeout);
-        visit("grace", self.grace);
-        visit("wants_socket", self.wants_socket);
-        visit("ends_whole", self.ends_whole);
-        visit("serves", self.serves);
-    }
+    MAINSTAY_FIELDS(request, label, package, argv, environment, directory, log_file, timeout, grace, wants_socket,
+                    ends_whole, serves)
 };
 
 // SIGTERM, then SIGKILL after `grace`. Its end arrives as `exited`. Nothing happens when the
@@ -73,11 +61,7 @@ struct kill_process {
     // False: a plugin host. It is killed at once with what the call under way has started; servers that
     // earlier calls started go on.
     bool whole_tree = true;
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("grace", self.grace);
-        visit("whole_tree", self.whole_tree);
-    }
+    MAINSTAY_FIELDS(request, grace, whole_tree)
 };
 
 // Past `end` (CLOCK_BOOTTIME) the guard kills all package processes and resets the node, unless a
@@ -87,36 +71,32 @@ struct set_lease {
     bool packages = false;
     // Packages run here and are to run on, whatever becomes of the daemon and of the guard: no lease binds them.
     bool detached = false;
-    static void fields(auto& self, auto&& visit) {
-        visit("end", self.end);
-        visit("packages", self.packages);
-        visit("detached", self.detached);
-    }
+    MAINSTAY_FIELDS(end, packages, detached)
 };
 
 // The result of `request` is safe with the daemon. What was not acknowledged is told again to the
 // next daemon: a crash must not lose the end of a script.
 struct got_exit {
     request_id request;
-    static void fields(auto& self, auto&& visit) { visit("request", self.request); }
+    MAINSTAY_FIELDS(request)
 };
 
 // The plugin host that was at this call is gone: what the call has started is killed. Answered by
 // `call_ended` when nothing of it is left.
 struct end_call {
     request_id call;  // as in MAINSTAY_CALL
-    static void fields(auto& self, auto&& visit) { visit("call", self.call); }
+    MAINSTAY_FIELDS(call)
 };
 
 struct reset_node {
     std::string reason;
-    static void fields(auto& self, auto&& visit) { visit("reason", self.reason); }
+    MAINSTAY_FIELDS(reason)
 };
 
 // The daemon is about to exit for good: it is not started again, what it left is killed (unless packages are
 // detached), and the guard ends.
 struct shut_down {
-    static void fields(auto&, auto&&) {}
+    MAINSTAY_FIELDS()
 };
 
 // Which watchdog this node has. It is armed, and from then on fed as long as the lease holds or no package runs here,
@@ -124,10 +104,7 @@ struct shut_down {
 struct arm_watchdog {
     std::string path;
     duration timeout{0};
-    static void fields(auto& self, auto&& visit) {
-        visit("path", self.path);
-        visit("timeout", self.timeout);
-    }
+    MAINSTAY_FIELDS(path, timeout)
 };
 
 // The package is said to be halted, or only `part` of it, which a plugin starts: whatever still carries its mark gets
@@ -136,26 +113,19 @@ struct clear_package {
     request_id request;
     std::string package;
     std::string part = {};
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("package", self.package);
-        visit("part", self.part);
-    }
+    MAINSTAY_FIELDS(request, package, part)
 };
 
 // A line of the daemon's in a log that processes write to, dated here.
 struct write_log {
     std::string path;
     std::string text;
-    static void fields(auto& self, auto&& visit) {
-        visit("path", self.path);
-        visit("text", self.text);
-    }
+    MAINSTAY_FIELDS(path, text)
 };
 
 // Whether the guard still looks after what runs here. Answered by `here`.
 struct are_you_there {
-    static void fields(auto&, auto&&) {}
+    MAINSTAY_FIELDS()
 };
 
 using to_guard = std::variant<daemon_hello, start_process, kill_process, set_lease, reset_node, shut_down, got_exit,
@@ -168,12 +138,7 @@ struct living_process {
     std::string label;
     std::string package;
     std::int32_t pid = 0;
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("label", self.label);
-        visit("package", self.package);
-        visit("pid", self.pid);
-    }
+    MAINSTAY_FIELDS(request, label, package, pid)
 };
 
 // Answers daemon_hello. What ended and was not acknowledged follows as `exited`. A process that a
@@ -184,32 +149,20 @@ struct guard_hello {
     time_point lease_end = time_point::min();  // what the guard was told last
     std::uint32_t daemon_starts = 0;           // 1 for the first one
     bool detached = false;                     // as it was told last, be it to the guard before this one
-    static void fields(auto& self, auto&& visit) {
-        visit("version", self.version);
-        visit("living", self.living);
-        visit("lease_end", self.lease_end);
-        visit("daemon_starts", self.daemon_starts);
-        visit("detached", self.detached);
-    }
+    MAINSTAY_FIELDS(version, living, lease_end, daemon_starts, detached)
 };
 
 struct started {
     request_id request;
     std::int32_t pid = 0;
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("pid", self.pid);
-    }
+    MAINSTAY_FIELDS(request, pid)
 };
 
 // Nothing runs, nothing follows.
 struct start_failed {
     request_id request;
     std::string reason;
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("reason", self.reason);
-    }
+    MAINSTAY_FIELDS(request, reason)
 };
 
 // The process has ended; after a timeout or a kill of the whole tree, the tree has. Answered by
@@ -220,28 +173,19 @@ struct exited {
     std::int32_t signal = 0;
     bool timed_out = false;
     std::string tail;  // end of its output
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("exit_code", self.exit_code);
-        visit("signal", self.signal);
-        visit("timed_out", self.timed_out);
-        visit("tail", self.tail);
-    }
+    MAINSTAY_FIELDS(request, exit_code, signal, timed_out, tail)
 };
 
 struct call_ended {
     request_id call;
-    static void fields(auto& self, auto&& visit) { visit("call", self.call); }
+    MAINSTAY_FIELDS(call)
 };
 
 // Follows guard_hello as well.
 struct watchdog_is {
     duration timeout{0};  // W, as the device says; zero when none is armed
     std::string trouble;
-    static void fields(auto& self, auto&& visit) {
-        visit("timeout", self.timeout);
-        visit("trouble", self.trouble);
-    }
+    MAINSTAY_FIELDS(timeout, trouble)
 };
 
 // Processes in words: "812 nginx".
@@ -249,15 +193,11 @@ struct package_cleared {
     request_id request;
     std::vector<std::string> ended;   // were told to end, and have
     std::vector<std::string> living;  // SIGKILL has not ended them in time
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("ended", self.ended);
-        visit("living", self.living);
-    }
+    MAINSTAY_FIELDS(request, ended, living)
 };
 
 struct here {
-    static void fields(auto&, auto&&) {}
+    MAINSTAY_FIELDS()
 };
 
 using from_guard =

@@ -15,11 +15,7 @@ struct guard_record {
     std::string identity;  // first part of all marks
     bool detached = false;
     std::vector<kept_process> processes;  // of packages; only while they are detached
-    static void fields(auto& self, auto&& visit) {
-        visit("identity", self.identity);
-        visit("detached", self.detached);
-        visit("processes", self.processes);
-    }
+    MAINSTAY_FIELDS(identity, detached, processes)
 };
 
 // Whole or not at all.

@@ -26,7 +26,7 @@ struct allowance {
     // When one is allowed again, after a refusal.
     [[nodiscard]] time_point again(rate limit) const { return used_until - limit.each * (limit.at_once - 1); }
 
-    static void fields(auto& self, auto&& visit) { visit("used_until", self.used_until); }
+    MAINSTAY_FIELDS(used_until)
 };
 
 }  // namespace mainstay

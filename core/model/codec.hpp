@@ -1,6 +1,6 @@
 // The stable byte form and the text form of plain values. A type takes part by listing its
 // members once:
-//     static void fields(auto& self, auto&& visit) { visit("node", self.node); ... }
+//     MAINSTAY_FIELDS(node, boot, reason)
 // Integers are varints (zigzag when signed), containers carry their count, variants their index:
 // both lists are append-only, and new alternatives are written only at a raised feature level (D2).
 // Decoding never throws and never allocates more than the bytes at hand can justify.
@@ -22,6 +22,7 @@
 #include <variant>
 #include <vector>
 
+#include "model/fields.hpp"
 #include "model/ids.hpp"
 #include "model/time.hpp"
 

@@ -4,6 +4,8 @@
 #include <compare>
 #include <cstdint>
 
+#include "model/fields.hpp"
+
 namespace mainstay {
 
 template <class Tag, class Rep>
@@ -33,10 +35,7 @@ struct boot_id {
     std::uint32_t incarnation = 0;
     auto operator<=>(const boot_id&) const = default;
     explicit operator bool() const { return machine != 0; }
-    static void fields(auto& self, auto&& visit) {
-        visit("machine", self.machine);
-        visit("incarnation", self.incarnation);
-    }
+    MAINSTAY_FIELDS(machine, incarnation)
 };
 
 // R1: a term is (round, candidate); two candidates can never share one.
@@ -44,10 +43,7 @@ struct term {
     std::uint64_t round = 0;
     node_id node;
     auto operator<=>(const term&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("round", self.round);
-        visit("node", self.node);
-    }
+    MAINSTAY_FIELDS(round, node)
 };
 
 }  // namespace mainstay

@@ -34,14 +34,7 @@ struct program_seen {
     // For a unit, `script` says that it is active.
     // For a unit that starts at boot, `writer` is the enabled unit that starts it.
     std::string writer;  // who but root may change it or its place: "uid 1001", "gid 1001", "anybody"
-    static void fields(auto& self, auto&& visit) {
-        visit("what", self.what);
-        visit("error", self.error);
-        visit("script", self.script);
-        visit("digest", self.digest);
-        visit("at_boot", self.at_boot);
-        visit("writer", self.writer);
-    }
+    MAINSTAY_FIELDS(what, error, script, digest, at_boot, writer)
 };
 
 // What a node told, by path; or why it told nothing.
@@ -57,11 +50,7 @@ struct validation_seen {
     bool timed_out = false;  // it was killed
     std::string line;        // the last that it wrote
     [[nodiscard]] bool good() const { return code == 0 && !timed_out; }
-    static void fields(auto& self, auto&& visit) {
-        visit("code", self.code);
-        visit("timed_out", self.timed_out);
-        visit("line", self.line);
-    }
+    MAINSTAY_FIELDS(code, timed_out, line)
 };
 
 inline constexpr std::string_view unit_prefix = "unit:";

@@ -33,21 +33,8 @@ public:
 
         // It fails for whichever node it is asked about: the device itself, or the way to it.
         [[nodiscard]] bool fails_for_all() const { return !failing.empty() && failing.size() == asked_about; }
-        static void fields(auto& self, auto&& visit) {
-            visit("next", self.next);
-            visit("open", self.open);
-            visit("doubted", self.doubted);
-            visit("troubles", self.troubles);
-            visit("failing", self.failing);
-            visit("lives", self.lives);
-            visit("asked_about", self.asked_about);
-            visit("left", self.left);
-            visit("asked", self.asked);
-            visit("slowest", self.slowest);
-            visit("works", self.works);
-            visit("when", self.when);
-            visit("fence", self.fence);
-        }
+        MAINSTAY_FIELDS(next, open, doubted, troubles, failing, lives, asked_about, left, asked, slowest, works, when,
+                        fence)
     };
 
     // Asks whatever is due. `self`: the own name; nobody asks about itself. `fences`: this node needs a device just
@@ -66,7 +53,7 @@ public:
     [[nodiscard]] std::optional<duration> time_to_fence(const cluster::state& state, const cluster_config& cluster,
                                                         const std::string& self) const;
 
-    static void fields(auto& self, auto&& visit) { visit("devices", self.devices_); }
+    MAINSTAY_FIELDS(devices_)
 
 private:
     static void begin_round(look& seen, const stonith_device& device, const cluster_config& cluster,

@@ -23,10 +23,7 @@ public:
     void say(std::string severity, std::string text) { add(trace{std::move(severity), std::move(text)}); }
     [[nodiscard]] std::vector<output> take() { return std::exchange(out_, {}); }
 
-    static void fields(auto& self, auto&& visit) {
-        visit("next", self.next_);
-        visit("out", self.out_);
-    }
+    MAINSTAY_FIELDS(next_, out_)
 
 private:
     std::uint64_t next_ = 1;

@@ -20,12 +20,7 @@ struct fence_news {
     bool power_on = false;
     node_id node;
     boot_id boot;  // of it, known when the request was made
-    static void fields(auto& self, auto&& visit) {
-        visit("result", self.result);
-        visit("power_on", self.power_on);
-        visit("node", self.node);
-        visit("boot", self.boot);
-    }
+    MAINSTAY_FIELDS(result, power_on, node, boot)
 };
 
 class fencer {
@@ -52,12 +47,7 @@ public:
     [[nodiscard]] time_point deadline() const;
     [[nodiscard]] std::vector<fence_news> take_news();
 
-    static void fields(auto& self, auto&& visit) {
-        visit("jobs", self.jobs_);
-        visit("calls", self.calls_);
-        visit("news", self.news_);
-        visit("next_job", self.next_job_);
-    }
+    MAINSTAY_FIELDS(jobs_, calls_, news_, next_job_)
 
 private:
     struct device {
@@ -66,13 +56,7 @@ private:
         bool confirmed = false;
         bool broken_off = false;
         time_point again = never;  // asked once more then
-        static void fields(auto& self, auto&& visit) {
-            visit("tries_left", self.tries_left);
-            visit("failed", self.failed);
-            visit("confirmed", self.confirmed);
-            visit("broken_off", self.broken_off);
-            visit("again", self.again);
-        }
+        MAINSTAY_FIELDS(tries_left, failed, confirmed, broken_off, again)
     };
     struct job {
         cluster::fence_request request;
@@ -86,19 +70,8 @@ private:
         bool powering_on = false;
         bool asked = false;  // a device was told to switch it off
         bool quiet = false;  // of a fence that was cancelled: most often the node has never been off
-        static void fields(auto& self, auto&& visit) {
-            visit("request", self.request);
-            visit("levels", self.levels);
-            visit("devices", self.devices);
-            visit("given_up", self.given_up);
-            visit("failure", self.failure);
-            visit("failed_device", self.failed_device);
-            visit("unknown", self.unknown);
-            visit("assumed", self.assumed);
-            visit("powering_on", self.powering_on);
-            visit("asked", self.asked);
-            visit("quiet", self.quiet);
-        }
+        MAINSTAY_FIELDS(request, levels, devices, given_up, failure, failed_device, unknown, assumed, powering_on,
+                        asked, quiet)
     };
     static void back_off(device& used, time_point now);
     void begin_level(const cluster::state& state, std::uint64_t number, effects& out);

@@ -20,11 +20,7 @@ struct slow_message {
     std::uint64_t whole = 0;
     std::uint32_t next = 0;
     time_point free = time_point::min();  // the line has taken the pieces before
-    static void fields(auto& self, auto&& visit) {
-        visit("whole", self.whole);
-        visit("next", self.next);
-        visit("free", self.free);
-    }
+    MAINSTAY_FIELDS(whole, next, free)
 };
 
 class reassembly {
@@ -32,7 +28,7 @@ public:
     // The whole message once its last piece is here; more than once when it was sent more than once.
     [[nodiscard]] std::optional<bytes> add(node_id from, boot_id boot, const fragment& piece);
 
-    static void fields(auto& self, auto&& visit) { visit("open", self.open_); }
+    MAINSTAY_FIELDS(open_)
 
 private:
     struct partial {
@@ -41,13 +37,7 @@ private:
         std::uint32_t count = 0;
         std::map<std::uint32_t, bytes> pieces;  // only what is here: a count is a claim
         std::uint64_t size = 0;
-        static void fields(auto& self, auto&& visit) {
-            visit("boot", self.boot);
-            visit("whole", self.whole);
-            visit("count", self.count);
-            visit("pieces", self.pieces);
-            visit("size", self.size);
-        }
+        MAINSTAY_FIELDS(boot, whole, count, pieces, size)
     };
     // A sender has few messages under way; the oldest gives way.
     static constexpr std::size_t open_per_sender_max = 4;

@@ -24,10 +24,7 @@ using string_pairs = std::vector<std::pair<std::string, std::string>>;
 struct moment {
     time_point now;
     wall_time wall;
-    static void fields(auto& self, auto&& visit) {
-        visit("now", self.now);
-        visit("wall", self.wall);
-    }
+    MAINSTAY_FIELDS(now, wall)
 };
 
 // ---- inputs ------------------------------------------------------------------------------------
@@ -38,23 +35,19 @@ struct datagram {
     std::string link;
     bytes data;
     std::string peer{};  // the node that sent it, by the name that is sealed with it
-    static void fields(auto& self, auto&& visit) {
-        visit("link", self.link);
-        visit("data", self.data);
-        visit("peer", self.peer);
-    }
+    MAINSTAY_FIELDS(link, data, peer)
 };
 
 struct tick {
     static constexpr const char* name_ = "tick";
-    static void fields(auto&, auto&&) {}
+    MAINSTAY_FIELDS()
 };
 
 // The first `count` store outputs of this incarnation are durable.
 struct stored {
     static constexpr const char* name_ = "stored";
     std::uint64_t count = 0;
-    static void fields(auto& self, auto&& visit) { visit("count", self.count); }
+    MAINSTAY_FIELDS(count)
 };
 
 // Answers clear_package. A process in words: "812 nginx".
@@ -63,11 +56,7 @@ struct package_cleared {
     request_id request;
     std::vector<std::string> ended;   // what was told to end, and has
     std::vector<std::string> living;  // what not even SIGKILL has ended
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("ended", self.ended);
-        visit("living", self.living);
-    }
+    MAINSTAY_FIELDS(request, ended, living)
 };
 
 struct process_exited {
@@ -76,12 +65,7 @@ struct process_exited {
     std::int32_t code = 0;  // exit status, or -signal; 127 with `tail` when it could not be started
     bool timed_out = false;
     std::string tail;  // end of its output
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("code", self.code);
-        visit("timed_out", self.timed_out);
-        visit("tail", self.tail);
-    }
+    MAINSTAY_FIELDS(request, code, timed_out, tail)
 };
 
 enum class call_outcome : std::uint8_t { ok, failed, unknown, not_running, on, off, off_assumed, count_ };
@@ -110,11 +94,7 @@ struct plugin_answer {
     request_id request;
     call_outcome outcome = call_outcome::unknown;
     std::string text;
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("outcome", self.outcome);
-        visit("text", self.text);
-    }
+    MAINSTAY_FIELDS(request, outcome, text)
 };
 
 struct plugin_event {
@@ -123,19 +103,14 @@ struct plugin_event {
     std::string event;
     std::string severity;
     string_pairs details;
-    static void fields(auto& self, auto&& visit) {
-        visit("instance", self.instance);
-        visit("event", self.event);
-        visit("severity", self.severity);
-        visit("details", self.details);
-    }
+    MAINSTAY_FIELDS(instance, event, severity, details)
 };
 
 // Those that came together: one turn for all of them.
 struct plugin_events {
     static constexpr const char* name_ = "plugin_events";
     std::vector<plugin_event> list;
-    static void fields(auto& self, auto&& visit) { visit("list", self.list); }
+    MAINSTAY_FIELDS(list)
 };
 
 // What an administrator asks through the API of this node. `form` carries canonical text.
@@ -143,20 +118,14 @@ struct form_cluster {
     static constexpr const char* name_ = "form_cluster";
     std::string text;
     std::vector<std::string> absent{};  // off, as the administrator promises: they come in later, reset
-    static void fields(auto& self, auto&& visit) {
-        visit("text", self.text);
-        visit("absent", self.absent);
-    }
+    MAINSTAY_FIELDS(text, absent)
 };
 // R5, hactl cluster run --certify-down: what the administrator promises holds for these nodes.
 struct certify_down {
     static constexpr const char* name_ = "certify_down";
     std::vector<std::string> nodes;
     bool abandon = false;
-    static void fields(auto& self, auto&& visit) {
-        visit("nodes", self.nodes);
-        visit("abandon", self.abandon);
-    }
+    MAINSTAY_FIELDS(nodes, abandon)
 };
 // SG 4.5: what a script of a package asks for while it is under way here: cmrunserv, cmhaltserv, cmmodnet. Concerns
 // this node alone; nothing of it is written into the log.
@@ -169,14 +138,7 @@ struct script_call {
     std::string name;                              // of the service; the address
     std::string text;                              // the command; the subnet, with or without prefix
     std::optional<std::uint32_t> restart_max = 0;  // nullopt = unlimited
-    static void fields(auto& self, auto&& visit) {
-        visit("script", self.script);
-        visit("package", self.package);
-        visit("verb", self.verb);
-        visit("name", self.name);
-        visit("text", self.text);
-        visit("restart_max", self.restart_max);
-    }
+    MAINSTAY_FIELDS(script, package, verb, name, text, restart_max)
 };
 using admin_body = std::variant<form_cluster, cluster::command_body, certify_down, script_call>;
 struct admin_call {
@@ -185,12 +147,7 @@ struct admin_call {
     std::string actor;              // alice@node1
     duration patience{30'000'000};  // for the acceptance; the work itself takes what it takes
     admin_body body;
-    static void fields(auto& self, auto&& visit) {
-        visit("id", self.id);
-        visit("actor", self.actor);
-        visit("patience", self.patience);
-        visit("body", self.body);
-    }
+    MAINSTAY_FIELDS(id, actor, patience, body)
 };
 
 // After a daemon restart: what the guard still has, and the lease it was last told (D9).
@@ -198,22 +155,14 @@ struct living_process {
     request_id request;
     std::string package;
     std::string label;
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("package", self.package);
-        visit("label", self.label);
-    }
+    MAINSTAY_FIELDS(request, package, label)
 };
 struct guard_hello {
     static constexpr const char* name_ = "guard_hello";
     std::vector<living_process> living;
     time_point lease_end = time_point::min();
     bool detached = false;  // as it was told last
-    static void fields(auto& self, auto&& visit) {
-        visit("living", self.living);
-        visit("lease_end", self.lease_end);
-        visit("detached", self.detached);
-    }
+    MAINSTAY_FIELDS(living, lease_end, detached)
 };
 
 // The daemon was told to end for good. The packages move first; without a leader they are halted
@@ -221,7 +170,7 @@ struct guard_hello {
 struct leave {
     static constexpr const char* name_ = "leave";
     duration patience{20'000'000};  // for the log to take the wish, and for others to start what has moved
-    static void fields(auto& self, auto&& visit) { visit("patience", self.patience); }
+    MAINSTAY_FIELDS(patience)
 };
 
 // What the guard says of this node's watchdog, at the beginning and when it changes.
@@ -229,24 +178,21 @@ struct watchdog_armed {
     static constexpr const char* name_ = "watchdog_armed";
     duration timeout{0};  // W, read back; zero when none is armed
     std::string trouble;  // a sentence, when it is not as the configuration wants it
-    static void fields(auto& self, auto&& visit) {
-        visit("timeout", self.timeout);
-        visit("trouble", self.trouble);
-    }
+    MAINSTAY_FIELDS(timeout, trouble)
 };
 
 // A machine that was paused: its clocks stood still, the world went on.
 struct stood_still {
     static constexpr const char* name_ = "stood_still";
     duration pause{0};
-    static void fields(auto& self, auto&& visit) { visit("pause", self.pause); }
+    MAINSTAY_FIELDS(pause)
 };
 
 // Of each monitored subnet: an interface of this machine that has an address in it is up, with carrier.
 struct subnets_seen {
     static constexpr const char* name_ = "subnets_seen";
     std::vector<std::pair<std::string, bool>> subnets;
-    static void fields(auto& self, auto&& visit) { visit("subnets", self.subnets); }
+    MAINSTAY_FIELDS(subnets)
 };
 
 // Parts of packages that this machine has by itself, while they do not run here, and why it could not run some: by
@@ -257,11 +203,7 @@ struct strays_seen {
     std::map<std::string, std::string> missing;
     bool complete = true;  // false: this daemon has not looked often enough to say that something is gone
     bool operator==(const strays_seen&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("complete", self.complete);
-        visit("parts", self.parts);
-        visit("missing", self.missing);
-    }
+    MAINSTAY_FIELDS(complete, parts, missing)
 };
 
 // All heartbeat links of this node. What is wrong with one here, on this machine (device gone, set down, nothing
@@ -274,13 +216,7 @@ struct links_seen {
     std::vector<std::string> reached;
     std::vector<std::string> dead;      // nothing has come over them for long from nodes that other links reach
     std::vector<std::string> unlisted;  // nodes that have the cluster's key, and are in no configuration here
-    static void fields(auto& self, auto&& visit) {
-        visit("unlisted", self.unlisted);
-        visit("dead", self.dead);
-        visit("links", self.links);
-        visit("since", self.since);
-        visit("reached", self.reached);
-    }
+    MAINSTAY_FIELDS(unlisted, dead, links, since, reached)
 };
 
 // For `to`, what programs of packages are like there; at most survey_paths_max paths (survey.hpp). What comes back
@@ -290,11 +226,7 @@ struct ask_programs {
     std::string to;
     std::uint64_t id = 0;
     std::vector<std::string> paths;
-    static void fields(auto& self, auto&& visit) {
-        visit("to", self.to);
-        visit("id", self.id);
-        visit("paths", self.paths);
-    }
+    MAINSTAY_FIELDS(to, id, paths)
 };
 
 // The answer to look_at_programs, in the order of its paths.
@@ -303,11 +235,7 @@ struct tell_programs {
     std::string to;
     std::uint64_t id = 0;
     std::vector<program_seen> seen;
-    static void fields(auto& self, auto&& visit) {
-        visit("to", self.to);
-        visit("id", self.id);
-        visit("seen", self.seen);
-    }
+    MAINSTAY_FIELDS(to, id, seen)
 };
 
 // On `to`, one external script of a package is to be called with `validate`. What comes back comes as validation_told,
@@ -319,13 +247,7 @@ struct ask_validation {
     std::string package;
     std::string path;
     string_pairs environment;
-    static void fields(auto& self, auto&& visit) {
-        visit("to", self.to);
-        visit("id", self.id);
-        visit("package", self.package);
-        visit("path", self.path);
-        visit("environment", self.environment);
-    }
+    MAINSTAY_FIELDS(to, id, package, path, environment)
 };
 
 // The answer to validate_script.
@@ -334,17 +256,13 @@ struct tell_validation {
     std::string to;
     std::uint64_t id = 0;
     validation_seen seen;
-    static void fields(auto& self, auto&& visit) {
-        visit("to", self.to);
-        visit("id", self.id);
-        visit("seen", self.seen);
-    }
+    MAINSTAY_FIELDS(to, id, seen)
 };
 
 // Its disk has not answered for a while, though there is something to write.
 struct store_silent {
     static constexpr const char* name_ = "store_silent";
-    static void fields(auto&, auto&&) {}
+    MAINSTAY_FIELDS()
 };
 
 using input =
@@ -359,10 +277,7 @@ struct send {
     static constexpr const char* name_ = "send";
     std::string to;  // empty = all others
     bytes data;
-    static void fields(auto& self, auto&& visit) {
-        visit("to", self.to);
-        visit("data", self.data);
-    }
+    MAINSTAY_FIELDS(to, data)
 };
 
 // The heartbeat thread appends its send time (8 bytes, little-endian microseconds), and repeats it
@@ -373,12 +288,7 @@ struct publish_beat {
     duration period{0};
     duration stale_after{0};
     bool urgent = false;  // send it now: somebody waits for what has changed in it
-    static void fields(auto& self, auto&& visit) {
-        visit("data", self.data);
-        visit("period", self.period);
-        visit("stale_after", self.stale_after);
-        visit("urgent", self.urgent);
-    }
+    MAINSTAY_FIELDS(data, period, stale_after, urgent)
 };
 
 // One atomic, synced change of the store; stored in order, answered by `stored`.
@@ -387,11 +297,7 @@ struct store {
     std::optional<consensus::write> log;
     std::optional<bytes> local;   // the node's own record (local_record), whole
     std::optional<boot_id> boot;  // given by a leader to an empty store; counters go on from here
-    static void fields(auto& self, auto&& visit) {
-        visit("log", self.log);
-        visit("local", self.local);
-        visit("boot", self.boot);
-    }
+    MAINSTAY_FIELDS(log, local, boot)
 };
 
 struct run_process {
@@ -404,16 +310,7 @@ struct run_process {
     std::string log_file;  // empty = the package's own
     std::optional<duration> timeout;
     bool service = false;  // outlives the daemon
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("package", self.package);
-        visit("label", self.label);
-        visit("argv", self.argv);
-        visit("environment", self.environment);
-        visit("log_file", self.log_file);
-        visit("timeout", self.timeout);
-        visit("service", self.service);
-    }
+    MAINSTAY_FIELDS(request, package, label, argv, environment, log_file, timeout, service)
 };
 
 // SIGTERM to the whole tree, SIGKILL after `grace`; its end arrives as process_exited.
@@ -421,10 +318,7 @@ struct kill_process {
     static constexpr const char* name_ = "kill_process";
     request_id request;
     duration grace{0};
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("grace", self.grace);
-    }
+    MAINSTAY_FIELDS(request, grace)
 };
 
 // Of this package, or of this plugin resource of it, nothing may run here any more: whatever its scripts and plugins
@@ -434,11 +328,7 @@ struct clear_package {
     request_id request;
     std::string package;
     std::string part = {};
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("package", self.package);
-        visit("part", self.part);
-    }
+    MAINSTAY_FIELDS(request, package, part)
 };
 
 // A line of our own in the log that the package's scripts write to; dated where it is written.
@@ -447,11 +337,7 @@ struct write_log {
     std::string package;
     std::string log_file;  // empty = the package's own
     std::string text;
-    static void fields(auto& self, auto&& visit) {
-        visit("package", self.package);
-        visit("log_file", self.log_file);
-        visit("text", self.text);
-    }
+    MAINSTAY_FIELDS(package, log_file, text)
 };
 
 struct call_plugin {
@@ -461,27 +347,21 @@ struct call_plugin {
     std::string verb;      // off on status start stop prepare notify
     string_pairs arguments;
     duration timeout{0};
-    static void fields(auto& self, auto&& visit) {
-        visit("request", self.request);
-        visit("instance", self.instance);
-        visit("verb", self.verb);
-        visit("arguments", self.arguments);
-        visit("timeout", self.timeout);
-    }
+    MAINSTAY_FIELDS(request, instance, verb, arguments, timeout)
 };
 
 // Ends the calls of this instance that are under way. They are answered as usual, most likely with `unknown`.
 struct break_off_calls {
     static constexpr const char* name_ = "break_off_calls";
     std::string instance;
-    static void fields(auto& self, auto&& visit) { visit("instance", self.instance); }
+    MAINSTAY_FIELDS(instance)
 };
 
 // Exactly these event sources are to run on this node.
 struct run_event_sources {
     static constexpr const char* name_ = "run_event_sources";
     std::vector<std::string> instances;
-    static void fields(auto& self, auto&& visit) { visit("instances", self.instances); }
+    MAINSTAY_FIELDS(instances)
 };
 
 // For the guard (D6): past `end`, with packages, the node is reset even if no daemon comes back.
@@ -491,33 +371,26 @@ struct set_lease {
     time_point end;
     bool packages = false;
     bool detached = false;  // SG 7.4: packages run here, and neither a lease nor the service's end ends them
-    static void fields(auto& self, auto&& visit) {
-        visit("end", self.end);
-        visit("packages", self.packages);
-        visit("detached", self.detached);
-    }
+    MAINSTAY_FIELDS(end, packages, detached)
 };
 
 struct reset_node {
     static constexpr const char* name_ = "reset_node";
     std::string reason;
-    static void fields(auto& self, auto&& visit) { visit("reason", self.reason); }
+    MAINSTAY_FIELDS(reason)
 };
 
 // R7: the store has lost entries that it had acknowledged. The daemon begins anew, with another name for it.
 struct distrust_store {
     static constexpr const char* name_ = "distrust_store";
-    static void fields(auto&, auto&&) {}
+    MAINSTAY_FIELDS()
 };
 
 struct admin_progress {
     static constexpr const char* name_ = "admin_progress";
     std::uint64_t id = 0;
     std::string text;
-    static void fields(auto& self, auto&& visit) {
-        visit("id", self.id);
-        visit("text", self.text);
-    }
+    MAINSTAY_FIELDS(id, text)
 };
 enum class admin_result : std::uint8_t { done, refused, failed, no_leader, unconfirmed, count_ };
 [[nodiscard]] constexpr const char* to_string(admin_result value) {
@@ -539,11 +412,7 @@ struct admin_done {
     std::uint64_t id = 0;
     admin_result result = admin_result::done;
     std::string text;
-    static void fields(auto& self, auto&& visit) {
-        visit("id", self.id);
-        visit("result", self.result);
-        visit("text", self.text);
-    }
+    MAINSTAY_FIELDS(id, result, text)
 };
 
 // An applied entry, for the event stream and the history.
@@ -559,24 +428,13 @@ struct happened {
     std::string node;
     bool refused = false;
     string_pairs details;
-    static void fields(auto& self, auto&& visit) {
-        visit("index", self.index);
-        visit("when", self.when);
-        visit("actor", self.actor);
-        visit("event", self.event);
-        visit("severity", self.severity);
-        visit("text", self.text);
-        visit("package", self.package);
-        visit("node", self.node);
-        visit("refused", self.refused);
-        visit("details", self.details);
-    }
+    MAINSTAY_FIELDS(index, when, actor, event, severity, text, package, node, refused, details)
 };
 
 // Plugin hosts and own id follow the configuration now in the state.
 struct configuration_changed {
     static constexpr const char* name_ = "configuration_changed";
-    static void fields(auto&, auto&&) {}
+    MAINSTAY_FIELDS()
 };
 
 // The heartbeat links are those of node::link_configurations(), all of them at once.
@@ -584,20 +442,14 @@ struct links_wanted {
     static constexpr const char* name_ = "links_wanted";
     log_index since;        // the first configuration's are new with this entry: links_seen tells who answers; 0 = not
     bool own_file = false;  // and those of this node's own cluster.conf: the log is not as far as its present life yet
-    static void fields(auto& self, auto&& visit) {
-        visit("since", self.since);
-        visit("own_file", self.own_file);
-    }
+    MAINSTAY_FIELDS(since, own_file)
 };
 
 struct trace {
     static constexpr const char* name_ = "trace";
     std::string severity;  // debug | info | warning | error
     std::string text;
-    static void fields(auto& self, auto&& visit) {
-        visit("severity", self.severity);
-        visit("text", self.text);
-    }
+    MAINSTAY_FIELDS(severity, text)
 };
 
 // Nothing of this node's packages is active but what failed to halt, or what is detached: the daemon may end.
@@ -606,11 +458,7 @@ struct left {
     bool clean = true;  // false: `text` names what is active still
     std::string text;
     bool detached = false;  // the packages run on, the guard leaves them alone
-    static void fields(auto& self, auto&& visit) {
-        visit("clean", self.clean);
-        visit("text", self.text);
-        visit("detached", self.detached);
-    }
+    MAINSTAY_FIELDS(clean, text, detached)
 };
 
 // Another node asks what these files are like here; answered by tell_programs.
@@ -619,11 +467,7 @@ struct look_at_programs {
     std::string asker;
     std::uint64_t id = 0;
     std::vector<std::string> paths;
-    static void fields(auto& self, auto&& visit) {
-        visit("asker", self.asker);
-        visit("id", self.id);
-        visit("paths", self.paths);
-    }
+    MAINSTAY_FIELDS(asker, id, paths)
 };
 
 struct programs_told {
@@ -631,11 +475,7 @@ struct programs_told {
     std::string node;
     std::uint64_t id = 0;
     std::vector<program_seen> seen;
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("id", self.id);
-        visit("seen", self.seen);
-    }
+    MAINSTAY_FIELDS(node, id, seen)
 };
 
 // Another node asks what this script says to `validate` here; answered by tell_validation.
@@ -646,13 +486,7 @@ struct validate_script {
     std::string package;
     std::string path;
     string_pairs environment;
-    static void fields(auto& self, auto&& visit) {
-        visit("asker", self.asker);
-        visit("id", self.id);
-        visit("package", self.package);
-        visit("path", self.path);
-        visit("environment", self.environment);
-    }
+    MAINSTAY_FIELDS(asker, id, package, path, environment)
 };
 
 struct validation_told {
@@ -660,11 +494,7 @@ struct validation_told {
     std::string node;
     std::uint64_t id = 0;
     validation_seen seen;
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("id", self.id);
-        visit("seen", self.seen);
-    }
+    MAINSTAY_FIELDS(node, id, seen)
 };
 
 using output = std::variant<send, publish_beat, store, run_process, kill_process, call_plugin, run_event_sources,

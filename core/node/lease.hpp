@@ -39,13 +39,7 @@ public:
                applied >= required_;
     }
 
-    static void fields(auto& self, auto&& visit) {
-        visit("end", self.end_);
-        visit("acknowledged", self.acknowledged_);
-        visit("term", self.term_);
-        visit("required", self.required_);
-        visit("since", self.since_);
-    }
+    MAINSTAY_FIELDS(end_, acknowledged_, term_, required_, since_)
 
 private:
     time_point end_ = time_point::min();

@@ -8,29 +8,19 @@ struct first_active {
     mainstay::generation generation;
     std::uint32_t machine = 0;
     runner_phase phase = runner_phase::starting;
-    static void fields(auto& self, auto&& visit) {
-        visit("generation", self.generation);
-        visit("machine", self.machine);
-        visit("phase", self.phase);
-    }
+    MAINSTAY_FIELDS(generation, machine, phase)
 };
 
 struct first_own {
     std::vector<own_parts::service> services;
     std::vector<own_parts::ip_address> addresses;
-    static void fields(auto& self, auto&& visit) {
-        visit("services", self.services);
-        visit("addresses", self.addresses);
-    }
+    MAINSTAY_FIELDS(services, addresses)
 };
 
 struct later_parts {
     std::optional<std::vector<own_parts::script>> scripts;
     std::vector<package_step> only;
-    static void fields(auto& self, auto&& visit) {
-        visit("scripts", self.scripts);
-        visit("only", self.only);
-    }
+    MAINSTAY_FIELDS(scripts, only)
 };
 
 using first_packages = std::map<std::string, first_active>;

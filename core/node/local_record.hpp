@@ -19,11 +19,7 @@ struct cluster_membership {
     mainstay::cluster_id cluster;
     node_id self;
     std::vector<std::pair<node_id, std::string>> names;
-    static void fields(auto& self, auto&& visit) {
-        visit("cluster", self.cluster);
-        visit("self", self.self);
-        visit("names", self.names);
-    }
+    MAINSTAY_FIELDS(cluster, self, names)
 };
 
 struct local_record {
@@ -34,21 +30,11 @@ struct local_record {
         script_parts parts;
         std::optional<own_parts> own;    // nothing: all of the configuration, which can't change while it runs
         std::vector<package_step> only;  // started partly (SG 7.2): these steps; empty = all
-        static void fields(auto& self, auto&& visit) {
-            visit("generation", self.generation);
-            visit("machine", self.machine);
-            visit("phase", self.phase);
-            visit("parts", self.parts);
-            visit("own", self.own);
-            visit("only", self.only);
-        }
+        MAINSTAY_FIELDS(generation, machine, phase, parts, own, only)
     };
     std::map<std::string, active> packages;
     std::optional<cluster_membership> joined;
-    static void fields(auto& self, auto&& visit) {
-        visit("packages", self.packages);
-        visit("joined", self.joined);
-    }
+    MAINSTAY_FIELDS(packages, joined)
 };
 
 // The form on disk. Feature level 1 knew no script_parts, level 2 no own_parts, level 3 no scripts and no storage in

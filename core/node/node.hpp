@@ -45,15 +45,7 @@ struct tie_attempt {
     bool fencing = false;
     bool fence_failed = false;  // one of its fences ended without a proof
     std::string said;           // the device's own words about that
-    static void fields(auto& self, auto&& visit) {
-        visit("wanted", self.wanted);
-        visit("since", self.since);
-        visit("again", self.again);
-        visit("open", self.open);
-        visit("fencing", self.fencing);
-        visit("fence_failed", self.fence_failed);
-        visit("said", self.said);
-    }
+    MAINSTAY_FIELDS(wanted, since, again, open, fencing, fence_failed, said)
 };
 
 // What an arbitrator said last, as each node asks now and then (R4a).
@@ -67,17 +59,7 @@ struct arbitrator_view {
     bool used_up = false;           // it holds a grant of the present version
     std::optional<bool> lost_said;  // to the cluster, in this life
     request_id open;
-    static void fields(auto& self, auto&& visit) {
-        visit("store", self.store);
-        visit("since", self.since);
-        visit("asked", self.asked);
-        visit("answered", self.answered);
-        visit("told", self.told);
-        visit("tried", self.tried);
-        visit("used_up", self.used_up);
-        visit("lost_said", self.lost_said);
-        visit("open", self.open);
-    }
+    MAINSTAY_FIELDS(store, since, asked, answered, told, tried, used_up, lost_said, open)
 };
 
 struct start_info {
@@ -97,23 +79,8 @@ struct start_info {
     bool record_lost = false;  // ... less of the packages that may be active here
     std::string trouble;       // what happened to the store, in words
     std::string cramped;       // its disk has too little room for it, in words
-    static void fields(auto& self, auto&& visit) {
-        visit("name", self.name);
-        visit("boot", self.boot);
-        visit("store", self.store);
-        visit("seed", self.seed);
-        visit("log", self.log);
-        visit("local", self.local);
-        visit("watchdog", self.watchdog);
-        visit("kernel", self.kernel);
-        visit("snapshot_every", self.snapshot_every);
-        visit("feature_level", self.feature_level);
-        visit("probes_devices", self.probes_devices);
-        visit("went_back", self.went_back);
-        visit("record_lost", self.record_lost);
-        visit("trouble", self.trouble);
-        visit("cramped", self.cramped);
-    }
+    MAINSTAY_FIELDS(name, boot, store, seed, log, local, watchdog, kernel, snapshot_every, feature_level,
+                    probes_devices, went_back, record_lost, trouble, cramped)
 };
 
 // A cluster being founded from here: the stores heard so far, 0 = not yet.
@@ -127,27 +94,14 @@ struct forming_cluster {
     time_point ask_at{};
     std::string founder;  // another node founds one as well, and this one leaves it to that
     time_point founder_heard{};
-    static void fields(auto& self, auto&& visit) {
-        visit("admin", self.admin);
-        visit("text", self.text);
-        visit("deadline", self.deadline);
-        visit("stores", self.stores);
-        visit("attempt", self.attempt);
-        visit("promised", self.promised);
-        visit("ask_at", self.ask_at);
-        visit("founder", self.founder);
-        visit("founder_heard", self.founder_heard);
-    }
+    MAINSTAY_FIELDS(admin, text, deadline, stores, attempt, promised, ask_at, founder, founder_heard)
 };
 
 // A generation is over here; it is told once the local record that forgets it is durable.
 struct ending {
     std::uint64_t after = 0;  // stores made
     cluster::package_report told;
-    static void fields(auto& self, auto&& visit) {
-        visit("after", self.after);
-        visit("told", self.told);
-    }
+    MAINSTAY_FIELDS(after, told)
 };
 
 // A control script waits for what it asked for to be on record.
@@ -155,11 +109,7 @@ struct recorded_call {
     std::uint64_t after = 0;  // stores made
     std::uint64_t admin = 0;
     script_call asked;
-    static void fields(auto& self, auto&& visit) {
-        visit("after", self.after);
-        visit("admin", self.admin);
-        visit("asked", self.asked);
-    }
+    MAINSTAY_FIELDS(after, admin, asked)
 };
 
 // What the leader last found nothing to decide about. Derived, so not part of what is saved.
@@ -175,11 +125,7 @@ struct held_change {
     admin_call call;
     std::string node;
     time_point until;
-    static void fields(auto& self, auto&& visit) {
-        visit("call", self.call);
-        visit("node", self.node);
-        visit("until", self.until);
-    }
+    MAINSTAY_FIELDS(call, node, until)
 };
 
 // The daemon is about to end for good (leave.cpp).
@@ -191,15 +137,7 @@ struct leaving {
     bool alone = false;              // nobody takes the packages: halted here, their generations are over
     bool told = false;
     bool idle = false;  // nothing was active here when it was told
-    static void fields(auto& self, auto&& visit) {
-        visit("idle", self.idle);
-        visit("since", self.since);
-        visit("patience", self.patience);
-        visit("leaderless_since", self.leaderless_since);
-        visit("quiet_since", self.quiet_since);
-        visit("alone", self.alone);
-        visit("told", self.told);
-    }
+    MAINSTAY_FIELDS(idle, since, patience, leaderless_since, quiet_since, alone, told)
 };
 
 // An administrator has promised that nodes are off (certify.cpp).
@@ -210,14 +148,7 @@ struct certification {
     std::map<request_id, std::pair<std::string, std::string>> open;  // device and node: what it says of its power
     std::set<std::string> seen_off;
     std::optional<std::uint64_t> version;  // of the voter set that it is to replace, once the devices have spoken
-    static void fields(auto& self, auto&& visit) {
-        visit("call", self.call);
-        visit("asked", self.asked);
-        visit("until", self.until);
-        visit("open", self.open);
-        visit("seen_off", self.seen_off);
-        visit("version", self.version);
-    }
+    MAINSTAY_FIELDS(call, asked, until, open, seen_off, version)
 };
 
 class node {

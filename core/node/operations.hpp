@@ -34,7 +34,7 @@ public:
     [[nodiscard]] std::vector<std::uint64_t> expire(time_point now, bool has_leader, effects& out);
     [[nodiscard]] time_point deadline() const;
 
-    static void fields(auto& self, auto&& visit) { visit("waiting", self.waiting_); }
+    MAINSTAY_FIELDS(waiting_)
 
 private:
     struct operation {
@@ -44,14 +44,7 @@ private:
         bool accepted = false;
         generation before;  // of the package when accepted
         node_id self;
-        static void fields(auto& self, auto&& visit) {
-            visit("serial", self.serial);
-            visit("asked", self.asked);
-            visit("deadline", self.deadline);
-            visit("accepted", self.accepted);
-            visit("before", self.before);
-            visit("self", self.self);
-        }
+        MAINSTAY_FIELDS(serial, asked, deadline, accepted, before, self)
     };
     void check(std::uint64_t id, const operation& item, const cluster::state& state, effects& out);
 

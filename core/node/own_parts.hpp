@@ -19,20 +19,13 @@ struct script_parts {
         std::optional<std::uint32_t> restart_max = 0;  // nullopt = unlimited
         std::uint32_t restarts = 0;                    // so far
         bool operator==(const service&) const = default;
-        static void fields(auto& self, auto&& visit) {
-            visit("command", self.command);
-            visit("restart_max", self.restart_max);
-            visit("restarts", self.restarts);
-        }
+        MAINSTAY_FIELDS(command, restart_max, restarts)
     };
     std::map<std::string, service> services;
     std::map<std::string, std::string> addresses;  // address, subnet
     bool operator==(const script_parts&) const = default;
     [[nodiscard]] bool empty() const { return services.empty() && addresses.empty(); }
-    static void fields(auto& self, auto&& visit) {
-        visit("services", self.services);
-        visit("addresses", self.addresses);
-    }
+    MAINSTAY_FIELDS(services, addresses)
 };
 
 // What of the configuration's services, addresses, external scripts and storage a generation has begun here and not
@@ -44,34 +37,21 @@ struct own_parts {
         duration halt_timeout{0};
         bool leaving = false;  // on record before it is told to end: its end is no failure
         bool operator==(const service&) const = default;
-        static void fields(auto& self, auto&& visit) {
-            visit("name", self.name);
-            visit("command", self.command);
-            visit("halt_timeout", self.halt_timeout);
-            visit("leaving", self.leaving);
-        }
+        MAINSTAY_FIELDS(name, command, halt_timeout, leaving)
     };
     struct ip_address {
         std::string address;
         std::string subnet;
         bool up = true;  // false: to be added, or on its way
         bool operator==(const ip_address&) const = default;
-        static void fields(auto& self, auto&& visit) {
-            visit("address", self.address);
-            visit("subnet", self.subnet);
-            visit("up", self.up);
-        }
+        MAINSTAY_FIELDS(address, subnet, up)
     };
     struct script {
         std::string path;
         bool pre = false;  // an external_pre_script
         bool up = true;    // false: its start is still to end
         bool operator==(const script&) const = default;
-        static void fields(auto& self, auto&& visit) {
-            visit("path", self.path);
-            visit("pre", self.pre);
-            visit("up", self.up);
-        }
+        MAINSTAY_FIELDS(path, pre, up)
     };
     // A volume group by its name, or a file system by its directory.
     struct storage {
@@ -79,11 +59,7 @@ struct own_parts {
         bool group = false;
         bool up = true;  // false: to be added, or on its way
         bool operator==(const storage&) const = default;
-        static void fields(auto& self, auto&& visit) {
-            visit("name", self.name);
-            visit("group", self.group);
-            visit("up", self.up);
-        }
+        MAINSTAY_FIELDS(name, group, up)
     };
     std::vector<service> services;
     std::vector<ip_address> addresses;
@@ -97,12 +73,7 @@ struct own_parts {
                            [&](const auto& item) { return part == "address " + item.address; });
     }
     bool operator==(const own_parts&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("services", self.services);
-        visit("addresses", self.addresses);
-        visit("scripts", self.scripts);
-        visit("stored", self.stored);
-    }
+    MAINSTAY_FIELDS(services, addresses, scripts, stored)
 };
 
 }  // namespace mainstay::node

@@ -20,11 +20,7 @@ public:
     [[nodiscard]] bool was_down_lately(time_point now) const { return !up_ || now - 4 * subnet_grace < well_from_; }
     [[nodiscard]] time_point deadline(time_point now) const { return is_in_grace(now) ? grace_end_ : never; }
 
-    static void fields(auto& self, auto&& visit) {
-        visit("up", self.up_);
-        visit("well_from", self.well_from_);
-        visit("grace_end", self.grace_end_);
-    }
+    MAINSTAY_FIELDS(up_, well_from_, grace_end_)
 
 private:
     bool up_ = true;

@@ -31,24 +31,8 @@ struct peer {
     [[nodiscard]] bool has_told(time_point now, duration limit) const {
         return last_received != time_point::min() && now - last_received <= limit;
     }
-    static void fields(auto& self, auto&& visit) {
-        visit("boot", self.boot);
-        visit("store", self.store);
-        visit("kernel", self.kernel);
-        visit("feature_level", self.feature_level);
-        visit("watchdog", self.watchdog);
-        visit("since", self.since);
-        visit("heard", self.heard);
-        visit("steady", self.steady);
-        visit("parted", self.parted);
-        visit("outdated", self.outdated);
-        visit("heard_direct", self.heard_direct);
-        visit("links", self.links);
-        visit("echo", self.echo);
-        visit("echo_received", self.echo_received);
-        visit("last", self.last);
-        visit("last_received", self.last_received);
-    }
+    MAINSTAY_FIELDS(boot, store, kernel, feature_level, watchdog, since, heard, steady, parted, outdated, heard_direct,
+                    links, echo, echo_received, last, last_received)
 };
 
 // Link name under which relayed datagrams are heard.
@@ -84,7 +68,7 @@ public:
     [[nodiscard]] std::vector<heard_entry> entries(time_point now, duration direct_limit) const;
     [[nodiscard]] const std::map<node_id, peer>& all() const { return peers_; }
 
-    static void fields(auto& self, auto&& visit) { visit("peers", self.peers_); }
+    MAINSTAY_FIELDS(peers_)
 
 private:
     std::map<node_id, peer> peers_;

@@ -19,10 +19,7 @@ public:
     [[nodiscard]] std::vector<plugin_event> take(time_point now);
     [[nodiscard]] time_point deadline() const;
 
-    static void fields(auto& self, auto&& visit) {
-        visit("ready", self.ready_);
-        visit("accounts", self.accounts_);
-    }
+    MAINSTAY_FIELDS(ready_, accounts_)
 
 private:
     struct account {
@@ -30,12 +27,7 @@ private:
         std::vector<plugin_event> waiting;  // oldest first
         std::uint64_t left_out = 0;
         time_point tell_at = never;  // how many they were
-        static void fields(auto& self, auto&& visit) {
-            visit("allowed", self.allowed);
-            visit("waiting", self.waiting);
-            visit("left_out", self.left_out);
-            visit("tell_at", self.tell_at);
-        }
+        MAINSTAY_FIELDS(allowed, waiting, left_out, tell_at)
     };
     std::vector<plugin_event> ready_;
     std::map<std::string, account> accounts_;  // by instance; only of those who have posted lately

@@ -16,15 +16,7 @@ struct report_message {
     std::uint64_t offset = 0;
     bool answer = false;
     std::string text;
-    static void fields(auto& self, auto&& visit) {
-        visit("from", self.from);
-        visit("to", self.to);
-        visit("id", self.id);
-        visit("log", self.log);
-        visit("offset", self.offset);
-        visit("answer", self.answer);
-        visit("text", self.text);
-    }
+    MAINSTAY_FIELDS(from, to, id, log, offset, answer, text)
 };
 
 }  // namespace mainstay::node

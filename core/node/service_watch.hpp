@@ -25,10 +25,7 @@ public:
     struct word {
         std::string event;
         std::string text;
-        static void fields(auto& self, auto&& visit) {
-            visit("event", self.event);
-            visit("text", self.text);
-        }
+        MAINSTAY_FIELDS(event, text)
     };
 
     // A process of the service has started.
@@ -56,25 +53,8 @@ public:
     [[nodiscard]] time_point deadline() const;
     [[nodiscard]] std::optional<word> take_word();
 
-    static void fields(auto& self, auto&& visit) {
-        visit("stage", self.stage_);
-        visit("was_ready", self.was_ready_);
-        visit("command", self.command_);
-        visit("asked_at", self.asked_at_);
-        visit("due", self.due_);
-        visit("awaited_since", self.awaited_since_);
-        visit("late_at", self.late_at_);
-        visit("tell_at", self.tell_at_);
-        visit("failed", self.failed_);
-        visit("said", self.said_);
-        visit("failure", self.failure_);
-        visit("standing", self.standing_);
-        visit("untold", self.untold_);
-        visit("unproven", self.unproven_);
-        visit("last_check", self.last_check_);
-        visit("alike", self.alike_);
-        visit("changes", self.changes_);
-    }
+    MAINSTAY_FIELDS(stage_, was_ready_, command_, asked_at_, due_, awaited_since_, late_at_, tell_at_, failed_, said_,
+                    failure_, standing_, untold_, unproven_, last_check_, alike_, changes_)
 
 private:
     enum class stage : std::uint8_t { idle, awaited, ready, ending, count_ };

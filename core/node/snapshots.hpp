@@ -14,10 +14,7 @@ namespace mainstay::node {
 struct snapshot_body {
     cluster::state state;
     std::vector<happened> history;
-    static void fields(auto& self, auto&& visit) {
-        visit("state", self.state);
-        visit("history", self.history);
-    }
+    MAINSTAY_FIELDS(state, history)
 };
 
 // The state as it was at that moment, by the entries' own times, out of the log up to `applied`. An error when the

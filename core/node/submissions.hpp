@@ -25,19 +25,13 @@ public:
     // and goes alone: what follows it can't count before it does.
     [[nodiscard]] std::uint64_t weight() const;
 
-    static void fields(auto& self, auto&& visit) {
-        visit("waiting", self.waiting_);
-        visit("next_serial", self.next_serial_);
-    }
+    MAINSTAY_FIELDS(waiting_, next_serial_)
 
 private:
     struct submission {
         cluster::command item;
         std::uint64_t size = 0;  // in bytes
-        static void fields(auto& self, auto&& visit) {
-            visit("item", self.item);
-            visit("size", self.size);
-        }
+        MAINSTAY_FIELDS(item, size)
     };
     std::map<std::uint64_t, submission> waiting_;
     std::uint64_t next_serial_ = 1;

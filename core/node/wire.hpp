@@ -25,13 +25,7 @@ struct heard_entry {
     time_point echo;
     std::uint32_t age_ms = 0;
     bool direct = false;  // not only through another node
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("boot", self.boot);
-        visit("echo", self.echo);
-        visit("age_ms", self.age_ms);
-        visit("direct", self.direct);
-    }
+    MAINSTAY_FIELDS(node, boot, echo, age_ms, direct)
 };
 
 // What the cluster writes down of a node's life.
@@ -40,12 +34,7 @@ struct own_life {
     std::uint64_t kernel = 0;         // random name of the machine's life
     duration watchdog{0};             // W, as read back; 0 = none armed
     std::uint32_t feature_level = 0;  // the newest that its software reads (D2)
-    static void fields(auto& self, auto&& visit) {
-        visit("store", self.store);
-        visit("kernel", self.kernel);
-        visit("watchdog", self.watchdog);
-        visit("feature_level", self.feature_level);
-    }
+    MAINSTAY_FIELDS(store, kernel, watchdog, feature_level)
 };
 
 struct beat {
@@ -59,16 +48,7 @@ struct beat {
     log_index newest_package_entry;
     duration lease{0};  // L
     std::vector<heard_entry> heard;
-    static void fields(auto& self, auto&& visit) {
-        visit("life", self.life);
-        visit("term", self.term);
-        visit("leader", self.leader);
-        visit("acknowledges", self.acknowledges);
-        visit("commit", self.commit);
-        visit("newest_package_entry", self.newest_package_entry);
-        visit("lease", self.lease);
-        visit("heard", self.heard);
-    }
+    MAINSTAY_FIELDS(life, term, leader, acknowledges, commit, newest_package_entry, lease, heard)
 };
 
 // Asks the leader to write commands down; repeated until they show in the sender's own log.
@@ -76,10 +56,7 @@ struct submit {
     static constexpr const char* name_ = "submit";
     std::vector<cluster::command> commands;  // ascending serials, oldest first
     wall_time sent;                          // by the sender's clock
-    static void fields(auto& self, auto&& visit) {
-        visit("commands", self.commands);
-        visit("sent", self.sent);
-    }
+    MAINSTAY_FIELDS(commands, sent)
 };
 
 // ---- before a cluster exists: nodes are known by name only ---------------------------------------
@@ -90,12 +67,7 @@ struct form_hello {  // an empty store says that it is there
     store_id store;
     std::uint64_t kernel = 0;
     std::uint32_t feature_level = 0;
-    static void fields(auto& self, auto&& visit) {
-        visit("name", self.name);
-        visit("store", self.store);
-        visit("kernel", self.kernel);
-        visit("feature_level", self.feature_level);
-    }
+    MAINSTAY_FIELDS(name, store, kernel, feature_level)
 };
 
 // A leader takes a node with an empty store in, as a learner (R7). "Two lives": its machine counter goes on
@@ -108,20 +80,13 @@ struct join_offer {
     std::uint32_t machine = 0;
     std::vector<std::pair<node_id, std::string>> names;
     std::string refusal;  // not empty: why it may not join
-    static void fields(auto& self, auto&& visit) {
-        visit("cluster", self.cluster);
-        visit("node", self.node);
-        visit("store", self.store);
-        visit("machine", self.machine);
-        visit("names", self.names);
-        visit("refusal", self.refusal);
-    }
+    MAINSTAY_FIELDS(cluster, node, store, machine, names, refusal)
 };
 
 struct form_log {  // the founding entries, for the stores named in them
     static constexpr const char* name_ = "form_log";
     std::vector<consensus::entry> entries;
-    static void fields(auto& self, auto&& visit) { visit("entries", self.entries); }
+    MAINSTAY_FIELDS(entries)
 };
 
 // Two that found a cluster at once would make two. So each node is asked for its word that it founds none itself.
@@ -130,11 +95,7 @@ struct founding_question {
     std::string name;
     store_id store;
     std::uint64_t attempt = 0;  // of this store, never used again
-    static void fields(auto& self, auto&& visit) {
-        visit("name", self.name);
-        visit("store", self.store);
-        visit("attempt", self.attempt);
-    }
+    MAINSTAY_FIELDS(name, store, attempt)
 };
 
 struct founding_promise {
@@ -142,11 +103,7 @@ struct founding_promise {
     std::string name;
     store_id store;  // of the founder
     std::uint64_t attempt = 0;
-    static void fields(auto& self, auto&& visit) {
-        visit("name", self.name);
-        visit("store", self.store);
-        visit("attempt", self.attempt);
-    }
+    MAINSTAY_FIELDS(name, store, attempt)
 };
 
 struct fragment {
@@ -155,12 +112,7 @@ struct fragment {
     std::uint32_t index = 0;
     std::uint32_t count = 0;
     bytes data;
-    static void fields(auto& self, auto&& visit) {
-        visit("whole", self.whole);
-        visit("index", self.index);
-        visit("count", self.count);
-        visit("data", self.data);
-    }
+    MAINSTAY_FIELDS(whole, index, count, data)
 };
 
 // D5: a node that hears both sides of a broken path passes on what one sends to the other, one hop.
@@ -168,10 +120,7 @@ struct relay {
     static constexpr const char* name_ = "relay";
     node_id to;
     bytes data;  // a whole datagram
-    static void fields(auto& self, auto&& visit) {
-        visit("to", self.to);
-        visit("data", self.data);
-    }
+    MAINSTAY_FIELDS(to, data)
 };
 
 // What are these files like there? Between the edges of two nodes; names, because ids come with a cluster only.
@@ -180,11 +129,7 @@ struct program_question {
     std::string asker;
     std::uint64_t id = 0;
     std::vector<std::string> paths;
-    static void fields(auto& self, auto&& visit) {
-        visit("asker", self.asker);
-        visit("id", self.id);
-        visit("paths", self.paths);
-    }
+    MAINSTAY_FIELDS(asker, id, paths)
 };
 
 struct program_answer {
@@ -192,11 +137,7 @@ struct program_answer {
     std::string node;
     std::uint64_t id = 0;
     std::vector<program_seen> seen;  // as in the question
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("id", self.id);
-        visit("seen", self.seen);
-    }
+    MAINSTAY_FIELDS(node, id, seen)
 };
 
 // What does this external script say to `validate` there? As program_question; from validations_level on.
@@ -207,13 +148,7 @@ struct validation_question {
     std::string package;
     std::string path;
     std::vector<std::pair<std::string, std::string>> environment;
-    static void fields(auto& self, auto&& visit) {
-        visit("asker", self.asker);
-        visit("id", self.id);
-        visit("package", self.package);
-        visit("path", self.path);
-        visit("environment", self.environment);
-    }
+    MAINSTAY_FIELDS(asker, id, package, path, environment)
 };
 
 struct validation_answer {
@@ -221,11 +156,7 @@ struct validation_answer {
     std::string node;
     std::uint64_t id = 0;
     validation_seen seen;
-    static void fields(auto& self, auto&& visit) {
-        visit("node", self.node);
-        visit("id", self.id);
-        visit("seen", self.seen);
-    }
+    MAINSTAY_FIELDS(node, id, seen)
 };
 
 using wire_body = std::variant<beat, consensus::message, submit, form_hello, form_log, fragment, relay, join_offer,
@@ -238,13 +169,7 @@ struct envelope {
     boot_id boot;
     std::uint64_t lineage = 0;  // R5: the newest certified history the sender's contains
     wire_body body;
-    static void fields(auto& self, auto&& visit) {
-        visit("cluster", self.cluster);
-        visit("from", self.from);
-        visit("boot", self.boot);
-        visit("lineage", self.lineage);
-        visit("body", self.body);
-    }
+    MAINSTAY_FIELDS(cluster, from, boot, lineage, body)
 };
 
 // A beat's datagram is its envelope followed by the heartbeat thread's send time.

@@ -41,10 +41,7 @@ enum class frame_kind : std::uint8_t {
 struct frame {
     frame_kind kind = frame_kind::data;
     bytes body;
-    static void fields(auto& self, auto&& visit) {
-        visit("kind", self.kind);
-        visit("body", self.body);
-    }
+    MAINSTAY_FIELDS(kind, body)
 };
 
 // Sealed bytes before they are cut for a link: [session 16][counter 8][tag and ciphertext].

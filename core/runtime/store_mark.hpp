@@ -18,12 +18,7 @@ struct stored_mark {
     boot_id boot;
     std::uint64_t transactions = 0;  // in the store's life
     bool packages = false;           // the local record names any
-    static void fields(auto& self, auto&& visit) {
-        visit("store", self.store);
-        visit("boot", self.boot);
-        visit("transactions", self.transactions);
-        visit("packages", self.packages);
-    }
+    MAINSTAY_FIELDS(store, boot, transactions, packages)
 };
 
 class mark_file {

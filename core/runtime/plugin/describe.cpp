@@ -8,16 +8,12 @@ struct description {
     std::string file;
     std::optional<plugin_info> info;
     std::string problem;
-    static void fields(auto& self, auto&& visit) {
-        visit("file", self.file);
-        visit("info", self.info);
-        visit("problem", self.problem);
-    }
+    MAINSTAY_FIELDS(file, info, problem)
 };
 
 struct descriptions {
     std::vector<description> list;
-    static void fields(auto& self, auto&& visit) { visit("list", self.list); }
+    MAINSTAY_FIELDS(list)
 };
 
 }  // namespace

@@ -55,14 +55,7 @@ struct plugin_info {
     std::string summary;
     std::string file;
     std::vector<param_info> params;
-    static void fields(auto& self, auto&& visit) {
-        visit("name", self.name);
-        visit("kind", self.kind);
-        visit("version", self.version);
-        visit("summary", self.summary);
-        visit("file", self.file);
-        visit("params", self.params);
-    }
+    MAINSTAY_FIELDS(name, kind, version, summary, file, params)
 };
 
 // Reads a table whose magic, versions and sizes were already found right (loader.cpp). The error

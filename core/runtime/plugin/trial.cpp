@@ -7,7 +7,7 @@ namespace {
 template <class Item>
 struct list_of {
     std::vector<Item> list;
-    static void fields(auto& self, auto&& visit) { visit("list", self.list); }
+    MAINSTAY_FIELDS(list)
 };
 
 template <class Item>

@@ -19,13 +19,7 @@ struct trial {
     std::string off;      // the node that the device says is off
     std::string on;       // ... that it says is on
     std::string taken;    // who has the address already, in the plugin's words; empty = nobody, or it is none
-    static void fields(auto& self, auto&& visit) {
-        visit("refused", self.refused);
-        visit("silent", self.silent);
-        visit("off", self.off);
-        visit("on", self.on);
-        visit("taken", self.taken);
-    }
+    MAINSTAY_FIELDS(refused, silent, off, on, taken)
 };
 
 // The question and the answer on the host's socket, which ends after each: one trial for each instance.

@@ -33,10 +33,7 @@ enum class severity { debug, info, warning, alarm, count_ };
 struct node_values {
     std::string name;
     field_map params;
-    static void fields(auto& self, auto&& visit) {
-        visit("name", self.name);
-        visit("params", self.params);
-    }
+    MAINSTAY_FIELDS(name, params)
 };
 
 // Stands in the instance name of a package's ip_address, and in no other.
@@ -50,13 +47,7 @@ struct instance_config {
     std::string own_node;
     field_map params;
     std::vector<node_values> nodes;
-    static void fields(auto& self, auto&& visit) {
-        visit("file", self.file);
-        visit("instance", self.instance);
-        visit("own_node", self.own_node);
-        visit("params", self.params);
-        visit("nodes", self.nodes);
-    }
+    MAINSTAY_FIELDS(file, instance, own_node, params, nodes)
 };
 
 struct call {
@@ -64,23 +55,18 @@ struct call {
     plugin::verb verb = verb::status;
     std::string subject;  // stonith: the node; notifier: the event
     field_map args;       // notifier, arbitrator
-    static void fields(auto& self, auto&& visit) {
-        visit("id", self.id);
-        visit("verb", self.verb);
-        visit("subject", self.subject);
-        visit("args", self.args);
-    }
+    MAINSTAY_FIELDS(id, verb, subject, args)
 };
 
 struct ready {
     plugin_info info;
-    static void fields(auto& self, auto&& visit) { visit("info", self.info); }
+    MAINSTAY_FIELDS(info)
 };
 
 // The library does not load or the instance does not want its parameters; the host exits.
 struct refused {
     std::string text;
-    static void fields(auto& self, auto&& visit) { visit("text", self.text); }
+    MAINSTAY_FIELDS(text)
 };
 
 struct answer {
@@ -88,32 +74,20 @@ struct answer {
     plugin::outcome outcome = outcome::unknown;
     std::string text;
     field_map extra;
-    static void fields(auto& self, auto&& visit) {
-        visit("id", self.id);
-        visit("outcome", self.outcome);
-        visit("text", self.text);
-        visit("extra", self.extra);
-    }
+    MAINSTAY_FIELDS(id, outcome, text, extra)
 };
 
 struct event {
     plugin::severity severity = severity::info;
     std::string name;
     field_map args;
-    static void fields(auto& self, auto&& visit) {
-        visit("severity", self.severity);
-        visit("name", self.name);
-        visit("args", self.args);
-    }
+    MAINSTAY_FIELDS(severity, name, args)
 };
 
 struct log_line {
     plugin::severity severity = severity::info;
     std::string text;
-    static void fields(auto& self, auto&& visit) {
-        visit("severity", self.severity);
-        visit("text", self.text);
-    }
+    MAINSTAY_FIELDS(severity, text)
 };
 
 using to_host = std::variant<instance_config, call>;

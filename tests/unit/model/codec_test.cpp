@@ -19,12 +19,7 @@ struct leaf {
     bool flag = false;
     colour paint = colour::red;
     bool operator==(const leaf&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("small", self.small);
-        visit("number", self.number);
-        visit("flag", self.flag);
-        visit("paint", self.paint);
-    }
+    MAINSTAY_FIELDS(small, number, flag, paint)
 };
 
 struct tree {
@@ -39,18 +34,7 @@ struct tree {
     std::array<std::uint16_t, 3> three{};
     wall_time when;
     bool operator==(const tree&) const = default;
-    static void fields(auto& self, auto&& visit) {
-        visit("text", self.text);
-        visit("list", self.list);
-        visit("map", self.map);
-        visit("set", self.set);
-        visit("queue", self.queue);
-        visit("maybe", self.maybe);
-        visit("either", self.either);
-        visit("times", self.times);
-        visit("three", self.three);
-        visit("when", self.when);
-    }
+    MAINSTAY_FIELDS(text, list, map, set, queue, maybe, either, times, three, when)
 };
 
 tree full_tree() {

@@ -14,18 +14,11 @@ struct old_record {
         mainstay::generation generation;
         std::uint32_t machine = 0;
         runner_phase phase = runner_phase::starting;
-        static void fields(auto& self, auto&& visit) {
-            visit("generation", self.generation);
-            visit("machine", self.machine);
-            visit("phase", self.phase);
-        }
+        MAINSTAY_FIELDS(generation, machine, phase)
     };
     std::map<std::string, active> packages;
     std::optional<cluster_membership> joined;
-    static void fields(auto& self, auto&& visit) {
-        visit("packages", self.packages);
-        visit("joined", self.joined);
-    }
+    MAINSTAY_FIELDS(packages, joined)
 };
 
 old_record old() {
