@@ -22,8 +22,7 @@ namespace {
 // What a node has told of its own links and of what it has: it will say so again when it is back.
 void forget_words_of(state& current, const std::string& node) {
     std::vector<std::string> ends{link_alarm("", node), stray_alarm("", node),
-                                  std::string(" ") + program_event + ' ' + node};
-    if (current.feature_level >= dead_links_level) ends.push_back(arbitrator_alarm("", node));
+                                  std::string(" ") + program_event + ' ' + node, arbitrator_alarm("", node)};
     std::erase_if(current.alarms, [&ends](const auto& item) {
         return std::any_of(ends.begin(), ends.end(), [&](const auto& end) { return item.first.ends_with(end); });
     });
@@ -122,7 +121,6 @@ void fold::on(const node_lost& body) {
     for (auto& [source, nodes] : state_.blind) nodes.erase(body.node);
     forget_words_of(state_, node->name);
     touch_packages_of(body.node);
-    if (state_.feature_level < late_ends_level) return;
     if (!has_left(state_, body.node)) fail_fence_test_of(state_, body.node, item_.when);
     // A failed halt was to be tried again. The node may have left before it heard of that, with the parts still up.
     for (auto& [name, item] : state_.packages)
@@ -148,7 +146,7 @@ void fold::on(const node_admin& body) {
         return refuse("node " + body.node + " is detached: hactl node attach " + body.node + " first");
     // What the policy has halted for want of power runs again with mains back, and what somebody has halted does not.
     bool by_policy = node.halted && node.halted_by.actor == decided_by && item_.actor != decided_by;
-    bool takes_over = !body.run && by_policy && state_.feature_level >= halts_stay_level;
+    bool takes_over = !body.run && by_policy;
     if (node.halted == !body.run && !takes_over)
         return refuse("node " + body.node +
                       (!body.run       ? " is halted already"
@@ -161,7 +159,7 @@ void fold::on(const node_admin& body) {
             "out of its event source");
     // It may be gone any moment: what would be started there now would be missed, and the node shot for it.
     bool stopping = node.status == node_status::up && node.halted_by.actor.starts_with("shutdown@");
-    if (body.run && stopping && state_.feature_level >= node_left_level)
+    if (body.run && stopping)
         return refuse("the service of node " + body.node +
                       " is stopping: the node takes part again when it is started");
     // A service that ends takes what it can with it, whatever it leaves behind.
@@ -180,7 +178,6 @@ void fold::on(const node_admin& body) {
 
 // Nobody can say that mains is back, so whoever has seen it is believed. False when somebody reads the source.
 bool fold::forget_unread_battery(node_id node) {
-    if (state_.feature_level < readers_level) return false;
     for (const auto& each : state_.config.cluster.nodes) {
         if (each.name != state_.node_name(node)) continue;
         for (const auto& source : state_.config.cluster.event_sources) {
@@ -205,7 +202,6 @@ void fold::on(const cluster_admin& body) {
     state_.halted = !body.run;
     state_.halted_by = by(body.run ? "cluster run" : "cluster halt");
     if (!body.run) {
-        if (state_.feature_level < wishes_end_level) return;
         for (auto& [name, item] : state_.packages) drop_wish(item);
         return;
     }
@@ -221,7 +217,6 @@ void fold::on(const cluster_admin& body) {
 }
 
 std::string fold::against_halting(node_id node, const std::string& command) const {
-    if (state_.feature_level < bound_to_fail_level) return {};
     std::set<std::string> failed;
     std::set<std::string> ways_out;
     for (const auto& [name, item] : state_.packages) {
@@ -252,7 +247,7 @@ void fold::on(const fence_request& body) {
     auto& fence = state_.fences[body.node];
     fence = {body, false, {}, item_.when, {}};
     state_.fence_ids = std::max(state_.fence_ids, body.id);
-    if (node->status == node_status::up && state_.feature_level >= power_on_level) state_.off_times.request = body.id;
+    if (node->status == node_status::up) state_.off_times.request = body.id;
     state_.fence_times.push_back(item_.when);
     auto limit = state_.config.cluster.fence_limit_time.count();
     std::erase_if(state_.fence_times, [&](const auto& when) { return item_.when.us - when.us > limit; });
@@ -433,7 +428,7 @@ void fold::on(const cluster_event& body) {
     if (auto target = detail_of(body, "target"); !target.empty()) subject += " " + target;
     if (body.event == power_on_event || body.event == power_on_failed_event)
         state_.to_power_on.erase(state_.find_node(detail_of(body, "target")));
-    if (state_.feature_level >= readers_level) note_reader(body);
+    note_reader(body);
     if (body.event == "ups_on_battery" || body.event == "ups_low_battery") {
         auto& power = state_.power[body.source];
         if (!power.on_battery) power.since = item_.when;
@@ -467,7 +462,7 @@ void fold::on(const cluster_event& body) {
     } else if (body.event == power_on_failed_event) {
         raise(subject, power_text(body));
     } else if (body.severity == "alarm") {
-        if (state_.feature_level >= alarms_bound_level) make_room_for_alarm(body.source);
+        make_room_for_alarm(body.source);
         auto said = detail_of(body, "said");
         raise(subject, subject + (said.empty() ? "" : ": " + said));
     } else {
@@ -482,23 +477,12 @@ void fold::on(const power_action& body) {
     found->second.power_away = body.away;
 }
 
-void fold::on(const feature_level& body) {
-    auto before = state_.feature_level;
-    state_.feature_level = std::max(before, body.level);
-    if (before < waits_level && body.level >= waits_level) {
-        auto times = timings_of(state_.config.cluster);
-        state_.member_timeout_max = times.member_timeout;
-        state_.halt_timeout_max = times.halt_timeout;
-    }
-    // From here on other times are in force, which others must wait for.
-    if (before < times_of_joined_level && body.level >= times_of_joined_level) state_.remember_times();
-}
+void fold::on(const feature_level& body) { state_.feature_level = std::max(state_.feature_level, body.level); }
 
 void fold::on(const notified& body) {
     for (auto& notice : state_.notices)
         if (notice.entry == body.entry) std::erase(notice.notifiers, body.notifier);
     std::erase_if(state_.notices, [](const auto& notice) { return notice.notifiers.empty(); });
-    if (state_.feature_level < notifier_alarms_level) return;
     const auto& known = state_.config.cluster.notifiers;
     if (std::none_of(known.begin(), known.end(), [&body](const auto& item) { return item.name == body.notifier; }))
         return;  // it was taken out during the try
@@ -550,8 +534,7 @@ void proven_dead(state& current, applied& outcome, node_id target, boot_id boot,
         node.status_by = why;
         if (proof == proof_kind::fenced) node.fenced_times.push_back(why.when);
         bool cycle = current.config.cluster.fence_action == cluster_config::after_off::cycle;
-        if (proof == proof_kind::fenced && cycle && current.feature_level >= power_on_level)
-            current.to_power_on.insert(target);
+        if (proof == proof_kind::fenced && cycle) current.to_power_on.insert(target);
         current.detached.erase(target);
         end_maintenance_on(current, target);
         forget_words_of(current, node.name);
@@ -569,7 +552,7 @@ namespace {
 // It stands with the others, so that status knows that the device works, and `hactl proof` when it was.
 void note_tie_fence(state& current, const consensus::voter_set& body) {
     const auto& proof = *body.proof;
-    if (current.feature_level < tie_fences_level || !current.nodes.contains(proof.node)) return;
+    if (!current.nodes.contains(proof.node)) return;
     fence_state off;
     off.request.node = proof.node;
     off.request.boot = proof.boot;
@@ -613,7 +596,6 @@ bool runs_something(const state& current, node_id node) {
 
 // A machine that boots has power again: what its source had said before is of the time before.
 void forget_power(state& current, node_id node, log_index index) {
-    if (current.feature_level < battery_until_boot_level) return;
     current.machine_boots[node] = index;
     for (const auto& source : current.config.cluster.event_sources) {
         auto known = current.power.find(source.name);
@@ -667,14 +649,14 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
     node.feature_level = body.feature_level;
     node.watchdog = body.watchdog;
     node.kernel = body.kernel;
-    if (first && current.feature_level >= times_of_joined_level) current.remember_times();
+    if (first) current.remember_times();
     node.status = node_status::up;
     node.status_by = {"cluster", body.when, new_machine ? "booted" : "daemon restarted"};
     // Halted by its own orderly shutdown: back with its daemon, as with cmrunnode at boot.
     bool orderly = node.halted && node.halted_by.actor.starts_with("shutdown@");
     if (orderly) node.halted = false;
     // SG 5.3: node flags are enabled again when the node rejoins.
-    bool rejoins = new_machine || ((orderly || had_left) && current.feature_level >= rejoin_level);
+    bool rejoins = new_machine || ((orderly || had_left));
     for (auto& [name, item] : current.packages)
         if (rejoins) item.node_off.erase(body.node);
     if (!new_machine) return;
@@ -690,14 +672,8 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
     current.alarms.erase("fence " + node.name);
     current.alarms.erase("power_on_failed " + node.name);
     current.to_power_on.erase(body.node);
-    auto limit = current.config.cluster.fence_limit;
     auto span = current.config.cluster.fence_limit_time.count();
     std::erase_if(node.fenced_times, [&](const auto& when) { return body.when.us - when.us > span; });
-    bool benched = current.feature_level < fenced_return_level;  // for good, and without a word to anybody
-    if (benched && limit > 0 && node.fenced_times.size() >= limit && !node.halted) {
-        node.halted = true;
-        node.halted_by = {"cluster", body.when, "fence_limit: fenced too often, it only observes"};
-    }
     // "came back with a new boot id" proves something only when the machine half is new.
     for (auto& [name, item] : current.packages) {
         if (!item.active() || item.owner != body.node || item.owner_boot >= body.boot) continue;
@@ -712,7 +688,7 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
 bool is_told_already(const state& current, const consensus::entry& item, const description& what) {
     bool counts = what.event == device_event || what.event == arbitrator_event;
     const auto* data = std::get_if<consensus::payload>(&item.body);
-    if (!counts || data == nullptr || current.feature_level < device_probes_level) return false;
+    if (!counts || data == nullptr) return false;
     auto said = decode<command>(data->data);
     const auto* event = said ? std::get_if<cluster_event>(&said->body) : nullptr;
     if (event == nullptr) return false;
@@ -731,14 +707,14 @@ void queue_notices(state& current, log_index index, const consensus::entry& item
     auto what = describe(current, item, outcome);
     // A call about a call would never end.
     bool about_itself = what.event == "notified" || what.event == "notify_failed";
-    if (about_itself && current.feature_level >= readers_level) return;
+    if (about_itself) return;
     pending_notice notice{index, what.event, what.text, what.details, {}};
     for (const auto& notifier : current.config.cluster.notifiers) {
         auto names = [&notifier](const std::string& event) {
             return std::count(notifier.events.begin(), notifier.events.end(), event) > 0;
         };
         // A node that is switched off to break a tie was fenced like any other.
-        bool fenced = what.event == "tie_broken" && current.feature_level >= tie_fences_level;
+        bool fenced = what.event == "tie_broken";
         bool wanted =
             notifier.events.empty() ? what.severity == "alarm" : names(what.event) || (fenced && names("node_fenced"));
         if (wanted) notice.notifiers.push_back(notifier.name);

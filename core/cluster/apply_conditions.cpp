@@ -177,7 +177,7 @@ void fold::on(const service_down& body) {
     }
     // It ended just before its maintenance did, whose end had been decided by then: its node has left it alone, and
     // nobody would start it again. The leader has the package halted.
-    if (state_.feature_level < late_ends_level || item->phase != package_phase::running || item->failing) return;
+    if (item->phase != package_phase::running || item->failing) return;
     auto reason = "service_failed: service " + body.service + " has ended (" + body.detail + ") as maintenance ended";
     state_.alarms["package " + body.package] = {
         "package " + body.package + " on " + state_.node_name(item->owner) + ": " + reason, item_.when};

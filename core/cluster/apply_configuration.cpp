@@ -103,7 +103,7 @@ void fold::take_configuration(const configure& body, configuration parsed) {
     forget_services(former);
     note_leaving_parts(state_, former, index_);
     forget_devices();
-    if (state_.feature_level >= power_on_level) forget_what_it_did(state_, former);
+    forget_what_it_did(state_, former);
     std::set<std::string> kept;
     for (const auto& item : state_.config.packages) {
         auto names = state_.instances(item);
@@ -129,7 +129,7 @@ void fold::take_configuration(const configure& body, configuration parsed) {
 // SG 4.1: a package configured into a running cluster does not start by itself. One more instance of a package does as
 // the others do, and a system_multi_node package always starts with its node (SG 3.1): no command would switch it on.
 void fold::add_instances(const package_config& package, const std::vector<std::string>& names) {
-    bool follows = !founding_ && state_.feature_level >= instances_follow_level && package.everywhere();
+    bool follows = !founding_ && package.everywhere();
     bool always = follows && package.type == package_config::kind::system_multi_node;
     const package_state* sibling = nullptr;  // one that is switched on, if there is one
     for (const auto& name : names) {
@@ -169,12 +169,11 @@ void fold::forget_sources(const configuration& former) {
         state_.blind.erase(source.name);
         state_.alarms.erase("power " + source.name);
         // A package may have the same name.
-        bool mixes = state_.feature_level < own_alarms_level;
         std::erase_if(state_.alarms, [&](const auto& entry) {
             bool of_package = entry.first == source.name + " failover_limit" ||
                               entry.first == source.name + " package_down" ||
                               entry.first == source.name + " maintenance_overdue";
-            return entry.first.starts_with(source.name + " ") && (mixes || !of_package);
+            return entry.first.starts_with(source.name + " ") && !of_package;
         });
     }
 }

@@ -36,7 +36,7 @@ std::string fold::against_links(const cluster_config& wanted) const {
 
 void fold::keep_links_of(const cluster_config& former) {
     if (mutated(mutation::replace_links_at_once)) return;
-    if (state_.feature_level < links_overlap_level || !links_are_replaced(former, state_.config.cluster)) return;
+    if (!links_are_replaced(former, state_.config.cluster)) return;
     replaced_links kept;
     kept.since = index_;
     kept.by = by("cluster apply");

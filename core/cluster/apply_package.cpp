@@ -41,7 +41,6 @@ void drop_wish(package_state& item) {
 }
 
 void end_wish(const state& current, package_state& item) {
-    if (current.feature_level < wishes_end_level) return;
     // One to go elsewhere was asked for while it started here, or runs.
     bool own = item.target ? item.target == item.owner : item.target_any && !item.avoid;
     if (own) drop_wish(item);
@@ -69,7 +68,7 @@ void fold::on(const package_start& body) {
     item->phase_by = item->start_by;
     item->avoid = node_id{};
     // The node that was asked for could not be had: it is not to move there as soon as it runs.
-    if (state_.feature_level >= wishes_end_level && item->target && item->target != body.node) drop_wish(*item);
+    if (item->target && item->target != body.node) drop_wish(*item);
 }
 
 void fold::on(const package_halt& body) {
@@ -85,7 +84,7 @@ void fold::on(const package_report& body) {
     if (item->owner != body.node) return refuse("that node does not own the package");
     // A daemon that has restarted says it again, and does not know any more why it was.
     bool said = item->phase == package_phase::halt_failed && body.what == report::halt_exit_1;
-    if (said && state_.feature_level >= reasons_stay_level) return;
+    if (said) return;
     auto reason = std::string(to_string(body.what)) + (body.detail.empty() ? "" : ": " + body.detail);
     state_.alarms.erase("package " + body.package);
     forget_parts(body.package);
@@ -94,11 +93,6 @@ void fold::on(const package_report& body) {
         item->phase = package_phase::running;
         if (state_.runs_partly(body.package) == nullptr) item->start_took = between(item->start_by.when, item_.when);
         item->phase_by = by(item->start_by.reason);
-        if (state_.feature_level < wishes_end_level) {
-            item->target = node_id{};
-            item->target_any = false;
-            item->asked_by.clear();
-        }
         end_wish(state_, *item);
         return;
     }
@@ -109,7 +103,7 @@ void fold::on(const package_report& body) {
 void fold::switched_off(package_state& item, const std::string& reason) {
     item.switching = false;
     item.switching_by = by(reason);
-    if (state_.feature_level >= wishes_end_level) drop_wish(item);
+    drop_wish(item);
 }
 
 // SG 4.9 and 5.3: what each end does to the flags.
@@ -277,15 +271,14 @@ bool fold::run_failover(const std::string& name, std::string where) {
             return refused("package " + name + " is in maintenance on " + own + " and may run there only");
         where = own;
     }
-    bool one_wish = state_.feature_level >= wishes_end_level;  // the newest
     if (where.empty()) {
         if (!somewhere(name, item, node_id{})) return false;
-        if (one_wish) drop_wish(item);
+        drop_wish(item);
         item.target_any = true;
     } else {
         auto id = destination(name, item, where);
         if (!id) return false;
-        if (one_wish) drop_wish(item);
+        drop_wish(item);
         item.target = id;
     }
     forgive(state_, name, item);
@@ -354,7 +347,7 @@ bool fold::may_halt_there(const std::string& instance) {
     const auto& item = state_.packages[instance];
     const auto& node = state_.nodes[item.owner];
     bool nobody_tries = item.phase == package_phase::halt_failed && node.status == node_status::lost;
-    if (nobody_tries && state_.feature_level >= late_ends_level) {
+    if (nobody_tries) {
         refuse("package " + instance + " failed to halt on " + node.name + ", which is lost: only a new boot of " +
                node.name + ", or a proof that it is off, ends it");
         return false;
@@ -409,10 +402,9 @@ void fold::on(const package_move& body) {
     if (auto wrong = state_.against_touching(body.package); !wrong.empty())
         return refuse("package " + body.package + " can't move, " + wrong);
     if (!nothing_needs(body.package, config, true)) return;
-    bool one_wish = state_.feature_level >= wishes_end_level;  // the newest
     if (body.node.empty()) {
         if (!somewhere(body.package, *item, item->owner)) return;
-        if (one_wish) drop_wish(*item);
+        drop_wish(*item);
         item->avoid = item->owner;
         item->target_any = true;
     } else {
@@ -420,7 +412,7 @@ void fold::on(const package_move& body) {
             return refuse("package " + body.package + " runs on " + body.node + " already");
         auto id = destination(body.package, *item, body.node);
         if (!id) return;
-        if (one_wish) drop_wish(*item);
+        drop_wish(*item);
         item->target = id;
     }
     item->asked_by = item_.actor;
@@ -437,13 +429,13 @@ void fold::on(const package_switching& body) {
     if (list.empty()) return;
     const auto& config = *state_.find_package(body.package);
     // Enabled it may be: a failure has switched it off.
-    bool may = body.enabled && state_.feature_level >= system_enabling_level;
+    bool may = body.enabled;
     if (config.type == package_config::kind::system_multi_node && !may)
         return refuse("a system_multi_node package starts and ends with its node: hactl node halt, hactl node run");
     auto id = body.node.empty() ? node_id{} : state_.find_node(body.node);
     if (!body.node.empty() && !id) return refuse("there is no node " + body.node + " in the configuration");
     auto nodes = state_.node_list(config);
-    if (id && std::find(nodes.begin(), nodes.end(), id) == nodes.end() && state_.feature_level >= readers_level)
+    if (id && std::find(nodes.begin(), nodes.end(), id) == nodes.end())
         return refuse("node " + body.node + " is not in the node list of package " + body.package);
     if (body.enabled && body.node.empty() && state_.packages[list.front()].maintained)
         return refuse("package " + body.package + " is in maintenance: hactl package maintenance off " + body.package);
@@ -456,8 +448,7 @@ void fold::on(const package_switching& body) {
         } else if (body.enabled) {
             item.node_off.erase(id);
             // `package halt --node` has switched it off, and nothing else would switch it on alone.
-            bool own = config.everywhere() && name == instance_name(config, body.node) &&
-                       state_.feature_level >= instance_switching_level;
+            bool own = config.everywhere() && name == instance_name(config, body.node);
             if (!own) continue;
             item.switching = true;
             item.switching_by = by(reason);

@@ -18,7 +18,7 @@ bool fold::on_part(const cluster_event& body) {
     auto package = detail_of(body, "package");
     auto part = detail_of(body, "part");
     auto found = state_.packages.find(package);
-    if (state_.feature_level < part_alarms_level || !body.source.empty() || part.empty()) return false;
+    if (!body.source.empty() || part.empty()) return false;
     if (found == state_.packages.end() || !found->second.active() || found->second.owner != body.node) return true;
     if (body.event == part_gone_event) {
         auto leaving = state_.leaving.find(package);

@@ -256,7 +256,7 @@ std::string against_detached(const state& now) {
 bool leaves_just_now(const state& now, const std::string& node) {
     auto found = now.nodes.find(now.find_node(node));
     return found != now.nodes.end() && found->second.status == node_status::up && found->second.halted &&
-           found->second.halted_by.actor.starts_with("shutdown@") && now.feature_level >= node_left_level;
+           found->second.halted_by.actor.starts_with("shutdown@");
 }
 
 std::string leaving_just_now(const state& now, const cluster_config& wanted) {
@@ -279,7 +279,7 @@ std::string against_nodes_going(const state& now, const cluster_config& wanted) 
                                  "is off for sure: hactl cluster run --certify-down {0} first",
                                  name, package);
         bool runs = now.nodes.at(id).status == node_status::up && !leaves_just_now(now, name);
-        if (runs && now.feature_level >= node_left_level)
+        if (runs)
             return fmt::format(
                 "node {0} runs: stop the service there first (systemctl stop mainstay), then take {0} "
                 "out of the configuration",

@@ -115,8 +115,7 @@ private:
         say("links_taken_back", "alarm", "the former heartbeat links are in force again: " + body.reason);
     }
     void on(const node_lost& body) {
-        if (state_.feature_level >= node_left_level && has_left(state_, body.node))
-            return say("node_left", "info", "node " + node(body.node) + " has left");
+        if (has_left(state_, body.node)) return say("node_left", "info", "node " + node(body.node) + " has left");
         if (state_.is_detached(body.node))
             return say("node_silent", "warning",
                        "node " + node(body.node) +

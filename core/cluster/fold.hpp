@@ -12,30 +12,6 @@
 
 namespace mainstay::cluster {
 
-// From this feature level on a service that ended in maintenance, of which one hears when that is over, fails its
-// package.
-inline constexpr std::uint32_t late_ends_level = 4;
-// ... what an administrator asked for ends with the generation that was started for it, and with AUTO_RUN.
-inline constexpr std::uint32_t wishes_end_level = 4;
-// ... why a halt has failed outlives the daemon that said so.
-inline constexpr std::uint32_t reasons_stay_level = 4;
-// ... somebody's `node halt` stands over the policy's.
-inline constexpr std::uint32_t halts_stay_level = 4;
-// ... a notifier that gives up is an alarm.
-inline constexpr std::uint32_t notifier_alarms_level = 4;
-// ... an instance that a configuration adds to a package is switched as the others are.
-inline constexpr std::uint32_t instances_follow_level = 4;
-// ... a node that left in good order enables its switching flags when it is back, as one that booted does.
-inline constexpr std::uint32_t rejoin_level = 4;
-// ... what is bound to fail because a package there has failed to halt before is refused.
-inline constexpr std::uint32_t bound_to_fail_level = 4;
-// ... a system_multi_node package may be switched on again.
-inline constexpr std::uint32_t system_enabling_level = 4;
-// ... a part of a package that is in doubt, or slow, is an alarm.
-inline constexpr std::uint32_t part_alarms_level = 4;
-// ... and what stands about a package outlives an event source of the same name.
-inline constexpr std::uint32_t own_alarms_level = 4;
-
 // By the wall clocks of two nodes, which may differ: nothing when the end lies before the beginning.
 [[nodiscard]] std::optional<duration> between(wall_time begin, wall_time end);
 // Empty when there is none of that name.

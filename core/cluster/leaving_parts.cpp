@@ -30,7 +30,6 @@ std::string still_there(const state& now, const std::string& package, const std:
 }  // namespace
 
 void note_leaving_parts(state& current, const configuration& former, log_index entry) {
-    if (current.feature_level < leaving_parts_level) return;
     std::erase_if(current.leaving, [&](const auto& each) { return !is_of_now(current, each.first, each.second); });
     for (const auto& [instance, item] : current.packages) {
         const auto* from = find_package(former, package_of(instance));

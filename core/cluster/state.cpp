@@ -117,7 +117,6 @@ std::string state::node_names(const std::vector<node_id>& list) const {
 }
 
 timings state::times() const {
-    if (feature_level < times_of_joined_level) return timings_of(config.cluster);
     auto joined = config.cluster;
     std::erase_if(joined.nodes, [this](const auto& item) {
         auto found = nodes.find(find_node(item.name));
@@ -184,17 +183,12 @@ bool state::across_sites(const package_config& package, node_id node) const {
 }
 
 bool state::parts_may_change(const package_state& item) const {
-    return feature_level >= online_parts_level && item.phase == package_phase::running && !item.failing &&
-           item.stop_asked_by.empty();
+    return item.phase == package_phase::running && !item.failing && item.stop_asked_by.empty();
 }
 
-bool state::scripts_may_change(const package_state& item) const {
-    return feature_level >= online_scripts_level && parts_may_change(item);
-}
+bool state::scripts_may_change(const package_state& item) const { return parts_may_change(item); }
 
-bool state::storage_may_come(const package_state& item) const {
-    return feature_level >= online_storage_level && parts_may_change(item);
-}
+bool state::storage_may_come(const package_state& item) const { return parts_may_change(item); }
 
 const partial_start* state::runs_partly(const std::string& instance) const {
     auto found = partial_starts.find(instance);

@@ -11,83 +11,11 @@
 
 #include "cluster/commands.hpp"
 #include "model/config.hpp"
+#include "model/feature_level.hpp"
 #include "model/package_steps.hpp"
 #include "model/timing.hpp"
 
 namespace mainstay::cluster {
-
-// D2: the newest feature level whose entries this software reads. An entry kind that an older one does not know gets a
-// new level, and is written only once the cluster's has been raised to it.
-inline constexpr std::uint32_t own_feature_level = 4;
-// From here on a package may have services that its control script starts (service_config::by_script).
-inline constexpr std::uint32_t script_services_level = 2;
-// ... and the services and addresses of a running package may change.
-inline constexpr std::uint32_t online_parts_level = 3;
-
-// ... and the state keeps the largest T and lease_halt_timeout.
-inline constexpr std::uint32_t waits_level = 3;
-// ... and packages may be pinned.
-inline constexpr std::uint32_t pins_level = 4;
-// notifier_node says who sends; before, the leader does.
-inline constexpr std::uint32_t notifier_nodes_level = 4;
-// stonith_probe_interval.
-inline constexpr std::uint32_t device_probes_level = 4;
-// A configuration is applied only while the one that it was compared with is in force.
-inline constexpr std::uint32_t conditional_apply_level = 4;
-// Fences that broke a tie stand among the others.
-inline constexpr std::uint32_t tie_fences_level = 4;
-// ... and nodes be at sites.
-inline constexpr std::uint32_t sites_level = 4;
-
-// ... and nodes may be detached.
-inline constexpr std::uint32_t detach_level = 4;
-// ... a package in maintenance may be started partly, and restarts of services are reset.
-inline constexpr std::uint32_t partial_starts_level = 4;
-// ... and the external scripts of a running package may change.
-inline constexpr std::uint32_t online_scripts_level = 4;
-// ... and volume groups and file systems be added to it.
-inline constexpr std::uint32_t online_storage_level = 4;
-
-// ... and `package enable` with a node switches the instance of a multi-node package there on.
-inline constexpr std::uint32_t instance_switching_level = 4;
-// ... and nodes call external scripts with `validate` for each other.
-inline constexpr std::uint32_t validations_level = 4;
-// ... and the silence of a node that was halted before is no alarm.
-inline constexpr std::uint32_t node_left_level = 4;
-
-// ... and times and tie-break follow from the nodes that have ever been in the cluster.
-inline constexpr std::uint32_t times_of_joined_level = 4;
-// ... and former heartbeat links be used beside the new ones for a while.
-inline constexpr std::uint32_t links_overlap_level = 4;
-
-// ... and a package may say how often its resources are looked at, and that the subnets of its addresses are not.
-inline constexpr std::uint32_t watches_level = 4;
-// ... who was switched off is switched on again, whatever becomes of the node that asked for it.
-inline constexpr std::uint32_t power_on_level = 4;
-// ... and the boot of a machine ends what its UPS had said before.
-inline constexpr std::uint32_t battery_until_boot_level = 4;
-// ... and what a change took out of a running package belongs to it until it is gone.
-inline constexpr std::uint32_t leaving_parts_level = 4;
-
-// ... and only so many alarms of one plugin instance stand.
-inline constexpr std::uint32_t alarms_bound_level = 4;
-// ... and nodes say which of their heartbeat links are dead.
-inline constexpr std::uint32_t dead_links_level = 4;
-
-// ... and a fence may be assumed, where a device can't read back what it did.
-inline constexpr std::uint32_t assumed_off_level = 4;
-
-// ... and who was fenced as often as fence_limit allows takes part again when it is back.
-inline constexpr std::uint32_t fenced_return_level = 4;
-
-// ... and the parts of a package in maintenance be looked at when somebody asks.
-inline constexpr std::uint32_t parts_look_level = 4;
-
-// ... and nodes say what they have of packages by themselves.
-inline constexpr std::uint32_t strays_level = 4;
-
-// ... and who can't read an event source leaves it to the next node.
-inline constexpr std::uint32_t readers_level = 4;
 
 // Who set a flag, and when.
 struct provenance {
@@ -377,12 +305,12 @@ struct state {
     std::map<std::string, power_state> power;
     std::map<std::string, alarm> alarms;  // by subject
     std::vector<pending_notice> notices;
-    std::uint32_t feature_level = 1;
+    std::uint32_t feature_level = first_feature_level;
     bool halted = false;  // hactl cluster halt
     provenance halted_by;
     log_index newest_package_entry;
     duration lease_max{0};           // the largest L ever committed
-    duration member_timeout_max{0};  // the same of T and lease_halt_timeout; from waits_level on as replicated
+    duration member_timeout_max{0};  // the same of T and lease_halt_timeout
     duration halt_timeout_max{0};
     node_id next_node{1};  // R1: ids are given once
     // Newest first: the certified histories this one contains (R5), and where each began.
@@ -392,58 +320,22 @@ struct state {
     std::map<node_id, std::map<std::string, subnet_status>> subnets;     // a subnet that is missing: unknown
     // Newest of all packages that were taken out: one that is put in again goes on from there (invariant 4).
     generation generation_floor;
-    std::map<node_id, detachment> detached;  // from detach_level on
-    std::map<std::string, pin> pins;         // by package; from pins_level on
-    // By package, while such a start is asked for or its generation is active; from partial_starts_level on.
+    std::map<node_id, detachment> detached;
+    std::map<std::string, pin> pins;  // by package
+    // By package, while such a start is asked for or its generation is active
     std::map<std::string, partial_start> partial_starts;
-    std::optional<replaced_links> former_links;  // from links_overlap_level on
+    std::optional<replaced_links> former_links;
     // Switched off by a device (`fence_action cycle`), and no device has said yet that they have power again.
-    std::set<node_id> to_power_on;                 // from power_on_level on
-    switching_off off_times;                       // from power_on_level on
-    std::map<node_id, log_index> machine_boots;    // entry of the newest one; from battery_until_boot_level on
-    std::map<std::string, leaving_parts> leaving;  // by instance; from leaving_parts_level on
-    // By event source: the nodes that said that they can't read it. From readers_level on.
+    std::set<node_id> to_power_on;
+    switching_off off_times;
+    std::map<node_id, log_index> machine_boots;    // entry of the newest one
+    std::map<std::string, leaving_parts> leaving;  // by instance
+    // By event source: the nodes that said that they can't read it.
     std::map<std::string, std::set<node_id>> blind;
-    static void fields(auto& self, auto&& visit) {
-        visit("applied", self.applied);
-        visit("cluster", self.cluster);
-        visit("configuration_text", self.configuration_text);
-        visit("ids", self.ids);
-        visit("nodes", self.nodes);
-        visit("packages", self.packages);
-        visit("fences", self.fences);
-        visit("fence_ids", self.fence_ids);
-        visit("submissions", self.submissions);
-        visit("power", self.power);
-        visit("alarms", self.alarms);
-        visit("notices", self.notices);
-        visit("feature_level", self.feature_level);
-        visit("halted", self.halted);
-        visit("halted_by", self.halted_by);
-        visit("newest_package_entry", self.newest_package_entry);
-        visit("lease_max", self.lease_max);
-        visit("next_node", self.next_node);
-        visit("lineages", self.lineages);
-        visit("fence_times", self.fence_times);
-        visit("resources", self.resources);
-        visit("subnets", self.subnets);
-        visit("generation_floor", self.generation_floor);
-        if (self.feature_level >= waits_level) {
-            visit("member_timeout_max", self.member_timeout_max);
-            visit("halt_timeout_max", self.halt_timeout_max);
-        }
-        if (self.feature_level >= detach_level) visit("detached", self.detached);
-        if (self.feature_level >= pins_level) visit("pins", self.pins);
-        if (self.feature_level >= partial_starts_level) visit("partial_starts", self.partial_starts);
-        if (self.feature_level >= links_overlap_level) visit("former_links", self.former_links);
-        if (self.feature_level >= power_on_level) {
-            visit("to_power_on", self.to_power_on);
-            visit("off_times", self.off_times);
-        }
-        if (self.feature_level >= battery_until_boot_level) visit("machine_boots", self.machine_boots);
-        if (self.feature_level >= leaving_parts_level) visit("leaving", self.leaving);
-        if (self.feature_level >= readers_level) visit("blind", self.blind);
-    }
+    MAINSTAY_FIELDS(applied, cluster, configuration_text, ids, nodes, packages, fences, fence_ids, submissions, power,
+                    alarms, notices, feature_level, halted, halted_by, newest_package_entry, lease_max, next_node,
+                    lineages, fence_times, resources, subnets, generation_floor, member_timeout_max, halt_timeout_max,
+                    detached, pins, partial_starts, former_links, to_power_on, off_times, machine_boots, leaving, blind)
 
     configuration config;  // parsed from configuration_text whenever that changes
 

@@ -35,7 +35,7 @@ void node::report_subnets() {
 // One heartbeat link that is dead while others work: somebody has to hear of it before the next fault.
 void node::report_links() {
     bool ready = settled() && !stopped_applying_ && !leaving_ && !state_.former_links;
-    if (!ready || state_.feature_level < cluster::dead_links_level) return;
+    if (!ready) return;
     const auto configured = effective_links(state_.config.cluster);
     for (const auto& [link, reason] : links_) {
         auto subject = cluster::link_alarm(link, name_);
@@ -53,7 +53,7 @@ void node::report_links() {
 void node::handle(const strays_seen& item) { strays_ = item; }
 
 void node::report_strays() {
-    if (!settled() || stopped_applying_ || leaving_ || state_.feature_level < cluster::strays_level) return;
+    if (!settled() || stopped_applying_ || leaving_) return;
     auto said = [](const auto& all, const std::string& package) {
         auto found = all.find(package);
         return found == all.end() ? std::string() : found->second;
@@ -78,7 +78,7 @@ void node::report_of_package(const std::string& package, const char* event, cons
 
 // The leader compares them, and everybody has to know: the others can't see it.
 void node::report_clocks() {
-    if (!raft_.leads() || !settled() || stopped_applying_ || state_.feature_level < cluster::strays_level) return;
+    if (!raft_.leads() || !settled() || stopped_applying_) return;
     for (const auto& [id, item] : state_.nodes) {
         auto subject = cluster::clock_alarm(item.name);
         auto found = clocks_ahead_.find(id);

@@ -117,8 +117,7 @@ bool fencer::answered(const cluster::state& state, const plugin_answer& answer, 
                (mutated(mutation::unknown_fence_is_off) && answer.outcome == call_outcome::unknown) ||
                (mutated(mutation::failed_fence_is_off) && answer.outcome == call_outcome::failed);
     // Only where nothing is left that could read it back.
-    bool assumed = answer.outcome == call_outcome::off_assumed && item.levels.size() == 1 &&
-                   state.feature_level >= cluster::assumed_off_level;
+    bool assumed = answer.outcome == call_outcome::off_assumed && item.levels.size() == 1;
     item.assumed = item.assumed || assumed;
     if (off || assumed) {
         used->second.confirmed = true;

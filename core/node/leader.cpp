@@ -298,7 +298,7 @@ void node::fence_ended(const cluster::fence_result& result) {
 
 // The first of its notifier_node list that is there; without a list the leader.
 bool node::sends_for(const notifier& item) const {
-    bool by_leader = item.nodes.empty() || state_.feature_level < cluster::notifier_nodes_level;
+    bool by_leader = item.nodes.empty();
     if (by_leader) return raft_.leads() && !raft_.limited() && raft_.may_decide();
     for (const auto& name : item.nodes) {
         auto found = state_.nodes.find(state_.find_node(name));

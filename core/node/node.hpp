@@ -72,8 +72,8 @@ struct start_info {
     duration watchdog{0};                  // W, read back; 0 = none armed
     std::uint64_t kernel = 0;              // random name of the machine's life
     std::uint64_t snapshot_every = 2'000;  // entries; the same on all nodes, so that snapshots can be compared
-    std::uint32_t feature_level = cluster::own_feature_level;  // another one only in a simulation
-    bool probes_devices = true;                                // not in a simulation that is not about it
+    std::uint32_t feature_level = own_feature_level;  // another one only in a simulation
+    bool probes_devices = true;                       // not in a simulation that is not about it
     // R7: the store has less than it once had, and goes by another name since.
     bool went_back = false;
     bool record_lost = false;  // ... less of the packages that may be active here
@@ -489,7 +489,7 @@ private:
     std::uint64_t kernel_ = 0;
     std::uint64_t snapshot_every_ = 2'000;
     std::uint64_t since_snapshot_ = 0;  // bytes
-    std::uint32_t feature_level_ = cluster::own_feature_level;
+    std::uint32_t feature_level_ = own_feature_level;
     std::uint64_t join_after_store_ = 0;  // an offer was taken; in force once this store is durable
     boot_id join_boot_;
     std::string join_refused_;

@@ -374,10 +374,7 @@ void node::record_phases() {
 
 // D2: an older version could not read it. From that level on it may change while the package runs (SG 3.11).
 std::optional<own_parts> node::own_of(const runner& item) const {
-    if (state_.feature_level < cluster::online_parts_level) return std::nullopt;
     auto own = item.own();
-    if (state_.feature_level < cluster::online_scripts_level) own.scripts.reset();
-    if (state_.feature_level < cluster::online_storage_level) own.stored.reset();
     return own;
 }
 

@@ -12,12 +12,6 @@ void node::script_asks(const admin_call& call, script_call asked) {
     auto refuse = [&](std::string why) { out_.add(admin_done{call.id, admin_result::refused, std::move(why)}); };
     auto found = runners_.find(asked.package);
     if (found == runners_.end()) return refuse("no script of package " + asked.package + " is under way on " + name_);
-    // D2: an older version could not read the record. A new cluster's level rises when its packages start already.
-    bool old_node = std::any_of(state_.nodes.begin(), state_.nodes.end(), [](const auto& item) {
-        return item.second.boot && item.second.feature_level < cluster::script_services_level;
-    });
-    if (old_node && state_.feature_level < cluster::script_services_level)
-        return refuse("not every node runs a version that knows what control scripts start: upgrade them first");
     bool address = asked.verb == script_verb::add_address || asked.verb == script_verb::remove_address;
     if (address)
         if (auto wrong = against_address(asked); !wrong.empty()) return refuse(wrong);

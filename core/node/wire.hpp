@@ -140,7 +140,7 @@ struct program_answer {
     MAINSTAY_FIELDS(node, id, seen)
 };
 
-// What does this external script say to `validate` there? As program_question; from validations_level on.
+// What does this external script say to `validate` there? Sent like a program_question.
 struct validation_question {
     static constexpr const char* name_ = "validation_question";
     std::string asker;

@@ -21,7 +21,7 @@ std::string enabling(const cluster::state& state, const std::string& instance) {
     auto command = "hactl package enable " + cluster::package_of(instance);
     const auto* config = state.find_package(instance);
     bool single = config == nullptr || config->type != package_config::kind::multi_node;
-    if (single || state.feature_level < cluster::instance_switching_level) return command;
+    if (single) return command;
     auto list = state.instances(*config);
     bool others = std::any_of(list.begin(), list.end(),
                               [&](const auto& name) { return name != instance && state.packages.at(name).switching; });

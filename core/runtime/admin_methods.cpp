@@ -290,8 +290,7 @@ private:
         cluster::package_maintenance asked{name, node, on->get<bool>(), text("reason"), until()};
         auto found = state().packages.find(name);
         bool looks = !asked.on && !is_true("plan") && found != state().packages.end() && found->second.maintained &&
-                     found->second.phase == cluster::package_phase::running &&
-                     state().feature_level >= cluster::parts_look_level;
+                     found->second.phase == cluster::package_phase::running;
         if (!looks) return submit(std::move(asked));
         // What is up, and what is down, as it is now: not as the last look has found it. The log has it before this
         // is answered. If nobody can look, the last look counts.
@@ -350,8 +349,7 @@ private:
                    asked != nullptr && std::holds_alternative<cluster::configure>(*asked)) {
             // Two may apply at the same moment: the second has not seen what the first has changed.
             auto now = cluster::while_in_force(judged_by_.empty() ? cluster::configuration_id(state()) : judged_by_);
-            if (state().feature_level >= cluster::conditional_apply_level)
-                *asked = cluster::planned{std::move(now), encode(*asked)};
+            *asked = cluster::planned{std::move(now), encode(*asked)};
         }
         auto send = send_;
         auto id = id_;
@@ -599,9 +597,7 @@ private:
             read_files out{check_files(files, plugins, dir), {}};
             out.programs = programs_of(out.checked.config);
             for (auto& item : out.checked.plugin_files) out.programs.push_back(item);
-            // D2: an older version takes an address for a path.
-            if (!now->formed() || now->feature_level >= cluster::links_overlap_level)
-                for (auto& item : addresses_of(out.checked.config.cluster)) out.programs.push_back(std::move(item));
+            for (auto& item : addresses_of(out.checked.config.cluster)) out.programs.push_back(std::move(item));
             spare_unchanged(out.programs, now->config, out.checked.config);
             require_added_services(*now, out.programs);
             return out;

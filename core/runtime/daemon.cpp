@@ -114,7 +114,7 @@ public:
         std::map<std::string, std::string> left_out;
         for (const auto& script : scripts)
             for (const auto& name : script.nodes)
-                if (auto why = against_validation_on(name); !why.empty()) left_out[name] = why;
+                if (!node_->hears(name, boot_now())) left_out[name] = "it is not heard";
         validations_->begin(scripts, left_out, std::move(done));
     }
     [[nodiscard]] std::string files_trouble() const override {
@@ -129,16 +129,6 @@ public:
     }
 
 private:
-    // D2: an older version does not know the question.
-    [[nodiscard]] std::string against_validation_on(const std::string& name) const {
-        if (!node_->hears(name, boot_now())) return "it is not heard";
-        const auto& state = node_->state();
-        auto found = state.nodes.find(state.find_node(name));
-        bool old = found != state.nodes.end() && found->second.boot &&
-                   found->second.feature_level < cluster::validations_level;
-        return old && name != node_->name() ? "its version can't do that yet" : "";
-    }
-
     result<void> prepare() {
         if (sodium_init() < 0) return fail("libsodium does not start");
         if (options_.guard_fd < 0) return fail("mainstayd is started by mainstay-guard, which gives it --guard-fd");

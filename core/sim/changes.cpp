@@ -317,8 +317,7 @@ void fault_source::change_members(dice random) {
         return world_.leave(leaving_);
     }
     auto name = std::exchange(leaving_, "");
-    bool settled = leader->log().active().front().set.version == world_.committed_voters().version &&
-                   leader->state().feature_level >= cluster::node_left_level;  // before it nothing refuses a mistake
+    bool settled = leader->log().active().front().set.version == world_.committed_voters().version;
     if (world_.daemon(name) != nullptr || has_vote(*leader, name) || !settled || nodes.size() < 3) return;
     for (auto& package : changed.packages) {
         if (package.nodes == std::vector<std::string>{name}) return;

@@ -27,8 +27,8 @@ struct world::machine {
     std::uint32_t incarnation = 0;
     store_id store;
     duration disk_bad_until{0};
-    duration wall_offset{0};                               // of its battery-backed clock
-    std::uint32_t installed = cluster::own_feature_level;  // of the software; the next daemon is of it
+    duration wall_offset{0};                      // of its battery-backed clock
+    std::uint32_t installed = own_feature_level;  // of the software; the next daemon is of it
 
     cluster_config file;  // its cluster.conf
 

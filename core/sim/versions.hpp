@@ -13,8 +13,8 @@ namespace mainstay::sim {
 
 class mixed_versions {
 public:
-    static constexpr std::uint32_t older = 2;
-    static constexpr std::uint32_t newer = cluster::own_feature_level;
+    static constexpr std::uint32_t older = own_feature_level;
+    static constexpr std::uint32_t newer = own_feature_level + 1;  // a version to come
 
     // `where` outlives this and every event that it leaves in its queue; nothing has run yet. What is in `without`,
     // counted from 1 in the order of the nodes, is new from the start.

@@ -290,7 +290,7 @@ private:
     std::vector<bytes> ghost_;                  // every entry ever committed, by index
     std::set<std::pair<std::string, std::string>> ignore_each_other_;  // started beside each other, both in maintenance
     std::map<node_id, std::uint32_t> announced_;                       // feature levels, by the newest committed lives
-    std::uint32_t feature_level_ = 1;                                  // as committed
+    std::uint32_t feature_level_ = first_feature_level;                // as committed
     std::map<std::pair<node_id, std::string>, std::uint64_t> posted_;  // events of plugins, by instance
     std::map<std::string, std::uint64_t> started_generations_;         // package/generation/node/machine -> index
     std::map<std::pair<std::string, std::string>, std::optional<std::int32_t>> script_codes_;

@@ -66,7 +66,7 @@ const cluster::state& formed() {
             boot.node = node_id{static_cast<std::uint32_t>(i)};
             boot.boot = {1, 1};
             boot.store = store_id{i};
-            boot.feature_level = 1;
+            boot.feature_level = own_feature_level;
             cluster::apply(fresh, log_index{1 + i}, {{1, node_id{1}}, boot});
         }
         return fresh;

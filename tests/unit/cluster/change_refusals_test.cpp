@@ -17,7 +17,7 @@ namespace {
 struct web_lab : cluster_lab {
     // A package web with `more` that starts on n1 (proven to start: it has never run).
     explicit web_lab(const std::string& more) : cluster_lab(cluster_part() + web(more)) {
-        for (node_id node : {n1, n2, n3}) boot(node, {2, 2}, own_feature_level);
+        for (node_id node : {n1, n2, n3}) boot(node, {2, 2});
         package_start start;
         start.package = "web";
         start.node = n1;
@@ -28,9 +28,8 @@ struct web_lab : cluster_lab {
         INFO(outcome.refusal);
         REQUIRE(outcome.accepted);
     }
-    // ... and is up by now, in a cluster of that feature level.
-    void runs(std::uint32_t level = own_feature_level) {
-        say(cluster::feature_level{level});
+    // ... and is up by now.
+    void runs() {
         package_report up;
         up.package = "web";
         up.generation = generation{1};
@@ -104,13 +103,10 @@ TEST_CASE("the cluster keeps its name while a package has a volume group that is
               .ends_with("halt it before cluster_name is changed: its volume groups are marked with the name"));
 }
 
-TEST_CASE("storage comes to a package that runs, once every node knows how") {
+TEST_CASE("storage comes to a package that runs") {
     web_lab lab(mount("a", "/a"));
     auto more = web_lab::web("vg vg01\n" + mount("b", "/b") + mount("a", "/a") + mount("c", "/a/c"));
-    lab.runs(online_storage_level - 1);
-    CHECK(lab.told(more) == std::string("web.conf:4: error: vg") + first_halt_running + "web.conf:5: error: fs_name" +
-                                first_halt_running);
-    lab.say(cluster::feature_level{online_storage_level});
+    lab.runs();
     CHECK(lab.told(more).empty());
 }
 
@@ -170,8 +166,7 @@ TEST_CASE("a removed package, and a node of whose list it leaves") {
 
 TEST_CASE("a node is taken out of the configuration when its service has ended") {
     cluster_lab lab;
-    for (node_id node : {n1, n2, n3}) lab.boot(node, {2, 2}, own_feature_level);
-    REQUIRE(lab.say(feature_level{own_feature_level}).accepted);
+    for (node_id node : {n1, n2, n3}) lab.boot(node, {2, 2});
     auto text = configuration_text();
     std::string section = "node_name n3\n  network_interface eth0\n    heartbeat_ip 10.77.0.3/24\n";
     text.erase(text.find(section), section.size());

@@ -271,7 +271,6 @@ TEST_CASE("so is what else a node out of reach may go by: T and lease_halt_timeo
     REQUIRE(lab.say(new_text(configuration_text("member_timeout 9s"))).accepted);
     // Older versions did not keep it: it begins with what holds when all of them read it.
     REQUIRE(lab.say(new_text(configuration_text("on_quorum_loss halt\n  lease_halt_timeout 60s"))).accepted);
-    REQUIRE(lab.say(cluster::feature_level{cluster::waits_level}).accepted);
     auto now = timings_of(lab.state.config.cluster);
     CHECK(lab.state.longest(now).member_timeout == now.member_timeout);
     CHECK(lab.state.longest(now).halt_timeout == duration{60'000'000});

@@ -14,8 +14,7 @@ namespace {
 
 struct detach_lab : cluster_lab {
     detach_lab() {
-        for (auto node : {n1, n2, n3}) boot(node, {1, 2}, cluster::own_feature_level);
-        REQUIRE(say(cluster::feature_level{cluster::own_feature_level}).accepted);
+        for (auto node : {n1, n2, n3}) boot(node, {1, 2});
         run("web", n1);
     }
     cluster::applied detach(const std::string& node, const std::string& reason = "switch") {
@@ -147,13 +146,13 @@ TEST_CASE("what is refused while a node is detached") {
 TEST_CASE("what ends a detached package: the machine's next boot, a fence, not the daemon's next start") {
     detach_lab lab;
     REQUIRE(lab.detach("n1").accepted);
-    lab.boot(n1, {1, 3}, cluster::own_feature_level);
+    lab.boot(n1, {1, 3});
     CHECK(lab.state.is_detached(n1));
     CHECK(lab.package("web").phase == package_phase::running);
     lab.lose(n1);
 
     SECTION("a new boot") {
-        lab.boot(n1, {2, 4}, cluster::own_feature_level);
+        lab.boot(n1, {2, 4});
         CHECK(lab.package("web").proof == proof_kind::rebooted);
     }
     SECTION("a fence") {

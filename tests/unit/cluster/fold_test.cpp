@@ -178,8 +178,7 @@ TEST_CASE("what a notifier failed at is forgotten when it is changed") {
         return std::any_of(lab.state.alarms.begin(), lab.state.alarms.end(),
                            [](const auto& item) { return item.second.text.find("mail") != std::string::npos; });
     };
-    for (auto node : {n1, n2, n3}) lab.boot(node, {2, 1}, cluster::own_feature_level);
-    REQUIRE(lab.say(cluster::feature_level{cluster::own_feature_level}).accepted);
+    for (auto node : {n1, n2, n3}) lab.boot(node, {2, 1});
     lab.lose(n3);
     lab.say(cluster::notified{"mail", lab.state.notices.at(0).entry, false, "not found"});
     REQUIRE(warned());
@@ -227,8 +226,6 @@ TEST_CASE("who may host: up, not halted, not drained") {
 
 TEST_CASE("how long switching off takes is told by a node that ran until then, not by a dead one") {
     cluster_lab lab;
-    for (node_id node : {n1, n2, n3}) lab.boot(node, {1, 1}, cluster::power_on_level);
-    REQUIRE(lab.say(cluster::feature_level{cluster::power_on_level}).accepted);
     auto fence = [&](std::uint64_t id, node_id target) {
         REQUIRE(lab.say(cluster::fence_request{id, target, {1, 1}, n1, {1, 1}, "test"}).accepted);
         REQUIRE(lab.say(cluster::fence_result{id, cluster::fence_outcome::off_confirmed, "strip", ""}).accepted);

@@ -19,7 +19,6 @@ std::string renumbered(const std::string& subnet) {
 
 cluster_lab newest() {
     cluster_lab lab;
-    REQUIRE(lab.say(cluster::feature_level{cluster::links_overlap_level}).accepted);
     return lab;
 }
 

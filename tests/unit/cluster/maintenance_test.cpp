@@ -172,17 +172,11 @@ TEST_CASE("multi-node packages have no maintenance") {
 }
 
 TEST_CASE("a service that ended in maintenance, told when that is over, fails the package") {
-    for (std::uint32_t level : {cluster::late_ends_level - 1, cluster::late_ends_level}) {
-        CAPTURE(level);
-        maintenance_lab lab;
-        for (node_id node : {n1, n2, n3}) lab.boot(node, {1, 2}, level);
-        REQUIRE(lab.say(cluster::feature_level{level}).accepted);
-        lab.begin();
-        REQUIRE(lab.off().accepted);
-        REQUIRE(lab.say(cluster::service_down{"web", lab.package("web").generation, "probe", "exit 1"}).accepted);
-        CHECK(lab.package("web").phase == cluster::package_phase::running);
-        bool fails = level == cluster::late_ends_level;
-        CHECK(lab.package("web").failing == fails);
-        CHECK(lab.package("web").node_off.contains(n1) == fails);
-    }
+    maintenance_lab lab;
+    lab.begin();
+    REQUIRE(lab.off().accepted);
+    REQUIRE(lab.say(cluster::service_down{"web", lab.package("web").generation, "probe", "exit 1"}).accepted);
+    CHECK(lab.package("web").phase == cluster::package_phase::running);
+    CHECK(lab.package("web").failing);
+    CHECK(lab.package("web").node_off.contains(n1));
 }

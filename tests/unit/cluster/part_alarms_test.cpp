@@ -9,10 +9,7 @@ namespace {
 
 struct parts_lab : cluster_lab {
     using cluster_lab::cluster_lab;
-    parts_lab() {
-        REQUIRE(say(cluster::feature_level{cluster::part_alarms_level}).accepted);
-        run("web", n1);
-    }
+    parts_lab() { run("web", n1); }
     void says(const char* event, const char* severity, const char* part = "nginx", node_id node = n1) {
         say(
             cluster::cluster_event{

@@ -19,10 +19,7 @@ std::string text() {
 }
 
 struct partly_lab : cluster_lab {
-    partly_lab() : cluster_lab(text()) {
-        for (auto node : {n1, n2, n3}) boot(node, {1, 1}, cluster::partial_starts_level);
-        REQUIRE(say(cluster::feature_level{cluster::partial_starts_level}).accepted);
-    }
+    partly_lab() : cluster_lab(text()) {}
     void maintain() {
         REQUIRE(say(cluster::package_switching{"fill", "", false}).accepted);
         REQUIRE(say(cluster::package_maintenance{"fill", "n1", true, "", {}}).accepted);
@@ -110,18 +107,6 @@ TEST_CASE("partial starts survive as bytes, are a part of plans, and are not the
     auto odd = lab.state;
     odd.partial_starts["nothing"] = odd.partial_starts["fill"];
     CHECK_FALSE(cluster::coherent(odd));
-    odd = lab.state;
-    odd.partial_starts.clear();
-    auto with = encode(odd).size();
-    odd.feature_level = cluster::partial_starts_level - 1;
-    CHECK(encode(odd).size() < with);
-    for (const cluster::command_body& asked :
-         {cluster::command_body{cluster::package_run_partly{}}, cluster::command_body{cluster::package_stop_partly{}},
-          cluster::command_body{cluster::planned{"x", encode(cluster::command_body{cluster::restarts_reset{}})}}}) {
-        CHECK_FALSE(cluster::against_newer_command(odd, cluster::asked_of(asked)).empty());
-        CHECK(cluster::against_newer_command(lab.state, cluster::asked_of(asked)).empty());
-    }
-    CHECK(cluster::against_newer_command(odd, cluster::package_run{}).empty());
 }
 
 TEST_CASE("restarts are counted anew, of one service or of all; a smaller service_restart can then be had") {

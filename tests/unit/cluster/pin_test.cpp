@@ -14,8 +14,7 @@ namespace {
 
 struct pin_lab : cluster_lab {
     explicit pin_lab(std::string text = configuration_text()) : cluster_lab(std::move(text)) {
-        for (node_id node : {n1, n2, n3}) boot(node, {1, 2}, cluster::pins_level);
-        REQUIRE(say(cluster::feature_level{cluster::pins_level}).accepted);
+        for (node_id node : {n1, n2, n3}) boot(node, {1, 2});
     }
     cluster::applied pin(const std::string& package, const std::string& node, std::string reason = "licence",
                          std::optional<wall_time> until = {}) {
@@ -184,7 +183,7 @@ TEST_CASE("pins survive a crash of their node, a halt of the cluster and a new s
     pin_lab lab;
     REQUIRE(lab.pin("web", "n2").accepted);
     lab.lose(n2);
-    lab.boot(n2, {2, 1}, cluster::pins_level);
+    lab.boot(n2, {2, 1});
     lab.say(cluster::cluster_admin{false});
     lab.say(cluster::cluster_admin{true});
     CHECK(lab.pinned("web"));

@@ -95,7 +95,6 @@ TEST_CASE("only `off` is off") {
           row{call_outcome::not_running, fence_outcome::unknown}, row{call_outcome::failed, fence_outcome::failed}}) {
         CAPTURE(to_string(item.answer));
         fence_lab lab;
-        lab.state.feature_level = cluster::assumed_off_level;
         lab.begin(n3);
         CHECK(lab.asked() == "off strip");
         CHECK(lab.answer(item.answer).empty());
@@ -162,8 +161,6 @@ TEST_CASE("a device that was asked in vain may have taken the power all the same
 
 TEST_CASE("whoever takes over asks the device that took the power, not the first") {
     fence_lab lab("cycle");
-    for (node_id node : {n1, n2, n3}) lab.boot(node, {1, 1}, cluster::power_on_level);
-    REQUIRE(lab.say(cluster::feature_level{cluster::power_on_level}).accepted);
     REQUIRE(lab.say(cluster::fence_request{9, n2, {1, 1}, n3, {1, 1}, "test"}).accepted);
     REQUIRE(lab.say(cluster::fence_result{9, fence_outcome::off_confirmed, "strip", ""}).accepted);
     CHECK(lab.state.to_power_on == std::set{n2});

@@ -49,13 +49,13 @@ struct founded {
     // An empty store, on a machine of its own.
     std::string answer_to(std::uint64_t machine) {
         offer.reset();
-        hears({{}, {}, {1, 1}, 0, form_hello{"n2", store_id{machine}, machine, cluster::own_feature_level}});
+        hears({{}, {}, {1, 1}, 0, form_hello{"n2", store_id{machine}, machine, own_feature_level}});
         REQUIRE(offer);
         return offer->refusal;
     }
     void beat_of(std::uint64_t machine, boot_id boot) {
         beat item;
-        item.life = own_life{store_id{machine}, machine, duration{0}, cluster::own_feature_level};
+        item.life = own_life{store_id{machine}, machine, duration{0}, own_feature_level};
         hears({first.state().cluster, first.state().find_node("n2"), boot, 0, item});
     }
 

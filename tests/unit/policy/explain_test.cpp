@@ -96,8 +96,6 @@ TEST_CASE("one instance of a multi-node package that is off is switched on by it
     policy_lab lab(configuration_text("",
                                       "package_name many\n  package_type multi_node\n  node_name n1\n  node_name n2\n"
                                       "  run_script /bin/true\n"));
-    for (auto node : {n1, n2, n3}) lab.boot(node, {1, 1}, cluster::instance_switching_level);
-    REQUIRE(lab.say(cluster::feature_level{cluster::instance_switching_level}).accepted);
     REQUIRE(lab.say(cluster::package_switching{"many", "", true}).accepted);
     REQUIRE(lab.say(cluster::package_stop_on{"many", "n1"}).accepted);
     CHECK(has(policy::explain(lab.state, "many@n1").headline, "; hactl package enable many --node n1 starts it"));

@@ -21,7 +21,7 @@ public:
     explicit wild_cluster(std::uint32_t seed) : random_base(seed) {
         nodes_ = 1 + below(5);
         packages_ = 1 + below(9);
-        draw_level();
+        draw_sites();
         cluster::found_cluster founding;
         founding.cluster = cluster_id{7};
         founding.first = draw();
@@ -30,7 +30,6 @@ public:
         REQUIRE(outcome.accepted);
         for (std::uint32_t i = 1; i <= nodes_; ++i)
             if (chance(90)) boot(node_id{i});
-        say(cluster::feature_level{level_});
         view_.self = node_id{1};
     }
 

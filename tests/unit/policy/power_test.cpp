@@ -92,8 +92,6 @@ TEST_CASE("on an empty battery a node leaves its vote to those that have power")
 TEST_CASE(
     "a source is read by the first node that is up and can; while none is, somebody who sees the mains is believed") {
     power_lab lab;
-    for (auto node : {n1, n2, n3}) lab.boot(node, {1, 1}, cluster::readers_level);
-    REQUIRE(lab.say(cluster::feature_level{cluster::readers_level}).accepted);
     auto reader = [&] { return lab.state.reader_of(lab.state.config.cluster.event_sources.front()); };
     CHECK(reader() == n1);
     lab.say(cluster::cluster_event{n1, "ups", "ups_unreachable", "alarm", {}});

@@ -30,14 +30,13 @@ public:
     explicit random_cluster(std::uint32_t seed, bool tangled = false) : random_base(seed), tangled_(tangled) {
         nodes_ = 2 + below(4);
         packages_ = 2 + below(8);
-        draw_level();
+        draw_sites();
         auto outcome = found();
         constexpr int tries_max = 200;
         for (int i = 0; tangled && i < tries_max && !outcome.accepted; ++i) outcome = found();
         INFO(outcome.refusal);
         REQUIRE(outcome.accepted);
         for (std::uint32_t i = 1; i <= nodes_; ++i) boot(node_id{i});
-        say(cluster::feature_level{level_});
         view_.self = node_id{1};
     }
 

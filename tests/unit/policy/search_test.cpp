@@ -18,7 +18,6 @@ class wide_cluster : small::random_base {
 public:
     wide_cluster() : random_base(1) {
         nodes_ = wide;
-        level_ = cluster::own_feature_level;
         cluster::found_cluster founding;
         founding.cluster = cluster_id{7};
         auto& text = founding.first.text;

@@ -22,8 +22,7 @@ std::string sited(const std::string& policy, const std::string& more = "") {
 
 struct site_lab : policy_lab {
     explicit site_lab(const std::string& policy, const std::string& more = "") : policy_lab(sited(policy, more)) {
-        for (node_id node : {n1, n2, n3}) boot(node, {1, 2}, cluster::pins_level);
-        REQUIRE(say(cluster::feature_level{cluster::pins_level}).accepted);
+        for (node_id node : {n1, n2, n3}) boot(node, {1, 2});
     }
     void down(const std::string& node) { REQUIRE(say(cluster::node_admin{node, false}, "alice@n1").accepted); }
     void up(const std::string& node) { REQUIRE(say(cluster::node_admin{node, true}).accepted); }
