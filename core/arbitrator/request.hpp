@@ -4,8 +4,8 @@
 #include <map>
 #include <string>
 
+#include "base/result.hpp"
 #include "consensus/arbiter.hpp"
-#include "model/result.hpp"
 
 namespace mainstay::arbitrator {
 

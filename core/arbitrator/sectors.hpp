@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/result.hpp"
 #include "consensus/arbiter.hpp"
-#include "model/result.hpp"
 
 namespace mainstay::arbitrator {
 

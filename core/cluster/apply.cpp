@@ -8,11 +8,11 @@
 #include <set>
 #include <utility>
 
+#include "base/mutation.hpp"
 #include "cluster/configuration.hpp"
 #include "cluster/plan_id.hpp"
 #include "cluster/unfit_node.hpp"
-#include "model/mutation.hpp"
-#include "model/print.hpp"
+#include "model/syntax/print.hpp"
 #include "model/timing.hpp"
 
 namespace mainstay::cluster {
@@ -511,8 +511,8 @@ void fold::on(const planned& body) {
 
 namespace {
 
-void died_with_node(const state& current, package_state& item, proof_kind proof, provenance why) {
-    end_wish(current, item);
+void died_with_node(package_state& item, proof_kind proof, provenance why) {
+    end_wish(item);
     item.failed = true;
     item.failing = false;
     item.phase = package_phase::down;
@@ -542,7 +542,7 @@ void proven_dead(state& current, applied& outcome, node_id target, boot_id boot,
     for (auto& [name, item] : current.packages) {
         if (!item.active() || item.owner != target || item.owner_boot.machine > boot.machine) continue;
         outcome.packages.push_back(name);
-        died_with_node(current, item, proof, {why.actor, why.when, "node " + node.name + ": " + why.reason});
+        died_with_node(item, proof, {why.actor, why.when, "node " + node.name + ": " + why.reason});
     }
 }
 
@@ -678,7 +678,7 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
     for (auto& [name, item] : current.packages) {
         if (!item.active() || item.owner != body.node || item.owner_boot >= body.boot) continue;
         outcome.packages.push_back(name);
-        died_with_node(current, item, proof_kind::rebooted,
+        died_with_node(item, proof_kind::rebooted,
                        {"cluster", body.when, "node " + node.name + " came back with a new boot"});
     }
 }

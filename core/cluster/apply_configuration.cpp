@@ -11,7 +11,7 @@
 #include "cluster/configuration.hpp"
 #include "cluster/fold.hpp"
 #include "cluster/leaving_parts.hpp"
-#include "model/online_change.hpp"
+#include "model/syntax/changes.hpp"
 #include "model/timing.hpp"
 
 namespace mainstay::cluster {
@@ -98,8 +98,8 @@ void fold::take_configuration(const configure& body, configuration parsed) {
     auto former = std::exchange(state_.config, std::move(parsed));
     outcome_.configuration_changed = true;
     // "Packages": waits use the largest L ever committed, and the largest of what else a node out of reach goes by.
-    state_.remember_times();
     take_nodes(body);
+    state_.remember_times();
     forget_services(former);
     note_leaving_parts(state_, former, index_);
     forget_devices();
@@ -255,6 +255,7 @@ void fold::take_nodes(const configure& body) {
     for (const auto& [name, id] : body.ids) {
         state_.ids.emplace(name, id);
         state_.nodes[id].name = name;
+        if (founding_) state_.nodes[id].feature_level = first_feature_level;
         state_.next_node = std::max(state_.next_node, node_id{id.value + 1});
     }
     for (const auto& item : state_.config.cluster.nodes) {

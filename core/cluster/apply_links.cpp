@@ -3,12 +3,12 @@
 // change is taken back.
 #include <algorithm>
 
+#include "base/mutation.hpp"
 #include "cluster/configuration.hpp"
 #include "cluster/fold.hpp"
 #include "cluster/staying.hpp"
 #include "model/links_in_use.hpp"
-#include "model/mutation.hpp"
-#include "model/print.hpp"
+#include "model/syntax/print.hpp"
 
 namespace mainstay::cluster {
 

@@ -40,7 +40,7 @@ void drop_wish(package_state& item) {
     item.asked_by.clear();
 }
 
-void end_wish(const state& current, package_state& item) {
+void end_wish(package_state& item) {
     // One to go elsewhere was asked for while it started here, or runs.
     bool own = item.target ? item.target == item.owner : item.target_any && !item.avoid;
     if (own) drop_wish(item);
@@ -93,7 +93,7 @@ void fold::on(const package_report& body) {
         item->phase = package_phase::running;
         if (state_.runs_partly(body.package) == nullptr) item->start_took = between(item->start_by.when, item_.when);
         item->phase_by = by(item->start_by.reason);
-        end_wish(state_, *item);
+        end_wish(*item);
         return;
     }
     failed_or_halted(*item, body, reason);
@@ -111,7 +111,7 @@ void fold::failed_or_halted(package_state& item, const package_report& body, con
     if (body.what != report::halted) item.failed = true;
     // "Anywhere" goes on at the next node, and what a node ended because it lost its lease is begun again.
     bool lost = body.what == report::lease_ended;
-    if (lost ? !item_.origin : static_cast<bool>(item.target)) end_wish(state_, item);
+    if (lost ? !item_.origin : static_cast<bool>(item.target)) end_wish(item);
     if (body.what != report::halted && body.what != report::lease_ended) {
         state_.alarms["package " + body.package] = {
             "package " + body.package + " on " + state_.node_name(body.node) + ": " + reason, item_.when};

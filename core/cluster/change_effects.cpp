@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "model/online_change.hpp"
+#include "model/syntax/changes.hpp"
 
 namespace mainstay::cluster {
 

@@ -6,7 +6,7 @@
 
 #include "cluster/leaving_parts.hpp"
 #include "cluster/newer_keywords.hpp"
-#include "model/online_change.hpp"
+#include "model/syntax/changes.hpp"
 
 namespace mainstay::cluster {
 

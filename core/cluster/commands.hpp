@@ -10,8 +10,8 @@
 #include <variant>
 #include <vector>
 
-#include "model/codec.hpp"
-#include "model/ids.hpp"
+#include "base/codec.hpp"
+#include "base/ids.hpp"
 
 namespace mainstay::cluster {
 

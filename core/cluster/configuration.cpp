@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "model/parse.hpp"
+#include "model/syntax/parse.hpp"
 
 namespace mainstay::cluster {
 

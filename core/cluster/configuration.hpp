@@ -3,10 +3,10 @@
 
 #include <string>
 
+#include "base/result.hpp"
 #include "cluster/state.hpp"
 #include "consensus/types.hpp"
 #include "model/config.hpp"
-#include "model/result.hpp"
 
 namespace mainstay::cluster {
 

@@ -45,7 +45,7 @@ void prune_partial_starts(state& current);
 // Nothing is left of a start or a move that was asked for.
 void drop_wish(package_state& item);
 // ... if its newest generation was started for just that, which is over now one way or the other.
-void end_wish(const state& current, package_state& item);
+void end_wish(package_state& item);
 
 // An administrator has seen to it: what has failed before is not counted any more.
 void forgive(state& current, const std::string& name, package_state& item);

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "model/online_change.hpp"
+#include "model/syntax/changes.hpp"
 
 namespace mainstay::cluster {
 

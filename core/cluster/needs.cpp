@@ -23,7 +23,7 @@ std::string against_dependency(const state& now, const std::string& instance, co
     const auto* other = now.find_package(item.package);
     if (other == nullptr) return {};
     const auto& own = now.packages.at(instance);
-    bool under_way = own.avoid;
+    bool under_way = static_cast<bool>(own.avoid);
     bool moves = (own.active() || under_way) && what == asked::start;
     bool maintained = now.packages.at(instance).maintained && what == asked::start;
     bool met = false;

@@ -120,7 +120,7 @@ timings state::times() const {
     auto joined = config.cluster;
     std::erase_if(joined.nodes, [this](const auto& item) {
         auto found = nodes.find(find_node(item.name));
-        return found == nodes.end() || !found->second.boot;
+        return found == nodes.end() || found->second.feature_level == 0;
     });
     return timings_of(joined);
 }

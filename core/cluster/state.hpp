@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
+#include "base/feature_level.hpp"
 #include "cluster/commands.hpp"
 #include "model/config.hpp"
-#include "model/feature_level.hpp"
-#include "model/package_steps.hpp"
+#include "model/parts.hpp"
 #include "model/timing.hpp"
 
 namespace mainstay::cluster {
@@ -50,7 +50,7 @@ struct node_state {
     node_status status = node_status::unseen;
     boot_id boot;  // newest accepted life
     store_id store;
-    std::uint32_t feature_level = 0;
+    std::uint32_t feature_level = 0;  // 0: it was added after the founding, and has not joined yet
     duration watchdog{0};
     bool halted = false;      // hactl node halt: runs no packages
     bool power_away = false;  // on battery for as long as its source allows
@@ -339,8 +339,8 @@ struct state {
 
     configuration config;  // parsed from configuration_text whenever that changes
 
-    // The times in force. A node that has never been there has no part in them: with two nodes, and a third one that is
-    // still to come, a tie has to be broken as before.
+    // The times in force. A node that was added and has not joined yet does not count: two nodes have to break a tie as
+    // before while the third one is still to come.
     [[nodiscard]] timings times() const;
     void remember_times();  // that they were in force, for `longest`
     // What a node that was lost may still go by: each time as large as any that was ever committed.

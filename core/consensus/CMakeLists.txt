@@ -9,4 +9,4 @@ mainstay_library(consensus
   raft_election.cpp
   raft_replication.cpp
   raft_snapshot.cpp
-  LINK mainstay_model)
+  LINK mainstay_base)

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "model/mutation.hpp"
+#include "base/mutation.hpp"
 
 namespace mainstay::consensus {
 

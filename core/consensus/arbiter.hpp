@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "model/codec.hpp"
-#include "model/ids.hpp"
+#include "base/codec.hpp"
+#include "base/ids.hpp"
 
 namespace mainstay::consensus {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "model/assert.hpp"
+#include "base/assert.hpp"
 
 namespace mainstay::consensus {
 

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "model/assert.hpp"
-#include "model/limits.hpp"
-#include "model/mutation.hpp"
+#include "base/assert.hpp"
+#include "base/limits.hpp"
+#include "base/mutation.hpp"
 
 namespace mainstay::consensus {
 

@@ -2,9 +2,9 @@
 // section 4; R1 to R6).
 #include <algorithm>
 
+#include "base/assert.hpp"
+#include "base/mutation.hpp"
 #include "consensus/raft.hpp"
-#include "model/assert.hpp"
-#include "model/mutation.hpp"
 
 namespace mainstay::consensus {
 

@@ -1,9 +1,9 @@
 // What is in the log: appending, matching, committing (R2, R3).
 #include <algorithm>
 
+#include "base/assert.hpp"
+#include "base/mutation.hpp"
 #include "consensus/raft.hpp"
-#include "model/assert.hpp"
-#include "model/mutation.hpp"
 
 namespace mainstay::consensus {
 
@@ -76,7 +76,7 @@ void raft::replicate(node_id to, time_point now) {
     }
     known.next = log_index{known.next.value + request.entries.size()};
     if (size > 2 * append_bytes_max) {
-        // Byte for byte as before: the repetition fills the gaps that losses have left in it (node/fragment.hpp).
+        // Byte for byte as before: the repetition fills the gaps that losses have left in it (node/peers/fragment.hpp).
         auto last = log_index{known.next.value - 1};
         if (known.large != last) known.large_first = now;
         request.sent = known.large_first;

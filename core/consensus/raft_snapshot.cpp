@@ -1,9 +1,9 @@
 // Snapshots: taken here, sent in pieces to a follower that is too far behind, installed once durable.
 #include <algorithm>
 
+#include "base/assert.hpp"
+#include "base/limits.hpp"
 #include "consensus/raft.hpp"
-#include "model/assert.hpp"
-#include "model/limits.hpp"
 
 namespace mainstay::consensus {
 

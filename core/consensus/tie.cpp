@@ -1,5 +1,5 @@
 #include "consensus/tie.hpp"
-#include "model/mutation.hpp"
+#include "base/mutation.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "consensus/types.hpp"
 
-#include "model/assert.hpp"
+#include "base/assert.hpp"
 
 namespace mainstay::consensus {
 

@@ -9,9 +9,9 @@
 #include <variant>
 #include <vector>
 
-#include "model/codec.hpp"
-#include "model/ids.hpp"
-#include "model/time.hpp"
+#include "base/codec.hpp"
+#include "base/ids.hpp"
+#include "base/time.hpp"
 
 namespace mainstay::consensus {
 

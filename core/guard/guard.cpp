@@ -35,6 +35,7 @@ constexpr std::int64_t room_patience_us = 15 * second_us;
 constexpr std::int64_t room_again_us = second_us / 10;
 constexpr std::size_t processes_max = 4096;
 constexpr std::size_t unacknowledged_max = 4096;
+constexpr std::ptrdiff_t strays_per_log_max = 128;
 constexpr std::size_t messages_per_turn = 256;
 constexpr std::uint64_t files_spared = 32;  // to look at processes, to end them, to reset the node
 
@@ -432,7 +433,14 @@ void guard::finish(process& ended) {
     if (unacknowledged_.size() > unacknowledged_max) unacknowledged_.erase(unacknowledged_.begin());
     if (!ended.log()->trouble().empty()) log("output of " + ended.what().label + " is lost: " + ended.log()->trouble());
     // A server that a script left behind keeps its log.
-    if (auto output = ended.take_kept(); output.pipe) strays_.push_back(std::move(output));
+    auto output = ended.take_kept();
+    if (!output.pipe) return;
+    // A user could keep the output of each check open, and use up the guard's files.
+    auto same_log = [&output](const kept_output& other) { return other.log == output.log; };
+    if (std::count_if(strays_.begin(), strays_.end(), same_log) < strays_per_log_max)
+        return strays_.push_back(std::move(output));
+    auto until_closed = hold_in_a_child({output.pipe.get()});
+    output = {};
 }
 
 void guard::read_strays() {

@@ -11,11 +11,11 @@
 #include <string>
 #include <vector>
 
+#include "base/result.hpp"
 #include "guard/log_file.hpp"
 #include "guard/pipe_reader.hpp"
 #include "guard/protocol.hpp"
 #include "guard/unique_fd.hpp"
-#include "model/result.hpp"
 
 namespace mainstay::guard {
 

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/result.hpp"
 #include "guard/unique_fd.hpp"
-#include "model/result.hpp"
 
 namespace mainstay::guard {
 

@@ -3,8 +3,8 @@
 
 #include <string>
 
+#include "base/result.hpp"
 #include "guard/unique_fd.hpp"
-#include "model/result.hpp"
 
 namespace mainstay::guard {
 

@@ -142,8 +142,11 @@ void process::wake_su(std::int64_t now_us) {
 bool process::tree_is_gone(int signal) {
     auto seen = table_.look();
     if (!seen) return false;
-    const auto& all = *seen;
+    auto& all = *seen;
     if (whole_tree_ || !ends_call_) return tree_.is_gone(all, members_of(all, child_.pid, mark_), signal);
+    // A script's user can give a process any call number. So only calls of this plugin host count.
+    for (auto& other : all)
+        if (other.mark != mark_) other.call.clear();
     auto members = call_members_of(all, ended_ ? 0 : child_.pid, calls_);
     for (const auto& member : members) {
         if (!member.call.empty()) calls_.insert(member.call);

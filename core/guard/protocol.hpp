@@ -1,5 +1,5 @@
 // What mainstayd and mainstay-guard say to each other (D9): one message per datagram of a
-// SOCK_SEQPACKET socket pair, encoded by model/codec.hpp. The daemon finds its end at --guard-fd.
+// SOCK_SEQPACKET socket pair, encoded by base/codec.hpp. The daemon finds its end at --guard-fd.
 // The daemon starts with `hello`; before that the guard says nothing.
 #pragma once
 
@@ -10,9 +10,9 @@
 #include <variant>
 #include <vector>
 
-#include "model/codec.hpp"
-#include "model/ids.hpp"
-#include "model/time.hpp"
+#include "base/codec.hpp"
+#include "base/ids.hpp"
+#include "base/time.hpp"
 
 namespace mainstay::guard {
 

@@ -13,8 +13,8 @@
 #include <iterator>
 #include <string_view>
 
+#include "base/codec.hpp"
 #include "guard/process_table.hpp"
-#include "model/codec.hpp"
 
 namespace mainstay::guard {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "base/result.hpp"
 #include "guard/keeper.hpp"
-#include "model/result.hpp"
 
 namespace mainstay::guard {
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "base/result.hpp"
 #include "guard/launch.hpp"
-#include "model/result.hpp"
 
 namespace mainstay::guard {
 

@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
-#include "model/result.hpp"
-#include "model/time.hpp"
+#include "base/result.hpp"
+#include "base/time.hpp"
 
 namespace mainstay::guard {
 

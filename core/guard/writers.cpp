@@ -10,8 +10,8 @@
 #include <filesystem>
 #include <set>
 
+#include "base/command_line.hpp"
 #include "guard/unique_fd.hpp"
-#include "model/command_line.hpp"
 
 namespace mainstay::guard {
 

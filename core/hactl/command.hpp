@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "hactl/cli.hpp"
-#include "model/parse.hpp"
+#include "model/syntax/parse.hpp"
 
 namespace mainstay::hactl {
 

@@ -10,14 +10,14 @@
 #include "hactl/command.hpp"
 #include "hactl/fields.hpp"
 #include "hactl/render.hpp"
-#include "model/check.hpp"
-#include "model/parse.hpp"
+#include "model/rules/check.hpp"
+#include "model/syntax/parse.hpp"
 #include "model/timing.hpp"
+#include "runtime/admin/problem.hpp"
 #include "runtime/configuration_files.hpp"
 #include "runtime/instance_configs.hpp"
 #include "runtime/own_files.hpp"
 #include "runtime/plugin_catalog.hpp"
-#include "runtime/problem_json.hpp"
 #include "runtime/program_files.hpp"
 
 namespace mainstay::hactl {

@@ -7,7 +7,7 @@
 #include "hactl/fields.hpp"
 #include "hactl/one_change.hpp"
 #include "hactl/own_machine.hpp"
-#include "model/print.hpp"
+#include "model/syntax/print.hpp"
 #include "runtime/own_files.hpp"
 
 namespace mainstay::hactl {

@@ -4,10 +4,10 @@
 #include "hactl/command.hpp"
 #include "hactl/fields.hpp"
 #include "hactl/render.hpp"
-#include "model/check.hpp"
-#include "model/print.hpp"
-#include "runtime/forecast_json.hpp"
-#include "runtime/problem_json.hpp"
+#include "model/rules/check.hpp"
+#include "model/syntax/print.hpp"
+#include "runtime/admin/forecast.hpp"
+#include "runtime/admin/problem.hpp"
 
 namespace mainstay::hactl {
 

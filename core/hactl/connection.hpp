@@ -7,8 +7,8 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
+#include "base/result.hpp"
 #include "hactl/exit_code.hpp"
-#include "model/result.hpp"
 
 namespace mainstay::hactl {
 

@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "model/lexer.hpp"
+#include "model/syntax/lexer.hpp"
 
 namespace mainstay::hactl {
 

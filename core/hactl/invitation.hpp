@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "model/codec.hpp"
-#include "model/result.hpp"
+#include "base/codec.hpp"
+#include "base/result.hpp"
 #include "secret/key.hpp"
 
 namespace mainstay::hactl {

@@ -5,7 +5,7 @@
 #include <ctime>
 #include <string>
 
-#include "model/result.hpp"
+#include "base/result.hpp"
 
 namespace mainstay::hactl {
 

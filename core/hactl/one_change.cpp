@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "hactl/fields.hpp"
-#include "model/print.hpp"
+#include "model/syntax/print.hpp"
 #include "runtime/own_files.hpp"
 
 namespace mainstay::hactl {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "hactl/command.hpp"
-#include "model/written.hpp"
+#include "model/syntax/written.hpp"
 
 namespace mainstay::hactl {
 

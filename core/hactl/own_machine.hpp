@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "model/result.hpp"
+#include "base/result.hpp"
 
 namespace mainstay::hactl {
 

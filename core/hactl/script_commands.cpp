@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "hactl/fields.hpp"
-#include "model/lexer.hpp"
+#include "model/syntax/lexer.hpp"
 
 namespace mainstay::hactl {
 

@@ -7,9 +7,9 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
+#include "base/limits.hpp"
 #include "hactl/fields.hpp"
 #include "hactl/own_machine.hpp"
-#include "model/limits.hpp"
 #include "model/node_changes.hpp"
 #include "model/value.hpp"
 #include "runtime/own_files.hpp"

@@ -1,49 +1,44 @@
 mainstay_library(model
   address.cpp
-  assert.cpp
-  builder.cpp
-  check.cpp
-  check_cluster.cpp
-  check_filesystems.cpp
-  check_package.cpp
-  check_placement.cpp
-  check_storage.cpp
   config_package.cpp
-  check_plugins.cpp
-  check_sites.cpp
-  check_together.cpp
-  difference.cpp
+  config_plugin.cpp
   events.cpp
-  examine.cpp
-  keywords_cluster.cpp
-  keywords_package.cpp
-  keywords_placement.cpp
-  keywords_plugin.cpp
-  keywords_serviceguard.cpp
-  keywords_storage.cpp
-  lexer.cpp
   links.cpp
   links_in_use.cpp
   mount_path.cpp
-  online_change.cpp
-  own_subnets.cpp
-  package_steps.cpp
-  parse.cpp
-  print.cpp
-  print_package.cpp
-  programs.cpp
-  shared_units.cpp
+  node_changes.cpp
+  parts.cpp
   problem.cpp
-  text.cpp
   timing.cpp
-  validations.cpp
   value.cpp
   weight.cpp
-  node_changes.cpp
-  reword.cpp
-  command_line.cpp
-  written.cpp
-  config_plugin.cpp
-  LINK tl::expected fmt::fmt)
-# Plugins link this one file, and nothing else of the model.
-set_source_files_properties(command_line.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  rules/check.cpp
+  rules/check_cluster.cpp
+  rules/check_filesystems.cpp
+  rules/check_package.cpp
+  rules/check_placement.cpp
+  rules/check_plugins.cpp
+  rules/check_sites.cpp
+  rules/check_storage.cpp
+  rules/check_together.cpp
+  rules/examine.cpp
+  rules/programs.cpp
+  rules/shared_units.cpp
+  rules/validations.cpp
+  syntax/builder.cpp
+  syntax/changes.cpp
+  syntax/difference.cpp
+  syntax/keywords_cluster.cpp
+  syntax/keywords_package.cpp
+  syntax/keywords_placement.cpp
+  syntax/keywords_plugin.cpp
+  syntax/keywords_serviceguard.cpp
+  syntax/keywords_storage.cpp
+  syntax/lexer.cpp
+  syntax/own_subnets.cpp
+  syntax/parse.cpp
+  syntax/print.cpp
+  syntax/print_package.cpp
+  syntax/reword.cpp
+  syntax/written.cpp
+  LINK mainstay_base)

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
+#include "base/time.hpp"
 #include "model/config_package.hpp"
 #include "model/config_plugin.hpp"
-#include "model/time.hpp"
 
 namespace mainstay {
 

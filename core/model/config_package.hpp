@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "base/ids.hpp"
+#include "base/time.hpp"
 #include "model/config_plugin.hpp"
-#include "model/ids.hpp"
-#include "model/time.hpp"
 
 namespace mainstay {
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "base/result.hpp"
 #include "model/config.hpp"
-#include "model/result.hpp"
 
 namespace mainstay {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <map>
 
-#include "model/limits.hpp"
+#include "base/limits.hpp"
 #include "model/value.hpp"
 
 namespace mainstay {

@@ -5,7 +5,7 @@
 #include <charconv>
 #include <utility>
 
-#include "model/limits.hpp"
+#include "base/limits.hpp"
 
 namespace mainstay {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "model/time.hpp"
+#include "base/time.hpp"
 
 namespace mainstay {
 

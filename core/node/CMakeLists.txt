@@ -2,51 +2,51 @@ mainstay_library(node
   admission.cpp
   conditions.cpp
   detach.cpp
-  device_probes.cpp
-  devices.cpp
-  fencer.cpp
   formation.cpp
-  fragment.cpp
-  hearing.cpp
-  how_it_ended.cpp
   join.cpp
-  leader.cpp
-  lease.cpp
   leave.cpp
-  local_record.cpp
   lost_end.cpp
-  membership.cpp
   new_links.cpp
   node.cpp
-  on_its_way.cpp
   operations.cpp
-  own_links.cpp
-  packages.cpp
-  peers.cpp
   posted.cpp
   programs.cpp
-  runner.cpp
-  runner_answers.cpp
-  runner_change.cpp
-  runner_change_scripts.cpp
-  runner_change_storage.cpp
-  runner_end.cpp
-  runner_repair.cpp
-  runner_script.cpp
-  runner_services.cpp
-  runner_status.cpp
-  runner_storage.cpp
-  runner_wait.cpp
   scripts.cpp
-  service_watch.cpp
   snapshots.cpp
   submissions.cpp
   survey.cpp
-  ties.cpp
-  certify.cpp
-  transport.cpp
   validation.cpp
   waiting.cpp
-  wire.cpp
-  fork.cpp
+  fencing/device_probes.cpp
+  fencing/devices.cpp
+  fencing/fencer.cpp
+  lead/certify.cpp
+  lead/leader.cpp
+  lead/membership.cpp
+  lead/on_its_way.cpp
+  lead/ties.cpp
+  packages/exit_text.cpp
+  packages/lease.cpp
+  packages/packages.cpp
+  packages/record.cpp
+  packages/runner.cpp
+  packages/runner_answers.cpp
+  packages/runner_change.cpp
+  packages/runner_change_scripts.cpp
+  packages/runner_change_storage.cpp
+  packages/runner_end.cpp
+  packages/runner_repair.cpp
+  packages/runner_script.cpp
+  packages/runner_services.cpp
+  packages/runner_status.cpp
+  packages/runner_storage.cpp
+  packages/runner_wait.cpp
+  packages/service_watch.cpp
+  peers/fork.cpp
+  peers/fragment.cpp
+  peers/hearing.cpp
+  peers/own_links.cpp
+  peers/peers.cpp
+  peers/transport.cpp
+  peers/wire.cpp
   LINK mainstay_policy mainstay_cluster mainstay_consensus mainstay_model)

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <type_traits>
 
+#include "base/limits.hpp"
 #include "cluster/plan_id.hpp"
-#include "model/limits.hpp"
-#include "model/print.hpp"
+#include "model/syntax/print.hpp"
 
 namespace mainstay::node {
 

@@ -9,11 +9,11 @@
 #include <variant>
 #include <vector>
 
+#include "base/codec.hpp"
 #include "cluster/apply.hpp"
 #include "cluster/commands.hpp"
 #include "consensus/types.hpp"
-#include "model/codec.hpp"
-#include "model/programs.hpp"
+#include "model/rules/programs.hpp"
 #include "node/report_message.hpp"
 
 namespace mainstay::node {

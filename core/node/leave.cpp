@@ -3,8 +3,8 @@
 // generations are over on this node.
 #include <algorithm>
 
+#include "base/mutation.hpp"
 #include "cluster/staying.hpp"
-#include "model/mutation.hpp"
 #include "node/node.hpp"
 
 namespace mainstay::node {

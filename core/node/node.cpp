@@ -3,12 +3,12 @@
 
 #include <algorithm>
 
+#include "base/assert.hpp"
+#include "base/limits.hpp"
+#include "base/mutation.hpp"
 #include "cluster/configuration.hpp"
 #include "cluster/newer_keywords.hpp"
 #include "cluster/plan_id.hpp"
-#include "model/assert.hpp"
-#include "model/limits.hpp"
-#include "model/mutation.hpp"
 #include "node/admission.hpp"
 #include "policy/next_nodes.hpp"
 

@@ -4,8 +4,8 @@
 #include <iterator>
 #include <utility>
 
-#include "model/limits.hpp"
-#include "model/mutation.hpp"
+#include "base/limits.hpp"
+#include "base/mutation.hpp"
 
 namespace mainstay::node {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "model/allowance.hpp"
+#include "base/allowance.hpp"
 #include "node/io.hpp"
 
 namespace mainstay::node {

@@ -2,7 +2,7 @@
 // decided by it here. Before there is a cluster too, so that a first configuration can be checked.
 #include <algorithm>
 
-#include "model/validations.hpp"
+#include "model/rules/validations.hpp"
 #include "model/value.hpp"
 #include "node/node.hpp"
 #include "node/survey.hpp"

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <string>
 
+#include "base/fields.hpp"
+
 namespace mainstay::node {
 
 struct report_message {

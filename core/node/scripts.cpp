@@ -2,8 +2,8 @@
 // is on record before it does: a daemon that starts in the middle of it knows what to end.
 #include <algorithm>
 
+#include "base/assert.hpp"
 #include "model/address.hpp"
-#include "model/assert.hpp"
 #include "node/node.hpp"
 
 namespace mainstay::node {

@@ -1,9 +1,9 @@
 // Snapshots: taken, judged, loaded; and the past that they and the log still hold.
 #include "node/snapshots.hpp"
 
+#include "base/mutation.hpp"
 #include "cluster/apply.hpp"
 #include "cluster/configuration.hpp"
-#include "model/mutation.hpp"
 #include "node/node.hpp"
 
 namespace mainstay::node {

@@ -3,9 +3,9 @@
 
 #include <vector>
 
+#include "base/result.hpp"
 #include "cluster/state.hpp"
 #include "consensus/raft.hpp"
-#include "model/result.hpp"
 #include "node/io.hpp"
 
 namespace mainstay::node {

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "model/programs.hpp"
-#include "model/time.hpp"
+#include "base/time.hpp"
+#include "model/rules/programs.hpp"
 
 namespace mainstay::node {
 

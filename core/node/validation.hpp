@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "model/time.hpp"
-#include "model/validations.hpp"
+#include "base/time.hpp"
+#include "model/rules/validations.hpp"
 
 namespace mainstay::node {
 

@@ -1,8 +1,8 @@
 // What a node without a leader waits for, as a person would want to hear it at 3 a.m.
 #include <algorithm>
 
-#include "node/fork.hpp"
 #include "node/node.hpp"
+#include "node/peers/fork.hpp"
 
 namespace mainstay::node {
 

@@ -1,6 +1,6 @@
 // What the leader writes next: node states, fences, package starts and halts, power.
 #include "policy/decide.hpp"
-#include "model/mutation.hpp"
+#include "base/mutation.hpp"
 #include "model/timing.hpp"
 
 #include <algorithm>

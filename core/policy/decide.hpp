@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "base/time.hpp"
 #include "cluster/commands.hpp"
 #include "cluster/state.hpp"
-#include "model/time.hpp"
 #include "policy/plan.hpp"
 
 namespace mainstay::policy {

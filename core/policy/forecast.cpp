@@ -6,7 +6,7 @@
 
 #include "cluster/configuration.hpp"
 #include "consensus/voters.hpp"
-#include "model/online_change.hpp"
+#include "model/syntax/changes.hpp"
 #include "policy/explain.hpp"
 #include "policy/forecaster.hpp"
 #include "policy/next_nodes.hpp"

@@ -11,11 +11,11 @@
 #include <variant>
 #include <vector>
 
+#include "base/result.hpp"
+#include "base/time.hpp"
 #include "cluster/commands.hpp"
 #include "cluster/state.hpp"
 #include "consensus/types.hpp"
-#include "model/result.hpp"
-#include "model/time.hpp"
 
 namespace mainstay::policy {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <set>
 
-#include "model/limits.hpp"
-#include "model/mutation.hpp"
+#include "base/limits.hpp"
+#include "base/mutation.hpp"
 #include "model/weight.hpp"
 
 namespace mainstay::policy {

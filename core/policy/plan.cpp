@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/assert.hpp"
 #include "cluster/unfit_node.hpp"
-#include "model/assert.hpp"
 #include "policy/decide.hpp"
 
 namespace mainstay::policy {

@@ -5,7 +5,7 @@
 #include "cluster/apply.hpp"
 #include "cluster/unfit_node.hpp"
 #include "model/address.hpp"
-#include "model/print.hpp"
+#include "model/syntax/print.hpp"
 #include "model/timing.hpp"
 #include "policy/decide.hpp"
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "model/links_in_use.hpp"
-#include "model/print.hpp"
+#include "model/syntax/print.hpp"
 
 namespace mainstay::policy {
 

@@ -1,7 +1,7 @@
 // The only place where clocks are read.
 #pragma once
 
-#include "model/time.hpp"
+#include "base/time.hpp"
 
 namespace mainstay::runtime {
 

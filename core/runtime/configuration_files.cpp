@@ -10,9 +10,9 @@
 #include <map>
 #include <set>
 
-#include "model/check.hpp"
-#include "model/limits.hpp"
-#include "model/print.hpp"
+#include "base/limits.hpp"
+#include "model/rules/check.hpp"
+#include "model/syntax/print.hpp"
 #include "runtime/own_files.hpp"
 
 namespace mainstay::runtime {

@@ -6,12 +6,12 @@
 #include <string>
 #include <vector>
 
+#include "base/result.hpp"
 #include "model/config.hpp"
-#include "model/parse.hpp"
 #include "model/problem.hpp"
-#include "model/programs.hpp"
-#include "model/result.hpp"
-#include "model/validations.hpp"
+#include "model/rules/programs.hpp"
+#include "model/rules/validations.hpp"
+#include "model/syntax/parse.hpp"
 #include "runtime/plugin/loader.hpp"
 
 namespace mainstay::runtime {

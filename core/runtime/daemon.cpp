@@ -22,9 +22,9 @@
 #include <map>
 #include <optional>
 
+#include "base/text.hpp"
 #include "guard/reset.hpp"
-#include "model/text.hpp"
-#include "runtime/admin_server.hpp"
+#include "runtime/admin/server.hpp"
 #include "runtime/beside.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/configuration_files.hpp"
@@ -267,10 +267,9 @@ private:
         keep_files_in_force();
         reports_.repeat();
         if (looks_++ % strays_every == 0) {
-            look_for_strays();
+            look_at_addresses();
             keep_admin_socket();
             look_at_key();
-            look_for_lost_addresses();
         }
         parts_timer_.expires_after(look_every);
         parts_timer_.async_wait([this](const boost::system::error_code& error) {
@@ -310,19 +309,29 @@ private:
         return begun;
     }
 
+    // Beside the loop: the question waits for the kernel's lock of all networks, which any user can keep busy.
+    void look_at_addresses() {
+        auto here = std::make_shared<std::vector<host_address>>();
+        (void)address_reader_.run([here] { *here = host_addresses(); },
+                                  [this, here] {
+                                      look_for_strays(*here);
+                                      look_for_lost_addresses(*here);
+                                  });
+    }
+
     // A restart of the network takes addresses away. Their plugins are asked at once then, and not after 30 s.
-    void look_for_lost_addresses() {
+    void look_for_lost_addresses(const std::vector<host_address>& here) {
         std::set<std::string> running;
         for (const auto& [name, item] : node_->runners())
             if (item.phase() == node::runner_phase::running) running.insert(name);
-        for (auto& instance : lost_addresses(node_->state().config, running))
+        for (auto& instance : lost_addresses(node_->state().config, running, here))
             take_event({std::move(instance), "resource_ended", "info", {}});
     }
 
     // Twice in a row: what comes or goes with a package is nobody's mistake.
-    void look_for_strays() {
+    void look_for_strays(const std::vector<host_address>& here) {
         auto begun = packages_begun();
-        auto now = stray_parts(node_->state().config, begun);
+        auto now = stray_parts(node_->state().config, begun, here);
         auto both = now;
         std::erase_if(both, [this](const auto& item) { return !strays_.contains(item.first); });
         strays_ = std::move(now);
@@ -333,7 +342,7 @@ private:
         tell_strays({std::move(both), strays_told_.missing});
         constexpr std::uint64_t programs_every = 120;  // 1 min, and at the start
         // What is missing is looked for more often, so that its alarm goes soon after the repair.
-        bool due = std::exchange(programs_changed_, false) || looks_ % programs_every == 1;
+        bool due = std::exchange(programs_changed_, false) || looks_ % programs_every < strays_every;
         if (!due && strays_told_.missing.empty()) return;
         auto config = std::make_shared<configuration>(node_->state().config);
         auto missing = std::make_shared<std::map<std::string, std::string>>();
@@ -639,6 +648,7 @@ private:
     asio::signal_set signals_;
     bool flushing_ = false;
     beside key_reader_{loop_};
+    beside address_reader_{loop_};
     std::string key_trouble_;
     bool programs_changed_ = false;
     node::set_lease lease_;  // as the guard was told last

@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-#include "model/time.hpp"
+#include "base/time.hpp"
 #include "runtime/beside.hpp"
 #include "runtime/options.hpp"
 

@@ -6,7 +6,7 @@
 
 #include "model/address.hpp"
 #include "node/io.hpp"
-#include "node/runner.hpp"
+#include "node/packages/runner.hpp"
 
 namespace mainstay::runtime {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "model/codec.hpp"
+#include "base/codec.hpp"
 #include "runtime/processes.hpp"
 
 namespace boost::asio {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "model/time.hpp"
+#include "base/time.hpp"
 #include "secret/box.hpp"
 
 namespace mainstay::runtime {

@@ -13,7 +13,7 @@
 
 #include "model/links_in_use.hpp"
 #include "model/timing.hpp"
-#include "node/wire.hpp"
+#include "node/peers/wire.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/key_spread.hpp"
 #include "runtime/plugin/heartbeat_link.hpp"

@@ -13,8 +13,8 @@
 #include <variant>
 #include <vector>
 
+#include "base/result.hpp"
 #include "model/config.hpp"
-#include "model/result.hpp"
 #include "node/io.hpp"
 #include "runtime/key_spread.hpp"
 #include "runtime/seal.hpp"

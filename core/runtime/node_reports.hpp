@@ -5,8 +5,8 @@
 #include <map>
 #include <string>
 
-#include "model/result.hpp"
-#include "model/time.hpp"
+#include "base/result.hpp"
+#include "base/time.hpp"
 #include "node/report_message.hpp"
 #include "runtime/beside.hpp"
 #include "runtime/options.hpp"

@@ -12,8 +12,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/limits.hpp"
 #include "guard/writers.hpp"
-#include "model/limits.hpp"
 
 namespace mainstay::runtime {
 

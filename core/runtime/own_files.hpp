@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
+#include "base/result.hpp"
 #include "guard/unique_fd.hpp"
-#include "model/result.hpp"
-#include "model/written.hpp"
+#include "model/syntax/written.hpp"
 
 namespace mainstay::runtime {
 

@@ -11,7 +11,7 @@
 #include <algorithm>
 #include <array>
 
-#include "model/limits.hpp"
+#include "base/limits.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/plugin/host_client.hpp"
 
@@ -54,7 +54,9 @@ std::optional<plugin::verb> verb_of(const std::string& word) {
 // a configuration has a blank.
 std::string probe_of(const std::string& device) { return device + " probe"; }
 
-constexpr const char* apart = " apart";
+// Added to the name of a resource for the look on a node where its package does not run. It has no blank, so the
+// programs of this look join the control group of the package like those of the resource itself.
+constexpr const char* apart = ":apart";
 
 }  // namespace
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "model/programs.hpp"
+#include "model/rules/programs.hpp"
 #include "runtime/beside.hpp"
 
 namespace mainstay::runtime {

@@ -1,7 +1,7 @@
 // The daemon runs as root, and reads what comes from networks: it keeps only the rights that it uses.
 #pragma once
 
-#include "model/result.hpp"
+#include "base/result.hpp"
 
 namespace mainstay::runtime {
 

@@ -10,7 +10,7 @@
 #include <chrono>
 #include <deque>
 
-#include "node/how_it_ended.hpp"
+#include "node/packages/exit_text.hpp"
 #include "node/validation.hpp"
 #include "runtime/clock.hpp"
 

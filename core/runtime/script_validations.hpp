@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "model/validations.hpp"
+#include "model/rules/validations.hpp"
 #include "node/io.hpp"
 
 namespace boost::asio {

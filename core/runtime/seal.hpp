@@ -17,8 +17,8 @@
 #include <string_view>
 #include <vector>
 
-#include "model/codec.hpp"
-#include "model/time.hpp"
+#include "base/codec.hpp"
+#include "base/time.hpp"
 #include "secret/box.hpp"
 
 namespace mainstay::runtime {

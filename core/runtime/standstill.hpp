@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
+#include "base/time.hpp"
 #include "guard/unique_fd.hpp"
-#include "model/time.hpp"
 
 namespace mainstay::runtime {
 

@@ -11,8 +11,8 @@
 #include <cstring>
 #include <utility>
 
-#include "model/codec.hpp"
-#include "node/local_record.hpp"
+#include "base/codec.hpp"
+#include "node/packages/record.hpp"
 #include "runtime/punctual.hpp"
 #include "runtime/store_room.hpp"
 #include "runtime/store_sum.hpp"

@@ -13,8 +13,8 @@
 #include <thread>
 #include <vector>
 
+#include "base/result.hpp"
 #include "consensus/types.hpp"
-#include "model/result.hpp"
 #include "node/io.hpp"
 #include "runtime/store_mark.hpp"
 

@@ -8,7 +8,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "model/codec.hpp"
+#include "base/codec.hpp"
 
 namespace mainstay::runtime {
 

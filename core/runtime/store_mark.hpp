@@ -7,9 +7,9 @@
 #include <optional>
 #include <string>
 
+#include "base/ids.hpp"
+#include "base/result.hpp"
 #include "guard/unique_fd.hpp"
-#include "model/ids.hpp"
-#include "model/result.hpp"
 
 namespace mainstay::runtime {
 

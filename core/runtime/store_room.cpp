@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <cstring>
 
-#include "model/limits.hpp"
+#include "base/limits.hpp"
 
 namespace mainstay::runtime {
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "model/result.hpp"
+#include "base/result.hpp"
 
 namespace mainstay::runtime {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "model/mount_path.hpp"
-#include "model/programs.hpp"
+#include "model/rules/programs.hpp"
 #include "runtime/host_addresses.hpp"
 #include "runtime/program_files.hpp"
 
@@ -55,9 +55,9 @@ bool is_behind_a_link(std::filesystem::path path) {
 
 }  // namespace
 
-std::map<std::string, std::string> stray_parts(const configuration& config, const std::set<std::string>& begun) {
+std::map<std::string, std::string> stray_parts(const configuration& config, const std::set<std::string>& begun,
+                                               const std::vector<host_address>& addresses) {
     std::map<std::string, std::string> found;
-    auto addresses = host_addresses();
     auto mounted = mounted_devices();
     for (const auto& package : config.packages) {
         if (package.everywhere() || begun.contains(package.name)) continue;
@@ -75,9 +75,10 @@ std::map<std::string, std::string> stray_parts(const configuration& config, cons
     return found;
 }
 
-std::vector<std::string> lost_addresses(const configuration& config, const std::set<std::string>& running) {
+std::vector<std::string> lost_addresses(const configuration& config, const std::set<std::string>& running,
+                                        const std::vector<host_address>& addresses) {
     std::set<ip_address> here;
-    for (const auto& item : host_addresses()) here.insert(item.address);
+    for (const auto& item : addresses) here.insert(item.address);
     std::vector<std::string> lost;
     for (const auto& package : config.packages)
         for (const auto& item : package.addresses) {

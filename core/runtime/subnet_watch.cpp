@@ -21,6 +21,7 @@
 #include <optional>
 
 #include "model/address.hpp"
+#include "runtime/beside.hpp"
 
 namespace mainstay::runtime {
 
@@ -79,7 +80,7 @@ std::optional<subnet_view> look_at_subnets(const std::vector<std::string>& subne
 
 struct subnet_watch::inside {
     inside(asio::io_context& loop, changed_handler on_change, log_handler on_log)
-        : events(loop), again(loop), changed(std::move(on_change)), log(std::move(on_log)) {}
+        : events(loop), again(loop), reader(loop), changed(std::move(on_change)), log(std::move(on_log)) {}
 
     void open() {
         if (events.is_open()) return;
@@ -104,11 +105,24 @@ struct subnet_watch::inside {
         });
     }
 
+    // Beside the loop: the question waits for the kernel's lock of all networks, which any user can keep busy.
     void look() {
-        auto seen = look_at_subnets(subnets);
+        look_again = looks;
+        if (looks) return;
+        auto seen = std::make_shared<std::optional<subnet_view>>();
+        looks = reader.run([seen, wanted = subnets] { *seen = look_at_subnets(wanted); },
+                           [this, seen] {
+                               looks = false;
+                               looked(*seen);
+                               if (look_again) look();
+                           });
+        if (!looks) looked(std::nullopt);
+    }
+
+    void looked(const std::optional<subnet_view>& seen) {
         if (!seen) {
             // Not having looked is no word about them: what was told last holds.
-            log("error", std::string("the interfaces can't be read: ") + std::strerror(errno));
+            log("error", "the interfaces can't be read");
             again.expires_after(std::chrono::seconds(1));
             again.async_wait([this](boost::system::error_code failed) {
                 if (!failed) look();
@@ -122,6 +136,9 @@ struct subnet_watch::inside {
 
     asio::posix::stream_descriptor events;
     asio::steady_timer again;
+    beside reader;
+    bool looks = false;
+    bool look_again = false;  // something has changed during the look
     changed_handler changed;
     log_handler log;
     std::vector<std::string> subnets;

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "model/programs.hpp"
+#include "model/rules/programs.hpp"
 
 namespace mainstay::runtime {
 

@@ -1,1 +1,1 @@
-mainstay_library(secret box.cpp key.cpp LINK mainstay_model PkgConfig::SODIUM)
+mainstay_library(secret box.cpp key.cpp LINK mainstay_base PkgConfig::SODIUM)

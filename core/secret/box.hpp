@@ -4,7 +4,7 @@
 #include <optional>
 #include <string_view>
 
-#include "model/codec.hpp"
+#include "base/codec.hpp"
 #include "secret/key.hpp"
 
 namespace mainstay::secret {

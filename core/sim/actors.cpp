@@ -3,8 +3,8 @@
 #include <cstdlib>
 #include <sstream>
 
+#include "base/text.hpp"
 #include "cluster/staying.hpp"
-#include "model/text.hpp"
 #include "sim/machine.hpp"
 
 namespace mainstay::sim {

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "cluster/configuration.hpp"
-#include "model/check.hpp"
-#include "model/print.hpp"
+#include "model/rules/check.hpp"
+#include "model/syntax/print.hpp"
 #include "sim/configuration.hpp"
 #include "sim/faults.hpp"
 

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "model/limits.hpp"
-#include "model/text.hpp"
+#include "base/limits.hpp"
+#include "base/text.hpp"
 #include "sim/machine.hpp"
 
 namespace mainstay::sim {

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "model/time.hpp"
+#include "base/time.hpp"
 
 namespace mainstay::sim {
 

@@ -1,5 +1,5 @@
 // Only of the mutated simulator: which breakage this thread runs with.
-#include "model/mutation.hpp"
+#include "base/mutation.hpp"
 
 #ifdef MAINSTAY_MUTATED
 namespace mainstay {

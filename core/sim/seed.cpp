@@ -4,7 +4,7 @@
 #include <array>
 
 #include "cluster/configuration.hpp"
-#include "model/print.hpp"
+#include "model/syntax/print.hpp"
 #include "policy/decide.hpp"
 #include "policy/explain.hpp"
 #include "sim/certifier.hpp"

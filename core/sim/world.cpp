@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
+#include "base/mutation.hpp"
+#include "base/text.hpp"
 #include "cluster/configuration.hpp"
-#include "model/mutation.hpp"
-#include "model/text.hpp"
 #include "sim/machine.hpp"
 
 namespace mainstay::sim {

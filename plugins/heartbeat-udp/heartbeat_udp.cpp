@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdint>
+#include <future>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,7 @@ namespace kit = mainstay::kit;
 namespace udp = mainstay::heartbeat_udp;
 
 constexpr std::int64_t check_period_us = 500'000;
+constexpr std::int64_t check_in_doubt_us = 25'000;
 constexpr std::int64_t first_back_off_us = 50'000;
 constexpr std::int64_t last_back_off_us = 2'000'000;
 constexpr int queue_bytes = 1 << 20;  // beats wait here while somebody floods the link
@@ -107,13 +109,8 @@ public:
 
     std::int64_t tick(std::int64_t now) {
         if (!socket_ && now >= retry_at_) open(now);
-        // With every beat: who is silent because of this interface must not take the others for dead.
-        bool known = socket_ && udp::look_again(socket_.get(), carrier_);
-        if (now >= next_check_ || (!known && !carrier_.name.empty())) {
-            carrier_ = udp::find_interface(peers_[own_].address);
-            next_check_ = now + check_period_us;
-        }
-        return socket_ ? next_check_ : std::min(next_check_, retry_at_);
+        auto due = look_at_interface(now);
+        return socket_ ? due : std::min(due, retry_at_);
     }
 
     bool send(std::int64_t now, std::uint32_t to, sdk::send_kind /*kind*/, std::span<const std::uint8_t> data) {
@@ -170,6 +167,22 @@ private:
         int last_error = 0;         // of the newest send to it
         kit::unique_fd own_socket;  // once the common one was full
     };
+
+    // With every beat: a node that is silent because of its own interface must not take the others for dead. Returns
+    // when to come back.
+    std::int64_t look_at_interface(std::int64_t now) {
+        if (finding_.valid() && finding_.wait_for(std::chrono::seconds(0)) == std::future_status::ready)
+            carrier_ = finding_.get();
+        bool known = socket_ && udp::look_again(socket_.get(), carrier_);
+        if (!known && !carrier_.name.empty()) next_check_ = std::min(next_check_, checked_ + check_in_doubt_us);
+        if (now >= next_check_ && !finding_.valid()) {
+            finding_ = std::async(std::launch::async, udp::find_interface, peers_[own_].address);
+            checked_ = now;
+            next_check_ = now + check_period_us;
+        }
+        return finding_.valid() && !known ? now + check_in_doubt_us / 5
+                                          : std::max(next_check_, now + check_in_doubt_us);
+    }
 
     static int set(const kit::unique_fd& socket, int level, int option, int value) {
         return ::setsockopt(socket.get(), level, option, &value, sizeof value);
@@ -297,7 +310,9 @@ private:
     udp::interface_state carrier_{"?", true, true};
     std::int64_t back_off_ = first_back_off_us;
     std::int64_t retry_at_ = 0;
+    std::int64_t checked_ = 0;
     std::int64_t next_check_ = 0;
+    std::future<udp::interface_state> finding_;
     std::uint64_t sent_ = 0, received_ = 0, send_errors_ = 0, too_long_ = 0;
 };
 

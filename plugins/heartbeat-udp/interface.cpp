@@ -82,8 +82,9 @@ bool look_again(int socket, interface_state& known) {
     std::memcpy(asked.ifr_name, known.name.c_str(), known.name.size() + 1);
     if (::ioctl(socket, SIOCGIFFLAGS, &asked) != 0) return false;
     known.up = (asked.ifr_flags & IFF_UP) != 0;
-    known.carrier = has_carrier(socket, known.name, static_cast<unsigned short>(asked.ifr_flags));
-    return true;
+    bool running = (asked.ifr_flags & IFF_RUNNING) != 0;
+    known.carrier = known.carrier || running;
+    return running == known.carrier;
 }
 
 // A program for the kernel's packet filter: the source address is compared word by word with each host's.

@@ -1,4 +1,4 @@
-// Which interface carries an address, and is it fit to send. Kernel queries that never block.
+// Which interface carries an address, and is it fit to send.
 #pragma once
 
 #include <netinet/in.h>
@@ -15,8 +15,9 @@ struct interface_state {
     bool carrier = false;
 };
 
+// May wait for the kernel's lock of all networks, which any user can keep busy. Not for the heartbeat thread.
 [[nodiscard]] interface_state find_interface(const sockaddr_storage& address);
-// The cheap question, for every beat: is the interface found before still up? False when it can't be asked.
+// The cheap question, for every beat; it never waits. False if only find_interface() can tell more.
 [[nodiscard]] bool look_again(int socket, interface_state& known);
 
 // Compares family and address, not ports.

@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "model/unit_name.hpp"
+#include "base/unit_name.hpp"
 #include "unit_family.hpp"
 #include "unit_manager.hpp"
 #include "unit_watch.hpp"

@@ -6,22 +6,23 @@ import re
 
 import tree
 
-PURE = ("model", "consensus", "cluster", "policy", "node")
+PURE = ("base", "model", "consensus", "cluster", "policy", "node")
 # folder of core/ -> folders of core/ it may include, besides itself
 ALLOWED = {
     "sdk": (),
-    "model": (),
-    "consensus": ("model",),
-    "cluster": ("model", "consensus"),
-    "policy": ("model", "consensus", "cluster"),
-    "node": ("model", "consensus", "cluster", "policy"),
-    "secret": ("model",),
-    "arbitrator": ("model", "consensus", "secret"),
+    "base": (),
+    "model": ("base",),
+    "consensus": ("base",),
+    "cluster": ("base", "model", "consensus"),
+    "policy": ("base", "model", "consensus", "cluster"),
+    "node": PURE,
+    "secret": ("base",),
+    "arbitrator": ("base", "consensus", "secret"),
     "sim": PURE,
-    "guard": ("model",),
+    "guard": ("base",),
     "runtime": PURE + ("guard", "sdk", "secret"),
     "mainstayd": PURE + ("runtime", "guard", "sdk"),
-    "hactl": ("model", "runtime", "sdk", "secret", "arbitrator"),
+    "hactl": ("base", "model", "runtime", "sdk", "secret", "arbitrator"),
 }
 PURE_INCLUDE = re.compile(
     r"#\s*include\s*[<\"](boost/|thread|mutex|shared_mutex|condition_variable|future|fstream|iostream|filesystem|"
@@ -64,7 +65,7 @@ def check_plugin(name, number, line):
     # What an arbitrator may say has to be written once: its plugins do nothing but its I/O.
     also = ("arbitrator/",) if name.startswith("plugins/arbitrator-") else ()
     # So have the rules for the paths and ports that root may trust, and for the names of units.
-    also += ("guard/writers.hpp", "guard/own_path.hpp", "secret/root_port.hpp", "model/unit_name.hpp")
+    also += ("guard/writers.hpp", "guard/own_path.hpp", "secret/root_port.hpp", "base/unit_name.hpp")
     if hit and "/" in hit.group(1) and not hit.group(1).startswith(("mainstay/", "common/", *also)):
         yield f"{name}:{number}: a plugin includes the SDK, plugins/common and its own folder alone, not {hit.group(1)}"
 

@@ -30,7 +30,7 @@ def event_problems():
 
 
 def method_problems():
-    code = text_of("core/runtime/admin_methods.cpp")
+    code = text_of("core/runtime/admin/methods.cpp")
     page = text_of("docs/reference/admin-api.md")
     for method in set(re.findall(r'method == "([a-z]+\.[a-z_]+)"', code)):
         if f"`{method}`" not in page:

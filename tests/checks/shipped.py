@@ -1,4 +1,4 @@
-"""No installed binary knows the name of a deliberate breakage (core/model/mutation.hpp)."""
+"""No installed binary knows the name of a deliberate breakage (core/base/mutation.hpp)."""
 import os
 import re
 
@@ -31,7 +31,7 @@ def problems():
     names = mutation_names()
     files = list(binaries())
     if len(names) < 20:
-        yield f"core/model/mutation.hpp: only {len(names)} names read, more than 20 expected"
+        yield f"core/base/mutation.hpp: only {len(names)} names read, more than 20 expected"
     if not any(os.path.basename(path) == "mainstayd" for path in files):
         yield "build/main/bin/mainstayd is not there: build first"
     for path in files:

@@ -4,7 +4,7 @@
 
 #include "formed_node.hpp"
 #include "input.hpp"
-#include "runtime/admin_methods.hpp"
+#include "runtime/admin/methods.hpp"
 
 namespace {
 

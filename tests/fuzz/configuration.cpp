@@ -3,9 +3,9 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "model/check.hpp"
-#include "model/parse.hpp"
-#include "model/print.hpp"
+#include "model/rules/check.hpp"
+#include "model/syntax/parse.hpp"
+#include "model/syntax/print.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace mainstay;

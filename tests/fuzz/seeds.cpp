@@ -12,8 +12,8 @@
 #include "guard/protocol.hpp"
 #include "guard/record.hpp"
 #include "input.hpp"
-#include "node/fragment.hpp"
-#include "runtime/admin_parameters.hpp"
+#include "node/peers/fragment.hpp"
+#include "runtime/admin/parameters.hpp"
 #include "runtime/plugin/wire.hpp"
 
 namespace {

@@ -108,6 +108,18 @@ void interpreter::foresee(const std::vector<policy::happening>& happenings) {
             (item.interrupted ? ", interrupted" : "") + (item.after ? "" : ": " + item.reason));
 }
 
+// foreseen hactl N package move web: plans it, does it, and compares. The plan is not shown: the log says the same.
+void interpreter::foreseen(words said) {
+    said.erase(said.begin());
+    auto before = output_;
+    plan(said);
+    output_ = std::move(before);
+    said.emplace_back("planned");
+    admin(said);
+    settle();
+    compare();
+}
+
 // compare: what was decided and reported since the forecast, against it, package by package.
 void interpreter::compare() {
     auto sorted = [](const std::vector<std::string>& lines) {

@@ -6,7 +6,7 @@
 #include <sstream>
 
 #include "cluster/configuration.hpp"
-#include "model/print.hpp"
+#include "model/syntax/print.hpp"
 #include "model/value.hpp"
 #include "policy/decide.hpp"
 #include "policy/explain.hpp"
@@ -135,6 +135,8 @@ void interpreter::command(const words& said) {
     if (verb == "also" || verb == "without") return also(said, verb == "also");
     if (verb == "form") return form(name.empty() ? names_.front() : name);
     if (verb == "settle") return settle();
+    if (verb == "formed") return formed();
+    if (verb == "foreseen") return foreseen(said);
     if (verb == "run") return world().run_until(world().now() + time_of(name));
     if (verb == "power-off") return world().power_off(name);
     if (verb == "power-on") return world().power_on(name);
@@ -415,6 +417,14 @@ void interpreter::form(const std::string& on) {
     std::istringstream nodes(on);
     for (std::string each; std::getline(nodes, each, ',');)
         world().admin(each, node::form_cluster{print_configuration(*parsed)});
+}
+
+// For stories that begin after the founding. A broken invariant is shown all the same.
+void interpreter::formed() {
+    auto before = output_;
+    form(names_.front());
+    settle();
+    if (world().leader() != nullptr) output_ = std::move(before);
 }
 
 // Until nothing has been said for a while.

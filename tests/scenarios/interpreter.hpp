@@ -46,6 +46,7 @@ private:
     void also(const words& said, bool more);
     void exits(const words& said);
     void form(const std::string& on);
+    void formed();
     void settle();
     void admin(const words& said);
     [[nodiscard]] static cluster::command_body started_partly(const words& said);
@@ -56,6 +57,7 @@ private:
     void plan(const words& said);
     void foresee(const std::vector<policy::happening>& happenings);
     void compare();
+    void foreseen(words said);
     void status();
     void heard(const std::string& line);
     void say(const std::string& line);

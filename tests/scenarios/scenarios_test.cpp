@@ -1,5 +1,7 @@
 // Runs every transcript of transcripts/. MAINSTAY_REWRITE=1 writes what really happened into them:
 // commit such a change only when every changed line is understood.
+#include <fnmatch.h>
+
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <cstdlib>
@@ -21,9 +23,12 @@ std::string read(const fs::path& file) {
 }
 
 std::vector<fs::path> transcripts() {
+    const char* pattern = std::getenv("MAINSTAY_TRANSCRIPTS");
     std::vector<fs::path> files;
     for (const auto& item : fs::directory_iterator(MAINSTAY_SCENARIOS))
-        if (item.path().extension() == ".txt") files.push_back(item.path());
+        if (item.path().extension() == ".txt" &&
+            ::fnmatch(pattern != nullptr ? pattern : "*", item.path().stem().c_str(), 0) == 0)
+            files.push_back(item.path());
     std::sort(files.begin(), files.end());
     return files;
 }

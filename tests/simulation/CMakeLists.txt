@@ -3,10 +3,10 @@ target_link_libraries(mainstay-sim PRIVATE mainstay_sim Threads::Threads)
 target_compile_definitions(mainstay-sim PRIVATE
   MAINSTAY_KEPT_SEEDS="${CMAKE_CURRENT_SOURCE_DIR}/kept-seeds.txt")
 
-# The pure core once more, with its deliberate breakages (core/model/mutation.hpp): nothing of it is shipped.
+# The pure core once more, with its deliberate breakages (core/base/mutation.hpp): nothing of it is shipped.
 # EXCLUDE_FROM_ALL: only `./dev sim --mutations` and the full tests want it.
 set(mutated_sources)
-foreach(part model consensus cluster policy node sim)
+foreach(part base model consensus cluster policy node sim)
   get_target_property(sources mainstay_${part} SOURCES)
   get_target_property(folder mainstay_${part} SOURCE_DIR)
   list(TRANSFORM sources PREPEND ${folder}/)

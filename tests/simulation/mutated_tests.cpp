@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "model/mutation.hpp"
+#include "base/mutation.hpp"
 
 int main(int argc, char** argv) {
     using namespace mainstay;

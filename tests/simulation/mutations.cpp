@@ -17,7 +17,7 @@
 #include <thread>
 #include <vector>
 
-#include "model/mutation.hpp"
+#include "base/mutation.hpp"
 #include "scenarios/interpreter.hpp"
 #include "sim/seed.hpp"
 

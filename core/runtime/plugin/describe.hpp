@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "model/codec.hpp"
+#include "base/codec.hpp"
 #include "runtime/plugin/loader.hpp"
 
 namespace mainstay::plugin {

@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "model/result.hpp"
-#include "model/time.hpp"
+#include "base/result.hpp"
+#include "base/time.hpp"
 #include "runtime/plugin/instance.hpp"
 
 namespace mainstay::plugin {

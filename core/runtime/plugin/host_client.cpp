@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "model/assert.hpp"
+#include "base/assert.hpp"
 
 namespace mainstay::plugin {
 

@@ -15,7 +15,7 @@
 #include <string>
 #include <string_view>
 
-#include "model/time.hpp"
+#include "base/time.hpp"
 #include "runtime/plugin/wire.hpp"
 
 namespace mainstay::plugin {

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "model/result.hpp"
+#include "base/result.hpp"
 #include "runtime/plugin/loader.hpp"
 #include "runtime/plugin/wire.hpp"
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "base/result.hpp"
 #include "mainstay/plugin.h"
-#include "model/result.hpp"
 #include "runtime/plugin/schema.hpp"
 
 namespace mainstay::plugin {

@@ -7,8 +7,9 @@
 #include <string_view>
 #include <vector>
 
+#include "base/fields.hpp"
+#include "base/result.hpp"
 #include "mainstay/plugin.h"
-#include "model/result.hpp"
 #include "model/schema.hpp"
 
 namespace mainstay::plugin {

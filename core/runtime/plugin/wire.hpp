@@ -1,5 +1,5 @@
 // The protocol between daemon and mainstay-plugin-host over one stream socket: a 4-byte little
-// endian length, then the byte form (model/codec.hpp) of to_host or from_host. Both ends come from
+// endian length, then the byte form (base/codec.hpp) of to_host or from_host. Both ends come from
 // the same build. The daemon still treats what a host sends as hostile: a plugin may have
 // scribbled over the host's memory.
 #pragma once
@@ -12,8 +12,8 @@
 #include <variant>
 #include <vector>
 
-#include "model/codec.hpp"
-#include "model/result.hpp"
+#include "base/codec.hpp"
+#include "base/result.hpp"
 #include "runtime/plugin/schema.hpp"
 
 namespace mainstay::plugin {

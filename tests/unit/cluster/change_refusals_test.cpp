@@ -5,7 +5,7 @@
 #include <catch2/catch.hpp>
 
 #include "cluster/commands.hpp"
-#include "model/parse.hpp"
+#include "model/syntax/parse.hpp"
 #include "support/small_cluster.hpp"
 
 using namespace mainstay;

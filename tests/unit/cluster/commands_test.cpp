@@ -55,7 +55,8 @@ std::vector<row> rows() {
         {"configure the same", nothing, new_text(text), nullptr},
         {"configure nonsense", nothing, new_text("no such keyword"), "unknown keyword"},
         {"configure without a cluster", nothing, new_text("package_name x\n"), ""},
-        {"configure other nodes", nothing, new_text(without(text, "node_name n3\n", "stonith_name")), nullptr},
+        {"configure other nodes", [](cluster_lab& lab) { lab.lose(n3); },
+         new_text(without(text, "node_name n3\n", "stonith_name")), nullptr},
         {"remove a node with a package", [](cluster_lab& lab) { lab.run("web", n1); }, new_text(without_n1(text)),
          "hactl node halt n1"},
         {"remove a running package", web_on_n1, new_text(without(text, "package_name web", "package_name db")),
@@ -182,8 +183,8 @@ std::vector<row> rows() {
          "no package mail"},
         {"maintenance off without maintenance", nothing, cluster::package_maintenance{"web", "", false, "", {}},
          "not in maintenance"},
-        {"a pin below its level", nothing, cluster::package_pin{"web", "n1", "", {}}, "upgrade it first"},
-        {"a detach below its level", nothing, cluster::node_detach{"n1", ""}, "upgrade it first"},
+        {"a pin", nothing, cluster::package_pin{"web", "n1", "", {}}, nullptr},
+        {"a detach", nothing, cluster::node_detach{"n1", ""}, nullptr},
         {"an attach of what is attached", nothing, cluster::node_attach{"n1"}, "not detached"},
         {"a report of no detachment", nothing, cluster::detachment_report{n1, {1, 1}, {1}, true}, "over already"},
         {"a certificate for who is there", nothing, cluster::certify_detached{"n1"}, "is heard"},
@@ -249,6 +250,7 @@ TEST_CASE("a move to a node that is taken out is off") {
                 "package_name db\n  run_script /bin/true\n  halt_script /bin/true\n";
     std::string second = "node_name n2\n  network_interface eth0\n    heartbeat_ip 10.77.0.2/24\n";
     text.erase(text.find(second), second.size());
+    lab.lose(n2);
     auto outcome = lab.say(new_text(text));
     INFO(outcome.refusal);
     REQUIRE(outcome.accepted);
@@ -268,8 +270,6 @@ TEST_CASE("the longest lease ever committed is remembered") {
 
 TEST_CASE("so is what else a node out of reach may go by: T and lease_halt_timeout") {
     cluster_lab lab;
-    REQUIRE(lab.say(new_text(configuration_text("member_timeout 9s"))).accepted);
-    // Older versions did not keep it: it begins with what holds when all of them read it.
     REQUIRE(lab.say(new_text(configuration_text("on_quorum_loss halt\n  lease_halt_timeout 60s"))).accepted);
     auto now = timings_of(lab.state.config.cluster);
     CHECK(lab.state.longest(now).member_timeout == now.member_timeout);

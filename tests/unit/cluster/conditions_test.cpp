@@ -1,5 +1,5 @@
 // Generic resources and monitored subnets: what is known of them, and what a package lacks (SG 3.5, 3.7).
-#include "model/parse.hpp"
+#include "model/syntax/parse.hpp"
 #include "support/small_cluster.hpp"
 
 using namespace mainstay;

@@ -184,12 +184,3 @@ TEST_CASE("detached nodes survive the byte form, and only of nodes that there ar
     lab.state.detached[node_id{9}] = {};
     CHECK_FALSE(cluster::decode_state(encode(lab.state)));
 }
-
-TEST_CASE("an older node does not know what it would be asked") {
-    cluster_lab lab;
-    auto asked = cluster::command_body{cluster::node_detach{"n1", ""}};
-    CHECK(has(cluster::against_newer_command(lab.state, asked), "n1 runs a version that does not know this"));
-    CHECK(has(cluster::against_newer_command(lab.state, cluster::planned{"1-2-3", encode(asked)}), "upgrade it first"));
-    CHECK(cluster::against_newer_command(lab.state, cluster::package_stop{"web"}).empty());
-    CHECK(cluster::against_newer_command(detach_lab().state, asked).empty());
-}

@@ -238,6 +238,7 @@ TEST_CASE("an alarm goes with what it is about") {
     }
     SECTION("a node that is taken out") {
         REQUIRE(stays_dark(n1, "n3"));
+        lab.lose(n3);
         drop("node_name n3\n", "stonith_name");
         REQUIRE(lab.say(cluster::configure{text, {}}).accepted);
         CHECK(lab.state.alarms.empty());

@@ -189,18 +189,6 @@ TEST_CASE("pins survive a crash of their node, a halt of the cluster and a new s
     CHECK(lab.pinned("web"));
 }
 
-TEST_CASE("older versions can't read a pin: it is not written down, and not folded, below its level") {
-    cluster_lab lab;
-    cluster::command_body asked = cluster::package_pin{"web", "n2", "", {}};
-    CHECK_FALSE(against_newer_command(lab.state, asked).empty());
-    CHECK(has(refusal(lab.say(asked)), "upgrade it first"));
-    CHECK(against_newer_command(lab.state, cluster::package_stop{"web"}).empty());
-    auto below = encode(lab.state);
-    lab.state.pins["web"] = {};
-    CHECK(encode(lab.state) == below);  // not in the bytes of a lower level
-    CHECK(against_newer_command(pin_lab().state, asked).empty());
-}
-
 TEST_CASE("a plan rests on pins, and one of a pin does not on the moment of its end") {
     pin_lab lab;
     cluster::command_body move = cluster::package_pin{"db", "n2", "x", wall_time{5}};

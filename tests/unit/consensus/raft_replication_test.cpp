@@ -1,7 +1,7 @@
 // The log itself: matching, truncation of what was not committed, and never of what was.
 #include <catch2/catch.hpp>
 
-#include "model/limits.hpp"
+#include "base/limits.hpp"
 #include "network.hpp"
 
 using namespace mainstay;

@@ -1,7 +1,7 @@
 // Snapshots, learners (R7, R8), leadership transfer.
 #include <catch2/catch.hpp>
 
-#include "model/limits.hpp"
+#include "base/limits.hpp"
 #include "network.hpp"
 
 using namespace mainstay;

@@ -14,12 +14,12 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/text.hpp"
 #include "guard/keeper.hpp"
 #include "guard/launch.hpp"
 #include "guard/package_groups.hpp"
 #include "guard/process_table.hpp"
 #include "guard/record.hpp"
-#include "model/text.hpp"
 
 namespace mainstay::guard::testing {
 

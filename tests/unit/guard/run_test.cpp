@@ -308,3 +308,18 @@ TEST_CASE("a service ends although a debugger keeps its dead threads") {
     CHECK(g.expect<exited>().tail == "nobody saw how it ended: a debugger keeps its exit code\n");
     ::waitpid(traced, nullptr, __WALL);
 }
+
+TEST_CASE("a call can't have the server of another plugin host killed by claiming its number") {
+    real_guard g;
+    g.connect();
+    line_pipe told(g.path("told"));
+    g.run("MAINSTAY_CALL=2 setsid sleep 1000 & echo $! > " + told.path(), {.package = "db"});
+    auto victim = static_cast<pid_t>(std::stol(told.read_line()));
+    (void)g.expect<exited>();
+    busy_host host(g, request_id{50});
+    g.send(kill_process{request_id{50}, duration{0}, false});
+    CHECK(g.expect<exited>().request == request_id{50});
+    CHECK(is_alive(victim));
+    ::kill(victim, SIGKILL);
+    ::kill(host.server, SIGKILL);
+}

@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "../runtime/temp_dir.hpp"
-#include "model/parse.hpp"
+#include "model/syntax/parse.hpp"
 
 using namespace mainstay::hactl;
 

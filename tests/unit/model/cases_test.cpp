@@ -8,9 +8,9 @@
 #include <fstream>
 #include <sstream>
 
-#include "model/check.hpp"
-#include "model/parse.hpp"
-#include "model/print.hpp"
+#include "model/rules/check.hpp"
+#include "model/syntax/parse.hpp"
+#include "model/syntax/print.hpp"
 
 using namespace mainstay;
 

@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 
-#include "model/check.hpp"
-#include "model/parse.hpp"
+#include "model/rules/check.hpp"
+#include "model/syntax/parse.hpp"
 
 using namespace mainstay;
 

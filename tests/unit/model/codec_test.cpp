@@ -1,10 +1,10 @@
 // The byte form of plain values: exact both ways, and nothing but exact bytes is read.
-#include "model/codec.hpp"
+#include "base/codec.hpp"
 
 #include <catch2/catch.hpp>
 #include <random>
 
-#include "model/text.hpp"
+#include "base/text.hpp"
 
 using namespace mainstay;
 

@@ -1,5 +1,5 @@
 // Which files a command line runs as root.
-#include "model/command_line.hpp"
+#include "base/command_line.hpp"
 
 #include <algorithm>
 #include <catch2/catch.hpp>

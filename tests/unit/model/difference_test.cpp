@@ -1,9 +1,9 @@
 // What `hactl cluster apply --plan` shows of a configuration that changes.
-#include "model/difference.hpp"
+#include "model/syntax/difference.hpp"
 
 #include <catch2/catch.hpp>
 
-#include "model/parse.hpp"
+#include "model/syntax/parse.hpp"
 
 using namespace mainstay;
 

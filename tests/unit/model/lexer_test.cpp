@@ -1,8 +1,8 @@
 #include <catch2/catch.hpp>
 
-#include "model/lexer.hpp"
-#include "model/limits.hpp"
-#include "model/parse.hpp"
+#include "base/limits.hpp"
+#include "model/syntax/lexer.hpp"
+#include "model/syntax/parse.hpp"
 
 using namespace mainstay;
 

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "model/parse.hpp"
+#include "model/syntax/parse.hpp"
 
 using namespace mainstay;
 

@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 #include <functional>
 
-#include "model/online_change.hpp"
+#include "model/syntax/changes.hpp"
 
 using namespace mainstay;
 

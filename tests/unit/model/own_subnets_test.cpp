@@ -3,9 +3,9 @@
 #include <catch2/catch.hpp>
 #include <string>
 
-#include "model/check.hpp"
-#include "model/parse.hpp"
-#include "model/print.hpp"
+#include "model/rules/check.hpp"
+#include "model/syntax/parse.hpp"
+#include "model/syntax/print.hpp"
 
 using namespace mainstay;
 

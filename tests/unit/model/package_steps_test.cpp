@@ -1,5 +1,5 @@
 // Which steps of a package are taken when some are asked for (SG 7.2).
-#include "model/package_steps.hpp"
+#include "model/parts.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -2,9 +2,9 @@
 #include <catch2/catch.hpp>
 #include <set>
 
-#include "model/builder.hpp"
-#include "model/parse.hpp"
-#include "model/print.hpp"
+#include "model/syntax/builder.hpp"
+#include "model/syntax/parse.hpp"
+#include "model/syntax/print.hpp"
 
 using namespace mainstay;
 

@@ -1,11 +1,11 @@
 // The files that packages run: which are looked at where, and what is said of what was seen.
-#include "model/programs.hpp"
+#include "model/rules/programs.hpp"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
 
-#include "model/check.hpp"
-#include "model/parse.hpp"
+#include "model/rules/check.hpp"
+#include "model/syntax/parse.hpp"
 
 using namespace mainstay;
 

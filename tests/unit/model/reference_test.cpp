@@ -4,8 +4,8 @@
 #include <fstream>
 #include <sstream>
 
-#include "model/builder.hpp"
-#include "model/check.hpp"
+#include "model/rules/check.hpp"
+#include "model/syntax/builder.hpp"
 
 using namespace mainstay;
 

@@ -1,5 +1,5 @@
 // Which external scripts are asked to validate, and what comes of their answers (SG 3.10).
-#include "model/validations.hpp"
+#include "model/rules/validations.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,10 +1,10 @@
 // Files follow the configuration in force, and keep what people wrote in them.
-#include "model/written.hpp"
+#include "model/syntax/written.hpp"
 
 #include <catch2/catch.hpp>
 
 #include "model/node_changes.hpp"
-#include "model/print.hpp"
+#include "model/syntax/print.hpp"
 
 using namespace mainstay;
 using Catch::Matchers::Contains;

@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "model/limits.hpp"
+#include "base/limits.hpp"
 #include "node/submissions.hpp"
 
 using namespace mainstay;

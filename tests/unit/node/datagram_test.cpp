@@ -3,7 +3,7 @@
 #include <random>
 
 #include "node/node.hpp"
-#include "node/wire.hpp"
+#include "node/peers/wire.hpp"
 #include "support/small_cluster.hpp"
 
 using namespace mainstay;

@@ -1,5 +1,5 @@
 // What the answers of fencing devices are good for besides a status.
-#include "node/device_probes.hpp"
+#include "node/fencing/device_probes.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // Fence requests carried out: devices in order, tries, and that unknown is never off.
-#include "node/fencer.hpp"
+#include "node/fencing/fencer.hpp"
 #include "support/small_cluster.hpp"
 
 using namespace mainstay;

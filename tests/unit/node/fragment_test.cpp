@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 
-#include "model/limits.hpp"
-#include "node/fragment.hpp"
+#include "base/limits.hpp"
+#include "node/peers/fragment.hpp"
 
 using namespace mainstay;
 using namespace mainstay::node;

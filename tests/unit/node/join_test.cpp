@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "lone_node.hpp"
-#include "node/wire.hpp"
+#include "node/peers/wire.hpp"
 
 using namespace mainstay;
 using namespace mainstay::node;

@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "moments.hpp"
-#include "node/lease.hpp"
+#include "node/packages/lease.hpp"
 
 using namespace mainstay;
 using namespace mainstay::node;

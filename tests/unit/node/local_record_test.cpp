@@ -1,5 +1,5 @@
 // The form of the local record on disk, as this version and feature level 1 write it.
-#include "node/local_record.hpp"
+#include "node/packages/record.hpp"
 
 #include <catch2/catch.hpp>
 

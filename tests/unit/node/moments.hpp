@@ -1,7 +1,7 @@
 // Points in time as the tests of this folder write them.
 #pragma once
 
-#include "model/time.hpp"
+#include "base/time.hpp"
 
 namespace mainstay::node {
 

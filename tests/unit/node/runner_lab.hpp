@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "moments.hpp"
-#include "node/runner.hpp"
+#include "node/packages/runner.hpp"
 
 namespace mainstay::node {
 

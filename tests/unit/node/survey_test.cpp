@@ -5,7 +5,7 @@
 #include <catch2/catch.hpp>
 
 #include "node/node.hpp"
-#include "node/wire.hpp"
+#include "node/peers/wire.hpp"
 
 using namespace mainstay;
 namespace nodes = mainstay::node;

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "base/time.hpp"
 #include "common/unique_fd.hpp"
-#include "model/time.hpp"
 
 namespace mainstay::test {
 

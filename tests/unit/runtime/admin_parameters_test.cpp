@@ -1,5 +1,5 @@
 // What counts as not given would make a command do more than was asked.
-#include "runtime/admin_parameters.hpp"
+#include "runtime/admin/parameters.hpp"
 
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>

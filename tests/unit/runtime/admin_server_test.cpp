@@ -2,7 +2,7 @@
 // a small formed node behind it.
 #include <utility>
 
-#include "runtime/admin_server.hpp"
+#include "runtime/admin/server.hpp"
 
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -15,8 +15,8 @@
 #include <chrono>
 #include <nlohmann/json.hpp>
 
-#include "model/limits.hpp"
-#include "runtime/admin_methods.hpp"
+#include "base/limits.hpp"
+#include "runtime/admin/methods.hpp"
 #include "support/small_cluster.hpp"
 #include "temp_dir.hpp"
 
@@ -283,8 +283,8 @@ TEST_CASE("programs that a node lacks are found together with everything else, a
     lab.backend.looks["n1"].seen = {{"/s/run", good}, {"/s/halt", good}};
     lab.backend.looks["n2"].seen = {{"/s/run", {}}, {"/s/halt", good}};
     auto checked = item.call("cluster.check", {{"files", files}, {"remove", {"db"}}})["result"];
-    CHECK(lab.backend.looked_at.size() == 2);
-    CHECK(lab.backend.looked_at["n2"] == std::vector<std::string>{"/s/halt", "/s/run"});
+    CHECK(lab.backend.looked_at.size() == 3);
+    CHECK(lab.backend.looked_at["n2"] == std::vector<std::string>{"/s/halt", "/s/run", "10.77.0.2"});
     CHECK(checked["ok"] == false);
     auto missing = checked["problems"].back();
     CHECK(missing["severity"] == "error");

@@ -1,5 +1,5 @@
 // The happenings of a request, and a forecast as JSON.
-#include "runtime/forecast_json.hpp"
+#include "runtime/admin/forecast.hpp"
 
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>

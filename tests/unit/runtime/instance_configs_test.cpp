@@ -4,7 +4,7 @@
 #include <array>
 #include <catch2/catch.hpp>
 
-#include "model/parse.hpp"
+#include "model/syntax/parse.hpp"
 #include "runtime/plugin_catalog.hpp"
 
 using namespace mainstay;

@@ -6,7 +6,7 @@
 #include <catch2/catch.hpp>
 #include <fstream>
 
-#include "model/parse.hpp"
+#include "model/syntax/parse.hpp"
 #include "runtime/program_files.hpp"
 #include "secret/key.hpp"
 #include "temp_dir.hpp"

@@ -1,5 +1,5 @@
 // Who asks, and for what: the requests of cmrunserv and its like.
-#include "runtime/script_calls.hpp"
+#include "runtime/admin/script_calls.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 
 #include "model/timing.hpp"
-#include "node/wire.hpp"
+#include "node/peers/wire.hpp"
 #include "runtime/key_spread.hpp"
 #include "runtime/seal.hpp"
 

@@ -8,8 +8,8 @@
 #include <fstream>
 #include <mutex>
 
-#include "model/limits.hpp"
-#include "node/local_record.hpp"
+#include "base/limits.hpp"
+#include "node/packages/record.hpp"
 #include "runtime/store.hpp"
 #include "temp_dir.hpp"
 

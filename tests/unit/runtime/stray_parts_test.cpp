@@ -12,11 +12,11 @@ TEST_CASE("an address that the machine has is no package's, unless it is at work
     web.name = "web";
     web.addresses.push_back({"127.0.0.1", "127.0.0.0/8", {}});
     config.packages.push_back(web);
-    CHECK(stray_parts(config, {}) == std::map<std::string, std::string>{{"web", "127.0.0.1, on lo"}});
-    CHECK(stray_parts(config, {"web"}).empty());
+    CHECK(stray_parts(config, {}, host_addresses()) == std::map<std::string, std::string>{{"web", "127.0.0.1, on lo"}});
+    CHECK(stray_parts(config, {"web"}, host_addresses()).empty());
     config.packages.front().type = package_config::kind::multi_node;
-    CHECK(stray_parts(config, {}).empty());
+    CHECK(stray_parts(config, {}, host_addresses()).empty());
     config.packages.front() = {};
     config.packages.front().addresses.push_back({"192.0.2.77", "192.0.2.0/24", {}});
-    CHECK(stray_parts(config, {}).empty());
+    CHECK(stray_parts(config, {}, host_addresses()).empty());
 }

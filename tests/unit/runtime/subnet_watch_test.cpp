@@ -19,21 +19,24 @@ TEST_CASE("a subnet is up when a working interface has an address in it") {
     CHECK(look_at_subnets({})->empty());
 }
 
-TEST_CASE("what is watched is told at once, and again only when it is news") {
+TEST_CASE("what is watched is told, and again only when it is news") {
     boost::asio::io_context loop;
     std::vector<subnet_view> told;
     subnet_watch watch(
         loop, [&](const subnet_view& seen) { told.push_back(seen); }, [](const std::string&, const std::string&) {});
+    auto until_told = [&](std::size_t times) {
+        while (told.size() < times && loop.run_one_for(std::chrono::seconds(30)) > 0) loop.restart();
+        REQUIRE(told.size() == times);
+    };
     watch.watch({});
-    CHECK(told.empty());
     watch.watch({"127.0.0.0/8"});
-    REQUIRE(told.size() == 1);
+    until_told(1);
     CHECK(told.back().front().second);
     watch.watch({"127.0.0.0/8"});
-    CHECK(told.size() == 1);
     watch.watch({"203.0.113.0/24"});
-    REQUIRE(told.size() == 2);
+    until_told(2);
     CHECK_FALSE(told.back().front().second);
     watch.watch({});
-    CHECK(told.size() == 3);
+    until_told(3);
+    CHECK(told.back().empty());
 }

@@ -10,7 +10,7 @@
 #include <cstdlib>
 
 #include "guard/unique_fd.hpp"
-#include "model/parse.hpp"
+#include "model/syntax/parse.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/links.hpp"
 

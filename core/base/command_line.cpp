@@ -1,0 +1,251 @@
+#include "base/command_line.hpp"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <string_view>
+#include <utility>
+
+namespace mainstay {
+
+namespace {
+
+using shell_words = std::vector<std::string>;
+using rest_of_command = std::span<const std::string>;
+constexpr auto nowhere = std::string::npos;
+
+// `list` begins and ends with a blank.
+bool is_among(std::string_view list, const std::string& word) { return list.find(' ' + word + ' ') != nowhere; }
+
+// Also as --name=VALUE, or -xVALUE.
+bool has_option(std::string_view list, const std::string& word) {
+    return is_among(list, word.substr(0, word.find('='))) || is_among(list, word.substr(0, 2));
+}
+
+// Cuts a line into its simple commands, and those into words without quotes.
+class line_cutter {
+public:
+    std::vector<shell_words> cut(std::string_view line) && {
+        for (std::size_t at = 0; at < line.size(); ++at) {
+            char here = line[at];
+            char next = at + 1 < line.size() ? line[at + 1] : ' ';
+            if (quote_ != '\'' && here == '\\') {
+                word_ += next;
+                ++at;
+            } else if (quote_ != '\'' && (here == '`' || (here == '$' && next == '('))) {
+                // A command inside of a word counts as one of its own, and the word is not known.
+                auto begin = at + (here == '`' ? 1 : 2);
+                at = std::min(line.find(here == '`' ? '`' : ')', begin), line.size());
+                commands_.push_back({"eval", std::string(line.substr(begin, at - begin))});
+                word_ += '$';
+            } else if (quote_ == 0 ? here == '"' || here == '\'' : here == quote_) {
+                quote_ = quote_ == 0 ? here : '\0';
+            } else if (quote_ != 0) {
+                word_ += here;
+            } else {
+                take_unquoted(here);
+            }
+        }
+        take_unquoted(';');
+        return std::move(commands_);
+    }
+
+private:
+    void take_unquoted(char here) {
+        if (std::string_view(" \t<>;&|()\n").find(here) == nowhere) return void(word_ += here);
+        bool redirects = here == '<' || here == '>';
+        if (redirects && word_.find_first_not_of("0123456789") == nowhere) word_.clear();
+        // What a command reads stays as an argument, because a shell would run it.
+        if (!word_.empty() && !std::exchange(is_output_, false)) words_.push_back(word_);
+        word_.clear();
+        is_output_ = is_output_ || here == '>';
+        if (redirects || here == ' ' || here == '\t' || is_output_ || words_.empty()) return;
+        commands_.push_back(std::exchange(words_, {}));
+    }
+
+    std::vector<shell_words> commands_;
+    shell_words words_;
+    std::string word_;
+    char quote_ = 0;
+    bool is_output_ = false;  // the next word stands behind >
+};
+
+// A program that runs the rest of its arguments as a command, with the same rights.
+struct wrapper {
+    std::string_view names;
+    std::string_view options_with_value;
+    std::size_t operands = 0;         // between the options and the command
+    std::string_view changes_user{};  // options
+};
+constexpr std::array wrappers{
+    wrapper{" ! { if then elif else while until do command nohup setsid busybox prlimit unshare nsenter ", ""},
+    wrapper{" exec ", " -a "},
+    wrapper{" env ", " -u --unset -C --chdir "},
+    wrapper{" nice ionice ", " -n -c --adjustment --class --classdata "},
+    wrapper{" stdbuf time ", " -i -o -e -f "},
+    wrapper{" numactl ", " -N -C -m -i -p "},
+    wrapper{" systemd-cat ", " -t -p "},
+    wrapper{" setpriv ", " --regid --groups --inh-caps --ambient-caps --bounding-set --pdeathsig ", 0, " --reuid "},
+    wrapper{" sudo ", " -g ", 0, " -u -iu -Eu -Hu -nu --user "},
+    wrapper{" chrt taskset ", "", 1},
+    wrapper{" chroot ", "", 1, " --userspec "},
+    wrapper{" systemd-run ", " -u -E --unit -p --property ", 0, " --uid "},
+    wrapper{" timeout ", " -s -k --signal --kill-after ", 1},
+    wrapper{" flock ", " -w -E --timeout --wait ", 1},
+};
+constexpr std::string_view shells = " sh bash dash ash ksh zsh csh tcsh source ";
+constexpr std::string_view interpreters = " python perl ruby node nodejs php java tclsh lua expect ";
+
+// "/usr/bin/python3.11" is "python".
+std::string plain_name(const std::string& word) {
+    auto name = word == "." ? "source" : word.substr(word.rfind('/') + 1);
+    return name.erase(name.find_last_not_of("0123456789.") + 1);
+}
+
+class file_finder {
+public:
+    void line(const std::string& text) {
+        if (++depth_ <= depth_max)
+            for (const auto& words : line_cutter().cut(text)) command(words);
+        --depth_;
+    }
+    files_run found;
+
+private:
+    void command(rest_of_command words) {
+        bool first = !std::exchange(begun_, true);
+        words = unwrapped(words);
+        if (words.empty()) return;
+        auto name = plain_name(words.front());
+        auto arguments = words.subspan(1);
+        add_program(words.front(), first ? &found.program : nullptr);
+        if (name == "start-stop-daemon") started_daemon(arguments);
+        if (name == "su" || name == "runuser") switched_to_root(arguments);
+        if (name == "cd" && !arguments.empty()) directory_ = absolute(arguments.back()) + '/';
+        if (name == "eval" && !arguments.empty()) line(arguments.front());
+        if (is_among(shells, name) || is_among(interpreters, name))
+            interpreted(arguments, is_among(shells, name), first ? &found.script : nullptr);
+    }
+
+    rest_of_command unwrapped(rest_of_command words) {
+        wrapper open;
+        for (; !words.empty(); words = words.subspan(1)) {
+            const auto& word = words.front();
+            auto known = std::find_if(wrappers.begin(), wrappers.end(),
+                                      [&word](const auto& item) { return is_among(item.names, plain_name(word)); });
+            if (word.starts_with('-') && words.size() > 1) {
+                if (has_option(open.changes_user, word)) {
+                    bool joined = word.find('=') != nowhere;
+                    if (!is_among(" root 0 ", joined ? word.substr(word.find('=') + 1) : words[1])) return {};
+                    if (!joined) words = words.subspan(1);
+                    continue;
+                }
+                if (open.names == " systemd-run " && (word + words[1]).find("User=") != nowhere) return {};
+                if (word == "-S" || (word == "-c" && open.names == " flock ")) return line(words[1]), rest_of_command();
+                if (word.starts_with("--chdir=")) directory_ = absolute(word.substr(word.find('=') + 1)) + '/';
+                if (word == "-C" && open.names == " env ") directory_ = absolute(words[1]) + '/';
+                if (is_among(open.options_with_value, word)) words = words.subspan(1);
+            } else if (open.operands > 0) {
+                --open.operands;
+            } else if (word.find('=') < word.find('/')) {
+                assignment(word);
+            } else if (known != wrappers.end()) {
+                open = *known;
+                add_program(word);
+            } else if (word != "export") {
+                break;
+            }
+        }
+        return words;
+    }
+
+    void started_daemon(rest_of_command words) {
+        for (const auto& word : words)
+            if (has_option(" -c --chuid -K --stop -T --status ", word)) return;
+        for (std::size_t i = 0; i < words.size(); ++i) {
+            if (!has_option(" -x --exec -a --startas ", words[i])) continue;
+            auto slash = words[i].find('/');
+            if (slash != nowhere || i + 1 < words.size()) add(slash != nowhere ? words[i].substr(slash) : words[i + 1]);
+        }
+    }
+
+    // su and runuser, when they name root or nobody at all.
+    void switched_to_root(rest_of_command words) {
+        std::string text;
+        for (; !words.empty() && words.front() != "--" && !words.front().starts_with('/'); words = words.subspan(1)) {
+            const auto& word = words.front();
+            if (is_among(" -c -lc --command -s -g -G ", word) && words.size() > 1) {
+                if (word.find('c') != nowhere) text = words[1];
+                words = words.subspan(1);
+            } else if (!is_among(" root - -l -m -p -u --login --user ", word)) {
+                return;
+            }
+        }
+        if (!text.empty()) return words.empty() ? line(text) : void();
+        if (++depth_ <= depth_max) command(words);
+        --depth_;
+    }
+
+    void assignment(const std::string& word) {
+        constexpr std::string_view load_code =
+            " PATH LD_PRELOAD LD_LIBRARY_PATH BASH_ENV PYTHONPATH PERL5LIB RUBYLIB NODE_PATH CLASSPATH ";
+        if (is_among(load_code, word.substr(0, word.find('=')))) add_list(word.substr(word.find('=') + 1));
+    }
+
+    void interpreted(rest_of_command words, bool by_shell, std::string* script) {
+        for (; !words.empty(); words = words.subspan(1)) {
+            const auto& word = words.front();
+            if (!word.starts_with('-') && !word.starts_with('+')) {
+                // Without a slash or a dot it may be the value of an option.
+                if (word.find_first_of("/.") == nowhere && words.size() > 1) continue;
+                return word.find('/') != nowhere || directory_ != "/" ? add(word, script) : void();
+            }
+            if (words.size() == 1) return;
+            if (by_shell && !word.starts_with("--") && word.find('c') != nowhere)
+                return line(words[words[1] == "--" && words.size() > 2 ? 2 : 1]);
+            if (word.starts_with("-I/")) add_list(word.substr(2));
+            if (!by_shell && (is_among(" -c -e -m ", word) || (word == "-E" && !words[1].starts_with('/')))) return;
+            if (!is_among(" -I -cp -classpath --rcfile ", word) || !words[1].starts_with('/')) continue;
+            add_list(words[1]);
+            words = words.subspan(1);
+        }
+    }
+
+    [[nodiscard]] std::string absolute(const std::string& word) const {
+        return word.find_first_of("/$~") == 0 ? word : directory_ + word.substr(word.starts_with("./") ? 2 : 0);
+    }
+
+    void add_program(const std::string& word, std::string* own_place = nullptr) {
+        word.find('/') == nowhere ? found.names.push_back(word) : add(word, own_place);
+    }
+
+    void add_list(const std::string& paths) {
+        for (std::size_t at = 0; at < paths.size(); at = std::min(paths.find(':', at), paths.size()) + 1)
+            add(paths.substr(at, paths.find(':', at) - at));
+    }
+
+    // Of a path with a variable or a pattern only the directory before that is known.
+    void add(const std::string& word, std::string* own_place = nullptr) {
+        auto path = absolute(word);
+        if (!path.starts_with('/') || (path.starts_with("/dev/") && !path.starts_with("/dev/shm/"))) return;
+        auto unknown = path.find_first_of("$*?[%");
+        if (unknown == nowhere && own_place != nullptr) return void(*own_place = path);
+        if (unknown != nowhere) path.erase(path.rfind('/', unknown));
+        if (!path.empty()) found.more.push_back(std::move(path));
+    }
+
+    static constexpr int depth_max = 8;
+    std::string directory_ = "/";
+    bool begun_ = false;
+    int depth_ = 0;
+};
+
+}  // namespace
+
+files_run files_run_by(const std::string& command) {
+    file_finder finder;
+    finder.line(command);
+    return std::move(finder.found);
+}
+
+}  // namespace mainstay

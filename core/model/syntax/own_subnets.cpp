@@ -1,0 +1,32 @@
+// A package that clients reach by an address has to leave a node that they can't reach: the subnets of its addresses
+// are monitored, unless its file says `monitored_subnet none`. Only in what people write: the cluster's own text says
+// which.
+#include <algorithm>
+
+#include "model/syntax/parse.hpp"
+
+namespace mainstay {
+
+namespace {
+
+void watch(package_config& package, const std::vector<std::string>& known) {
+    auto& list = package.monitored_subnets;
+    for (const auto& address : package.addresses) {
+        bool listed = std::any_of(list.begin(), list.end(),
+                                  [&address](const auto& item) { return item.subnet == address.subnet; });
+        // Of one that no node has an address on nobody could say whether it is up.
+        bool can = std::find(known.begin(), known.end(), address.subnet) != known.end();
+        if (!listed && can) list.push_back({address.subnet, false, true});
+    }
+}
+
+}  // namespace
+
+parse_outcome parse_files(std::span<const named_text> files) {
+    auto parsed = parse_configuration(files);
+    for (auto& package : parsed.config.packages)
+        if (!package.addresses_unwatched) watch(package, parsed.config.cluster.subnets);
+    return parsed;
+}
+
+}  // namespace mainstay

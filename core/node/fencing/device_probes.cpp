@@ -1,0 +1,179 @@
+#include "node/fencing/device_probes.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace mainstay::node {
+
+namespace {
+
+// One that fails is looked at more often, so that its repair is seen soon.
+constexpr duration again_after_failure{30'000'000};
+// Switching off takes a device longer than telling a status: it logs in, switches and looks. And what is beside that.
+constexpr int calls_per_fence = 3;
+constexpr duration fence_reserve{2'000'000};
+// A device may answer a status at once and still need seconds to switch a node off: some hold the power button down.
+// Until a fence of a running machine has shown how long that takes, this time is allowed for it. With less two healthy
+// nodes that lose each other would both be shot.
+constexpr duration switch_reserve{10'000'000};
+
+// 0 = none.
+std::uint64_t newest_fence_by(const cluster::state& state, const std::string& device) {
+    std::uint64_t newest = 0;
+    for (const auto& [node, fence] : state.fences)
+        if (fence.result.device == device && fence.result.outcome == cluster::fence_outcome::off_confirmed)
+            newest = std::max(newest, fence.result.id);
+    return newest;
+}
+
+// Another node has reported that this device does not work. When that node fences, it still tries the device first, and
+// only then those of the next level.
+bool fails_for_others(const cluster::state& state, const stonith_device& device, const std::string& self) {
+    return std::any_of(state.ids.begin(), state.ids.end(), [&](const auto& node) {
+        return node.first != self && cluster::device_fails(state, device.name, node.first, self);
+    });
+}
+
+duration time_of_off(const cluster::state& state, duration slowest_answer) {
+    auto told = calls_per_fence * slowest_answer;
+    auto seen = state.off_times.longest;
+    return seen.count() > 0 ? std::max(seen, told) + fence_reserve : told + switch_reserve;
+}
+
+}  // namespace
+
+void device_probes::tick(const cluster::state& state, const std::string& self, bool fences, time_point now,
+                         effects& out) {
+    const auto& cluster = state.config.cluster;
+    std::erase_if(devices_, [&](const auto& item) {
+        return std::none_of(cluster.stonith.begin(), cluster.stonith.end(),
+                            [&](const auto& device) { return device.name == item.first; });
+    });
+    // A device has better things to do while it is needed.
+    bool fencing = fences || std::any_of(state.fences.begin(), state.fences.end(),
+                                         [&state](const auto& item) { return state.being_fenced(item.first); });
+    // What is under way is ended for that, and says nothing of the device.
+    if (fencing) forget_questions(now);
+    if (cluster.fencing == cluster_config::fencing_mode::none || fencing) return;
+    for (const auto& device : cluster.stonith) {
+        auto& seen = devices_[device.name];
+        auto ask = [&](const std::string& node) {
+            auto request = out.new_request();
+            seen.open[request] = node;
+            seen.asked = now;
+            out.add(call_plugin{request, device.name, "status", {{"node", node}}, device.timeout});
+        };
+        // It has just switched a node off: whoever has called it broken looks again at once.
+        auto fence = newest_fence_by(state, device.name);
+        if (std::exchange(seen.fence, fence) < fence && seen.works == false) seen.next = std::min(seen.next, now);
+        for (auto& [node, again] : seen.doubted)
+            if (again <= now) ask(node), again = never;
+        bool begins = seen.open.empty() && seen.left.empty() && now >= seen.next;
+        if (begins) begin_round(seen, device, cluster, self);
+        // One after the other: a slow device has its whole time for each.
+        if (!seen.open.empty() || seen.left.empty()) continue;
+        auto node = std::move(seen.left.back());
+        seen.left.pop_back();
+        ask(node);
+    }
+}
+
+void device_probes::begin_round(look& seen, const stonith_device& device, const cluster_config& cluster,
+                                const std::string& self) {
+    seen.next = never;
+    seen.doubted.clear();
+    if (device.probe_interval.count() == 0) return;
+    seen.troubles.clear();
+    seen.lives.clear();
+    seen.slowest = {};
+    for (auto node = cluster.nodes.rbegin(); node != cluster.nodes.rend(); ++node)
+        if (node->name != self && device.covers(node->name)) seen.left.push_back(node->name);
+    seen.asked_about = seen.left.size();
+}
+
+void device_probes::forget_questions(time_point now) {
+    for (auto& [name, seen] : devices_) {
+        if (seen.open.empty() && seen.left.empty()) continue;
+        seen.open.clear();
+        seen.left.clear();
+        seen.next = now;
+    }
+}
+
+bool device_probes::answered(const cluster::state& state, const plugin_answer& item, const std::set<std::string>& heard,
+                             moment at) {
+    for (auto& entry : devices_) {
+        const auto& name = entry.first;
+        auto& seen = entry.second;
+        auto asked = seen.open.find(item.request);
+        if (asked == seen.open.end()) continue;
+        bool told = item.outcome == call_outcome::on || item.outcome == call_outcome::off;
+        if (!told)
+            seen.troubles[asked->second] = "status of " + asked->second + ": " +
+                                           (item.text.empty() ? std::string(to_string(item.outcome)) : item.text);
+        auto node = asked->second;
+        seen.open.erase(asked);
+        bool off_and_heard = item.outcome == call_outcome::off && heard.contains(node);
+        bool first = seen.doubted.try_emplace(node, never).second;
+        if (first) seen.slowest = std::max(seen.slowest, at.now - seen.asked);
+        // Its power may have gone just now, and what it sent before that still counts as heard.
+        if (off_and_heard && first) {
+            seen.doubted[node] = at.now + 2 * state.times().member_timeout;
+        } else if (off_and_heard) {
+            seen.lives = node;
+            auto& text = seen.troubles[node] = "it says that ";
+            text.append(node).append(" is off, and ").append(node) += " is heard: it switches something else";
+        }
+        bool doubts = std::any_of(seen.doubted.begin(), seen.doubted.end(),
+                                  [](const auto& each) { return each.second != never; });
+        if (!seen.open.empty() || !seen.left.empty() || doubts) return true;
+        seen.failing = std::move(seen.troubles);
+        seen.troubles.clear();
+        seen.works = seen.failing.empty();
+        seen.when = at.wall;
+        const auto& devices = state.config.cluster.stonith;
+        auto device = std::find_if(devices.begin(), devices.end(), [&](const auto& each) { return each.name == name; });
+        if (device == devices.end()) return true;
+        auto wait = *seen.works ? device->probe_interval : std::min(device->probe_interval, again_after_failure);
+        // One that was changed meanwhile is asked again at once.
+        if (seen.next == never) seen.next = at.now + wait;
+        return true;
+    }
+    return false;
+}
+
+std::optional<duration> device_probes::time_to_fence(const cluster::state& state, const cluster_config& cluster,
+                                                     const std::string& self) const {
+    // Who may switch this node off is asked by the others alone: one of the same plugin stands for it.
+    std::map<std::string, duration> answers;
+    for (const auto& device : cluster.stonith) {
+        auto seen = devices_.find(device.name);
+        if (seen == devices_.end() || seen->second.works != true) continue;
+        auto& slowest = answers[device.plugin];
+        slowest = std::max(slowest, seen->second.slowest);
+    }
+    duration all{0};
+    for (const auto& level : fence_levels(cluster, self)) {
+        duration longest{0};
+        bool fails = false;
+        for (const auto* device : level) {
+            if (fails_for_others(state, *device, self)) {
+                longest = std::max(longest, device->timeout * device->tries);
+                fails = true;
+                continue;
+            }
+            auto alike = answers.find(device->plugin);
+            if (alike == answers.end()) return std::nullopt;
+            longest = std::max(longest, std::min(device->timeout, time_of_off(state, alike->second)));
+        }
+        all += longest;
+        if (!fails) return all;
+    }
+    return std::nullopt;
+}
+
+void device_probes::ask_again() {
+    for (auto& [name, seen] : devices_) seen.next = time_point::min();
+}
+
+}  // namespace mainstay::node

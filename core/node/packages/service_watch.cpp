@@ -1,0 +1,239 @@
+#include "node/packages/service_watch.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/service_warnings.hpp"
+#include "model/value.hpp"
+#include "node/packages/exit_text.hpp"
+
+namespace mainstay::node {
+
+namespace {
+
+constexpr std::int32_t exit_busy = 75;  // EX_TEMPFAIL
+constexpr duration ready_pause_min{100'000};
+constexpr duration ready_pause_max{1'000'000};
+constexpr duration usual_start{3'000'000};  // a shorter wait is no warning
+constexpr duration tell_pause_max{60'000'000};
+// A process that waits for a dead disk survives SIGKILL. Its end is awaited for this long.
+constexpr duration kill_patience{10'000'000};
+constexpr std::uint32_t changes_told = 8;
+constexpr std::uint32_t steady_checks = 10;
+
+constexpr const char* flapping = "is well at some checks and not at others: the package's log has their output";
+constexpr const char* never_passed = "has not passed its check since the package was changed";
+
+bool ended_with(const process_exited& item, std::int32_t code) { return !item.timed_out && item.code == code; }
+
+bool could_not_run(const process_exited& item) { return ended_with(item, 126) || ended_with(item, 127); }
+
+// Pauses grow with the time waited. In maintenance that time is not counted.
+duration growing_pause(const service_watch::terms& now, duration wanted, duration least, duration most) {
+    return now.judged ? std::clamp(wanted, least, most) : most;
+}
+
+}  // namespace
+
+void service_watch::begin(const terms& now) {
+    failure_.clear();
+    if (now.probes.ready_command.empty()) return become_ready("has started again");
+    stage_ = stage::awaited;
+    was_ready_ = false;
+    failed_ = 0;
+    said_ = "has not ended yet";
+    // Restarts do not make the start of the package longer.
+    if (now.starting) return;
+    awaited_since_ = never;
+    // At once: the package counts as running, and the next daemon goes by this warning.
+    warn("service_not_ready", "has started and does not answer yet");
+}
+
+void service_watch::resume(const terms& now, const std::string& warning) {
+    if (!warning.empty()) standing_ = {"inherited", warning};
+    unproven_ = unproven_ || warning.find(never_passed) != std::string::npos;
+    stage_ = stage::ready;
+    if (now.starting || cluster::says_not_ready(warning)) begin(now);
+}
+
+void service_watch::doubt_check(effects& out) {
+    unproven_ = true;
+    if (stage_ == stage::ready) end_command(out);
+}
+
+void service_watch::stop(effects& out) {
+    end_command(out);
+    stage_ = stage::idle;
+    late_at_ = tell_at_ = never;
+}
+
+void service_watch::end_command(effects& out) {
+    if (command_) out.add(kill_process{std::exchange(command_, {}), duration{0}});
+    due_ = never;
+}
+
+void service_watch::service_ends(time_point killed_at, effects& out) {
+    stop(out);
+    stage_ = stage::ending;
+    due_ = killed_at + kill_patience;
+    warn("service_check_failed", "is being ended: it " + failure_);
+}
+
+service_watch::verdict service_watch::tick(const terms& now, time_point at, effects& out) {
+    if (is_awaited() && now.probes.ready_command.empty()) {
+        end_command(out);
+        become_ready("has no service_ready_cmd any more");
+    }
+    if (is_awaited()) return await(now, at);
+    if (stage_ == stage::ready) return check(now, at, out);
+    if (stage_ == stage::idle || at < due_) return verdict::nothing;
+    due_ = at + kill_patience;
+    return now.judged ? verdict::does_not_end : verdict::nothing;
+}
+
+void service_watch::command_runs(request_id process, const terms& now, time_point at) {
+    command_ = process;
+    asked_at_ = at;
+    due_ = is_awaited() ? never : at + now.probes.timeout + kill_patience;
+}
+
+service_watch::verdict service_watch::command_ended(const process_exited& item, const terms& now, time_point at) {
+    command_ = {};
+    return is_awaited() ? ready_ended(item, now, at) : check_ended(item, now, at);
+}
+
+time_point service_watch::deadline() const { return std::min({due_, late_at_, tell_at_}); }
+
+// ---- until it is ready ---------------------------------------------------------------------------
+
+service_watch::verdict service_watch::await(const terms& now, time_point at) {
+    if (awaited_since_ == never || !now.judged) awaited_since_ = at;
+    late_at_ = now.ready_within && now.judged ? awaited_since_ + *now.ready_within : never;
+    if (at >= late_at_) {
+        failure_ = "was not ready within run_script_timeout: service_ready_cmd " + said_;
+        return verdict::late;
+    }
+    if (tell_at_ == never) tell_at_ = at + usual_start;
+    if (at >= tell_at_) {
+        tell_at_ = at + growing_pause(now, at - awaited_since_, usual_start, tell_pause_max);
+        warn("service_not_ready", "does not answer yet: service_ready_cmd " + said_);
+    }
+    return !command_ && (due_ == never || at >= due_) ? verdict::run_command : verdict::nothing;
+}
+
+service_watch::verdict service_watch::ready_ended(const process_exited& item, const terms& now, time_point at) {
+    if (ended_with(item, 0)) {
+        become_ready("is ready");
+        return verdict::nothing;
+    }
+    said_ = how_it_ended(item);
+    // A short start is seen at once, and a long one is not asked too often.
+    due_ = at + growing_pause(now, (at - awaited_since_) / 10, ready_pause_min, ready_pause_max);
+    // This machine lacks the command. The start would wait for ever, and another machine may have it.
+    failed_ = could_not_run(item) ? failed_ + 1 : 0;
+    if (failed_ < now.probes.tries || !now.starting || !now.judged) return verdict::nothing;
+    failure_ = "can't be asked: service_ready_cmd " + said_;
+    return verdict::dead;
+}
+
+void service_watch::become_ready(std::string text) {
+    stage_ = stage::ready;
+    was_ready_ = true;
+    failed_ = 0;
+    due_ = awaited_since_ = late_at_ = tell_at_ = never;
+    take_back_warning(std::move(text));
+}
+
+// ---- from then on --------------------------------------------------------------------------------
+
+service_watch::verdict service_watch::check(const terms& now, time_point at, effects& out) {
+    if (now.probes.check_command.empty() || now.starting || !now.judged) {
+        end_command(out);
+        failed_ = 0;
+        unproven_ = unproven_ && !now.probes.check_command.empty();
+        unproven_ ? warn("service_in_doubt", never_passed) : take_back_warning("is not checked now");
+        return verdict::nothing;
+    }
+    // At once, because the next daemon goes by this warning.
+    if (unproven_ && !command_ && due_ == never && standing_.text.find(never_passed) == std::string::npos) {
+        warn("service_in_doubt", never_passed);
+        due_ = at;
+    }
+    if (!command_) due_ = std::min(due_, at + now.probes.interval);
+    if (at < due_) return verdict::nothing;
+    if (!command_) return verdict::run_command;
+    // No second command is started beside one that hangs.
+    due_ = at + now.probes.interval + now.probes.timeout;
+    return check_failed("hangs, and SIGKILL does not end it", now);
+}
+
+service_watch::verdict service_watch::check_ended(const process_exited& item, const terms& now, time_point at) {
+    due_ = at + now.probes.interval;
+    auto how = how_it_ended(item);
+    auto found = could_not_run(item)                       ? finding::unknown
+                 : ended_with(item, exit_busy)             ? finding::busy
+                 : !ended_with(item, 0)                    ? finding::failed
+                 : at - asked_at_ > now.probes.timeout / 2 ? finding::slow
+                                                           : finding::well;
+    count(found);
+    if (found == finding::failed || (found == finding::unknown && unproven_)) return check_failed(how, now);
+    // One event for as long as the state lasts, whatever the command prints each time.
+    auto warn_once = [this](const char* event, std::string text) {
+        if (!flaps() && (standing_.event != event || standing_.text == flapping)) warn(event, std::move(text));
+    };
+    if (found == finding::unknown) {
+        warn_once("service_in_doubt", "can't be checked: service_check_cmd " + how);
+        return verdict::nothing;
+    }
+    if (found == finding::busy) warn_once("service_busy", "lives and does not serve: service_check_cmd " + how);
+    if (found == finding::slow)
+        warn_once("service_slow", "needs more than half of service_check_timeout (" +
+                                      duration_text(now.probes.timeout) + ") to answer");
+    if (found == finding::well && !flaps()) take_back_warning(unproven_ ? "has passed its check" : "answers again");
+    unproven_ = false;
+    failed_ = 0;
+    return verdict::nothing;
+}
+
+// A check that keeps changing its answer would fill the history. One warning stands until it is steady again.
+void service_watch::count(finding found) {
+    alike_ = std::exchange(last_check_, found) == found ? alike_ + 1 : 1;
+    changes_ = alike_ >= steady_checks ? 0 : changes_ + (alike_ == 1 ? 1 : 0);
+    if (flaps()) warn("service_in_doubt", flapping);
+}
+
+bool service_watch::flaps() const { return changes_ >= changes_told && !unproven_; }
+
+service_watch::verdict service_watch::check_failed(const std::string& how, const terms& now) {
+    if (unproven_) {
+        if (standing_.text == never_passed || !standing_.text.starts_with(never_passed))
+            warn("service_in_doubt",
+                 never_passed + (", and is not ended for it. Mend that before its next start: " + how));
+        return verdict::nothing;
+    }
+    auto text = "failed check " + std::to_string(++failed_) + " of " + std::to_string(now.probes.tries) + ": " + how;
+    if (failed_ < now.probes.tries) {
+        if (!flaps()) warn("service_check_failed", std::move(text));
+        return verdict::nothing;
+    }
+    failure_ = std::move(text);
+    return verdict::dead;
+}
+
+// ---- the warning in the status -------------------------------------------------------------------
+
+void service_watch::warn(const char* event, std::string text) {
+    untold_ = untold_ || standing_.event != event || standing_.text != text;
+    standing_ = {event, std::move(text)};
+}
+
+void service_watch::take_back_warning(std::string text) {
+    if (!standing_.event.empty()) warn("", std::move(text));
+}
+
+std::optional<service_watch::word> service_watch::take_word() {
+    if (!std::exchange(untold_, false)) return std::nullopt;
+    return word{standing_.event.empty() ? "service_warning_over" : standing_.event, standing_.text};
+}
+
+}  // namespace mainstay::node

@@ -1,0 +1,51 @@
+// What the administration API needs from the daemon. One thread.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "model/rules/programs.hpp"
+#include "model/rules/validations.hpp"
+#include "node/node.hpp"
+#include "runtime/key_change.hpp"
+#include "runtime/links.hpp"
+#include "runtime/node_reports.hpp"
+#include "runtime/plugin_catalog.hpp"
+
+namespace mainstay::runtime {
+
+class admin_backend {
+public:
+    using progress_handler = std::function<void(const std::string& text)>;
+    using done_handler = std::function<void(const node::admin_done&)>;
+
+    using validations_handler = std::function<void(const validation_results&)>;
+    using looks_handler = std::function<void(const program_looks&)>;
+
+    virtual ~admin_backend() = default;
+    [[nodiscard]] virtual const node::node& core() const = 0;
+    [[nodiscard]] virtual std::vector<link_status> links() const = 0;
+    [[nodiscard]] virtual const std::string& plugin_dir() const = 0;
+    virtual void list_plugins(plugin_catalog::handler done) = 0;
+    virtual void try_plugins(const std::vector<plugin::instance_config>& instances,
+                             plugin_catalog::trials_handler done) = 0;
+    // By node: paths of programs. `done` comes later, some seconds at most.
+    virtual void look_at_programs(const std::map<std::string, std::vector<std::string>>& where, looks_handler done) = 0;
+    // Calls external scripts with `validate` where they may run. `done` comes later, within minutes.
+    virtual void validate_scripts(const std::vector<script_to_validate>& scripts, validations_handler done) = 0;
+    // These nodes get it, and are heard. `done` comes later, within half a minute: the key's name, or why it is the
+    // same as before.
+    virtual void change_key(const std::vector<std::string>& nodes, key_change::done_handler done) = 0;
+    // `done` comes later, within some seconds.
+    virtual void ask_report(node::report_message question, node_reports::handler done) = 0;
+    // Work that has copies of all that it looks at, beside the core; `then` comes later (beside.hpp).
+    virtual bool work_beside(std::function<void()> work, std::function<void()> then) = 0;
+    [[nodiscard]] virtual std::string initial_problem() const = 0;  // why an unformed node has no links
+    [[nodiscard]] virtual std::string files_trouble() const = 0;    // why /etc/mainstay does not follow
+    virtual void ask(node::admin_body body, const std::string& actor, duration patience, progress_handler progress,
+                     done_handler done) = 0;
+};
+
+}  // namespace mainstay::runtime

@@ -1,0 +1,41 @@
+#include "runtime/admin/link_hints.hpp"
+
+#include <algorithm>
+
+namespace mainstay::runtime {
+
+std::vector<std::string> link_hints(const std::vector<link_status>& links, const std::vector<std::string>& expected,
+                                    std::string_view said, time_point now) {
+    constexpr duration lately{10'000'000};
+    std::vector<std::string> out;
+    for (const auto& link : links)
+        if (link.local_fault && !link.text.empty() && said.find(link.text) == std::string_view::npos)
+            out.push_back("heartbeat link " + link.name + " does not work on this node: " + link.text);
+    for (const auto& name : expected) {
+        bool known = false;
+        bool heard = false;
+        bool unreadable = false;
+        for (const auto& link : links) {
+            for (const auto& peer : link.peers) {
+                if (peer.name != name) continue;
+                known = known || !link.local_fault;
+                heard = heard || peer.heard != time_point::min();
+                unreadable = unreadable || (peer.unreadable != time_point::min() && now - peer.unreadable < lately &&
+                                            peer.heard < peer.unreadable - lately);
+            }
+        }
+        if (unreadable) {
+            out.push_back("datagrams come from " + name +
+                          " that the key of this node does not fit: copy /etc/mainstay/key from one node to the other "
+                          "and restart its service");
+        } else if (known && !heard) {
+            out.push_back("nothing has come from " + name +
+                          " over the heartbeat links as they are now: does mainstay run there, and is the heartbeat "
+                          "port (UDP 405) "
+                          "open on both?");
+        }
+    }
+    return out;
+}
+
+}  // namespace mainstay::runtime

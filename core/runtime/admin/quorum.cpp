@@ -1,0 +1,140 @@
+#include "runtime/admin/quorum.hpp"
+
+#include <fmt/format.h>
+
+#include <nlohmann/json.hpp>
+
+#include "model/timing.hpp"
+#include "model/value.hpp"
+#include "runtime/admin/json_text.hpp"
+#include "runtime/clock.hpp"
+
+namespace mainstay::runtime {
+
+namespace {
+
+using json = nlohmann::ordered_json;
+
+json fence_json(const cluster::state& state, const cluster::fence_state& fence) {
+    json out{{"node", state.node_name(fence.request.node)},
+             {"boot", fence.request.boot.machine},
+             {"asked_from", fence.request.executor ? json(state.node_name(fence.request.executor)) : json(nullptr)},
+             {"reason", fence.request.reason},
+             {"requested", fence.requested.us}};
+    if (!fence.done) return out;
+    out["outcome"] = to_string(fence.result.outcome);
+    out["device"] = fence.result.device;
+    out["detail"] = fence.result.detail;
+    out["confirmed"] = fence.confirmed.us;
+    return out;
+}
+
+// Of its lost owner, or the one that its newest start rests on: others prove nothing of this package.
+const cluster::fence_state* fence_behind(const cluster::state& state, const cluster::package_state& item,
+                                         bool waiting) {
+    const cluster::fence_state* found = nullptr;
+    for (const auto& [target, fence] : state.fences) {
+        if (waiting && target == item.owner) return &fence;
+        bool before = !waiting && item.proof == cluster::proof_kind::fenced && fence.done &&
+                      fence.confirmed.us <= item.start_by.when.us;
+        if (before && (found == nullptr || fence.confirmed.us > found->confirmed.us)) found = &fence;
+    }
+    return found;
+}
+
+json proven(const node::node& core, const std::string& package) {
+    const auto& state = core.state();
+    const auto& item = state.packages.at(package);
+    json out{{"package", package},
+             {"phase", to_string(item.phase)},
+             {"generation", item.generation.value},
+             {"node", state.node_name(item.owner)},
+             {"boot", item.owner_boot.machine},
+             {"proof", to_string(item.proof)},
+             {"since", item.phase_by.when.us},
+             {"reason", item.phase_by.reason}};
+    bool weak = item.proof == cluster::proof_kind::assumed;
+    out["weak"] = weak;
+    // Which of D5's proofs are being waited for while the owner is lost.
+    auto owner = state.nodes.find(item.owner);
+    bool waiting = item.active() && owner != state.nodes.end() && owner->second.status != cluster::node_status::up;
+    out["waiting"] = json::array();
+    if (waiting) {
+        out["waiting"].push_back("node " + owner->second.name + " says that it halted the package");
+        out["waiting"].push_back("node " + owner->second.name + " comes back with a new boot");
+        bool detached = state.is_detached(item.owner);
+        if (state.config.cluster.fencing == cluster_config::fencing_mode::required)
+            out["waiting"].push_back("a fencing device confirms that " + owner->second.name + " is off" +
+                                     (detached ? ", asked for by hactl node fence" : ""));
+        if (owner->second.watchdog.count() > 0 && !detached)
+            out["waiting"].push_back("its lease and its watchdog run out");
+        else if (state.config.cluster.fencing == cluster_config::fencing_mode::none && !detached &&
+                 item.phase != cluster::package_phase::halt_failed)
+            out["waiting"].push_back("its lease runs out: with fencing none its end is assumed then");
+        out["waiting"].push_back("an administrator certifies it (hactl cluster run --certify-down " +
+                                 owner->second.name + ")");
+    }
+    out["fences"] = json::array();
+    if (const auto* fence = fence_behind(state, item, waiting)) out["fences"].push_back(fence_json(state, *fence));
+    out["history"] = json::array();
+    for (const auto& entry : core.history()) {
+        bool tells = entry.package == package || entry.event == "tie_broken" || entry.event == "certified_down" ||
+                     entry.event == "node_fenced";
+        if (tells && !entry.refused) out["history"].push_back({{"time", entry.when.us}, {"text", entry.text}});
+    }
+    constexpr std::size_t shown = 20;
+    while (out["history"].size() > shown) out["history"].erase(out["history"].begin());
+    return out;
+}
+
+}  // namespace
+
+std::string proof_json(const node::node& core, const std::string& package) {
+    const auto& state = core.state();
+    if (state.packages.contains(package)) return dump(proven(core, package));
+    const auto* config = state.find_package(package);
+    if (config == nullptr) return {};
+    json out{{"package", package}, {"instances", json::array()}};
+    for (const auto& instance : state.instances(*config))
+        if (state.packages.contains(instance)) out["instances"].push_back(proven(core, instance));
+    return dump(out);
+}
+
+std::string timing_json(const node::node& core) {
+    const auto& state = core.state();
+    auto text = mainstay::explain(core.times());
+    auto now = boot_now();
+    if (auto wait = core.wait_for_lease(now, {}); wait > lease_proof_of(core.times(), {}).total())
+        text += fmt::format("lease proof now {:>9}  a node may still go by a former, longer lease or halt timeout\n",
+                            duration_text(duration{wait.count() / 1'000 * 1'000}));
+    json out{{"text", std::move(text)}};
+    out["nodes"] = json::array();
+    for (const auto& [id, item] : state.nodes) {
+        json one{{"name", item.name}, {"watchdog_us", item.watchdog.count()}};
+        // Proof (3) exists only with an armed watchdog.
+        if (item.watchdog.count() > 0) one["lease_proof_us"] = core.wait_for_lease(now, item.watchdog).count();
+        out["nodes"].push_back(std::move(one));
+    }
+    out["daemon_restart_is_harmless"] = core.times().daemon_restart_time < core.times().member_timeout;
+    return dump(out);
+}
+
+std::string certify_json(const node::node& core, time_point now) {
+    const auto& state = core.state();
+    json out{{"node", core.name()}, {"last_index", core.log().last_index().value}};
+    if (!core.log().active().empty()) {
+        const auto& set = core.log().active().back().set;
+        out["voter_set"] = set.version;
+        out["voters"] = json::array();
+        for (const auto& item : set.voters) out["voters"].push_back(state.node_name(item.node));
+    }
+    out["newest_entry"] = core.history().empty() ? json(nullptr) : json(core.history().back().when.us);
+    out["heard"] = json::array();
+    for (const auto& [id, item] : core.heard().all())
+        if (!core.heard().silent(id, {}, now, core.times().member_timeout))
+            out["heard"].push_back({{"name", state.node_name(id)}, {"commit", item.last.commit.value}});
+    out["waiting_for"] = core.waiting_for(now);
+    return dump(out);
+}
+
+}  // namespace mainstay::runtime

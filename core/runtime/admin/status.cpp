@@ -1,0 +1,649 @@
+#include "runtime/admin/status.hpp"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <set>
+
+#include "cluster/service_warnings.hpp"
+#include "cluster/staying.hpp"
+#include "cluster/unfit_node.hpp"
+#include "model/timing.hpp"
+#include "model/value.hpp"
+#include "policy/decide.hpp"
+#include "policy/explain.hpp"
+#include "policy/next_nodes.hpp"
+#include "policy/protection.hpp"
+#include "runtime/admin/json_text.hpp"
+#include "runtime/admin/link_hints.hpp"
+#include "runtime/admin/standing.hpp"
+#include "runtime/clock.hpp"
+
+namespace mainstay::runtime {
+
+namespace {
+
+using json = nlohmann::ordered_json;
+using cluster::node_status;
+using cluster::package_phase;
+
+json or_null(const std::string& text) { return text.empty() ? json(nullptr) : json(text); }
+
+class status {
+public:
+    explicit status(const admin_backend& backend)
+        : backend_(backend), core_(backend.core()), state_(core_.state()), links_(backend.links()), now_(boot_now()) {}
+
+    json run() {
+        json out;
+        out["cluster"] = or_null(state_.config.cluster.name);
+        out["formed"] = state_.formed();
+        out["node"] = core_.name();
+        out["version"] = MAINSTAY_VERSION;
+        out["now"] = wall_now().us;
+        if (!state_.formed()) {
+            out["problem"] = or_null(backend_.initial_problem());
+            out["waiting_for"] = core_.waiting_to_form();
+        }
+        auto waiting = core_.waiting_for(now_);
+        out["waiting"] = or_null(waiting);
+        out["hints"] = link_hints(links_, expected(), waiting, now_);
+        for (const auto& [id, ahead] : core_.clocks_ahead())
+            if (ahead.count() != 0 && state_.nodes.contains(id))
+                out["hints"].push_back(clock_hint(state_.node_name(id), ahead));
+        for (const auto& name : heard_outside()) out["hints"].push_back(outside_hint(name));
+        for (const auto& name : deaf()) out["hints"].push_back(deaf_hint(name));
+        // Who was left behind must not tell those who serve to begin anew.
+        if (!core_.is_outlived())
+            for (const auto& name : core_.heard_elsewhere(now_)) out["hints"].push_back(elsewhere_hint(name));
+        for (const auto& [id, item] : state_.nodes)
+            if (core_.is_parted(id, now_))
+                out["hints"].push_back(is_fresh() ? parted_hint(item.name) : left_hint(item.name));
+        for (const auto& [id, item] : state_.nodes)
+            if (is_fresh() && cluster::has_unproven_packages(state_, id))
+                out["hints"].push_back(unproven_hint(item.name));
+        if (auto trouble = backend_.files_trouble(); !trouble.empty())
+            out["hints"].push_back("the files of this node are not what is in force: " + trouble);
+        add_quorum(out);
+        add_fencing(out);
+        add_protection(out);
+        out["nodes"] = json::array();
+        for (const auto& item : state_.config.cluster.nodes) out["nodes"].push_back(node(item.name));
+        out["packages"] = json::array();
+        const policy::plan plan(state_);
+        policy::next_nodes next(state_, plan, wall_now());
+        for (const auto& item : state_.config.packages)
+            for (const auto& instance : state_.instances(item))
+                if (state_.packages.contains(instance)) out["packages"].push_back(package(instance, item, plan, next));
+        out["alarms"] = json::array();
+        for (const auto& [subject, item] : state_.alarms)
+            // The second is told below, in the words of this moment.
+            if (!is_of_the_absent(subject) && !subject.ends_with(" package_down"))
+                out["alarms"].push_back({{"severity", cluster::is_critical(subject, item) ? "critical" : "warning"},
+                                         {"since", item.since.us},
+                                         {"text", item.text}});
+        for (const auto& item : out["packages"])
+            if (((item["state"] == "waiting" && item["next"].is_null()) || item["state"] == "lost") && is_fresh() &&
+                !cluster::is_away(state_, item["name"]))
+                out["alarms"].push_back({{"severity", "critical"}, {"since", item["since"]}, {"text", item["reason"]}});
+        for (const auto& source : state_.config.cluster.event_sources)
+            if (is_fresh() && state_.formed() && !state_.reader_of(source))
+                out["alarms"].push_back(
+                    {{"severity", "warning"},
+                     {"since", nullptr},
+                     {"text", "nobody reads " + source.name +
+                                  ": no node that may is up, and what was heard of it may be over"}});
+        for (const auto& [id, item] : state_.detached)
+            if (policy::is_silent_detached(state_, id) && is_fresh())
+                out["alarms"].push_back({{"severity", "warning"},
+                                         {"since", state_.nodes.at(id).status_by.when.us},
+                                         {"text", silent_text(state_.node_name(id))}});
+        if (state_.formed() && state_.config.cluster.fencing == cluster_config::fencing_mode::none)
+            out["alarms"].push_back({{"severity", "critical"},
+                                     {"since", nullptr},
+                                     {"configured", true},
+                                     {"text", "fencing none: nothing proves that a lost node is dead"}});
+        return out;
+    }
+
+private:
+    [[nodiscard]] bool present(node_id id) const {
+        return id == core_.self() ||
+               (!core_.heard().silent(id, {}, now_, core_.times().member_timeout) && !core_.is_parted(id, now_));
+    }
+
+    // Of a node that was stopped or halted nothing is missed. Without a cluster it is those of the own cluster file.
+    [[nodiscard]] std::vector<std::string> expected() const {
+        std::vector<std::string> names;
+        for (const auto& link : links_)
+            for (const auto& peer : link.peers) {
+                auto found = state_.nodes.find(state_.find_node(peer.name));
+                bool gone = found != state_.nodes.end() && (found->second.halted || state_.halted);
+                // Its service was stopped, and runs again with another key.
+                bool speaks = peer.unreadable > peer.heard;
+                if ((!gone || speaks) && std::count(names.begin(), names.end(), peer.name) == 0)
+                    names.push_back(peer.name);
+            }
+        return names;
+    }
+
+    [[nodiscard]] bool speaks_as_older(node_id id, const cluster::node_state& node) const {
+        const auto* known = core_.heard().find(id);
+        if (known == nullptr) return false;
+        auto last = known->boot < node.boot ? known->heard : known->outdated;
+        return last != time_point::min() && now_ - last < core_.times().member_timeout;
+    }
+
+    // Configured nodes whose datagrams arrive although they are not in the cluster. Either they are joining just now,
+    // or they can't: a node with an old copy of its store numbers its datagrams as before, and the others ignore them.
+    [[nodiscard]] std::set<std::string> heard_outside() const {
+        constexpr duration lately{10'000'000};
+        std::set<std::string> names;
+        for (const auto& link : links_)
+            for (const auto& peer : link.peers) {
+                auto found = state_.nodes.find(state_.find_node(peer.name));
+                if (found == state_.nodes.end()) continue;
+                bool older = found->second.status == node_status::lost && speaks_as_older(found->first, found->second);
+                bool outside = found->second.status == node_status::unseen || older;
+                if (outside && peer.heard != time_point::min() && now_ - peer.heard < lately) names.insert(peer.name);
+            }
+        return names;
+    }
+    [[nodiscard]] std::string clock_hint(const std::string& name, duration ahead) const {
+        bool behind = ahead.count() < 0;
+        auto by = std::chrono::duration_cast<std::chrono::seconds>(behind ? -ahead : ahead);
+        return "the clock of " + name + " is " + duration_text(by) + (behind ? " behind" : " ahead of") + " that of " +
+               core_.name() +
+               ": one of them is wrong, and with it the times in history and the ends of pins and maintenance. Let all "
+               "nodes keep time by NTP";
+    }
+    static std::string outside_hint(const std::string& name) {
+        return name +
+               " is heard and has not come in yet. If that stays so, it has the cluster.conf or the store of an "
+               "earlier " +
+               "time: copy /etc/mainstay/cluster.conf there, stop its service, hactl node reset there, and start it";
+    }
+
+    static std::string elsewhere_hint(const std::string& name) {
+        return name +
+               " is heard and belongs to another cluster: it may run the same packages. To take it into this one: its "
+               "node_name section into the configuration, and there systemctl stop mainstay, hactl node reset, "
+               "systemctl start mainstay";
+    }
+
+    static std::string silent_text(const std::string& name) {
+        return "node " + name +
+               " is detached and not heard: its service is stopped there, or the machine is off, and then its packages "
+               "are down. If it is off: hactl node fence " +
+               name + ", or without a fencing device hactl cluster run --certify-down " + name;
+    }
+
+    static std::string parted_hint(const std::string& name) {
+        return name +
+               " is heard and has another history than this cluster, which was certified to go on without it. If it "
+               "still runs packages, they run twice. There: systemctl stop mainstay, hactl node reset, and restart the "
+               "machine";
+    }
+
+    // Seen from the other side: this node may be the one that was left behind, and who serves must not be reset.
+    static std::string left_hint(const std::string& name) {
+        return name +
+               " is heard and has another history than this node. If hactl status there shows a leader, it went on "
+               "without this node: here systemctl stop mainstay, hactl node reset, and restart this machine";
+    }
+
+    static std::string unproven_hint(const std::string& name) {
+        return name +
+               " is lost, and no device can prove that it is off: its packages wait. Mend the device; or, if the "
+               "machine "
+               "is off for sure: hactl cluster run --certify-down " +
+               name;
+    }
+
+    // They are heard, and their beats say that they have not heard this node for long.
+    [[nodiscard]] std::vector<std::string> deaf() const {
+        std::vector<std::string> names;
+        for (const auto& [id, item] : state_.nodes)
+            if (item.status != node_status::unseen && core_.is_deaf(id, now_)) names.push_back(item.name);
+        return names;
+    }
+    static std::string deaf_hint(const std::string& name) {
+        return name +
+               " is heard and does not hear this node: is the heartbeat port (UDP 405) open there? Without the " +
+               "others it ends its packages when its lease ends (hactl timing)";
+    }
+
+    // A leader with a quorum is heard: what this node knows of the others is of now.
+    [[nodiscard]] bool is_fresh() const { return core_.is_led(now_); }
+
+    void add_quorum(json& out) const {
+        std::size_t voters = 0;
+        std::size_t here = 0;
+        if (!core_.log().active().empty()) {
+            for (const auto& item : core_.log().active().back().set.voters) {
+                ++voters;
+                if (present(item.node) && has_store(state_, item)) ++here;
+            }
+        }
+        auto leader = core_.log().leader();
+        bool fresh = is_fresh();
+        out["quorum"] = {{"have", fresh}, {"needed", voters / 2 + 1}, {"voters", voters}, {"present", here}};
+        if (!core_.log().active().empty()) {
+            const auto& set = core_.log().active().back().set;
+            out["quorum"]["tie_break"] = to_string(set.kind);
+            out["quorum"]["version"] = set.version;
+            out["quorum"]["members"] = json::array();
+            for (const auto& item : set.voters) out["quorum"]["members"].push_back(state_.node_name(item.node));
+        }
+        out["leader"] = fresh ? json(state_.node_name(leader)) : json(nullptr);
+        if (fresh) {
+            auto heard = core_.log().leads() ? 0 : (now_ - core_.log().leader_heard()).count() / 1000;
+            out["freshness"] = {{"applied_index", state_.applied.value}, {"leader_heard_ms", heard}};
+        } else {
+            out["freshness"] = nullptr;
+        }
+        out["halted"] = state_.halted;
+    }
+
+    // All devices have told a status after that.
+    [[nodiscard]] bool seen_since(wall_time failure) const {
+        const auto& devices = core_.devices();
+        return !devices.empty() && std::all_of(devices.begin(), devices.end(), [failure](const auto& item) {
+            return item.second.works.value_or(false) && item.second.when.us > failure.us;
+        });
+    }
+
+    // That a fencing device does not answer a node says nothing while that node is not there.
+    [[nodiscard]] bool is_of_the_absent(const std::string& alarm) const {
+        return std::any_of(state_.nodes.begin(), state_.nodes.end(), [&](const auto& node) {
+            auto there = node.second.status == node_status::up;
+            return !there && std::any_of(state_.config.cluster.stonith.begin(), state_.config.cluster.stonith.end(),
+                                         [&](const auto& device) {
+                                             auto own = cluster::device_alarm(device.name, node.second.name);
+                                             return alarm == own || alarm.starts_with(own + " for ");
+                                         });
+        });
+    }
+
+    // About this node, when a node that is up has asked. No node asks about itself, so it has this from the others.
+    // Without a leader no repair is written down, so the log's word is too old.
+    [[nodiscard]] bool fails_about(const stonith_device& device, const std::string& target) const {
+        if (!is_fresh()) return false;
+        return std::any_of(state_.nodes.begin(), state_.nodes.end(), [&](const auto& item) {
+            return item.second.status == node_status::up &&
+                   cluster::device_fails(state_, device.name, item.second.name, target);
+        });
+    }
+
+    // The device may have switched another machine. Only the new boot of this one shows that it was hit.
+    [[nodiscard]] bool has_hit(node_id id) const {
+        auto fence = state_.fences.find(id);
+        auto node = state_.nodes.find(id);
+        if (fence == state_.fences.end() || !fence->second.done || node == state_.nodes.end()) return false;
+        // A device that has been changed since is not named any more.
+        const auto& result = fence->second.result;
+        return !result.device.empty() && result.outcome == cluster::fence_outcome::off_confirmed &&
+               node->second.boot.machine > fence->second.request.boot.machine;
+    }
+
+    // A test of one node says nothing about the address or the outlet of another.
+    [[nodiscard]] std::vector<std::string> never_switched() const {
+        std::vector<std::string> names;
+        for (const auto& [id, item] : state_.nodes)
+            if (!has_hit(id)) names.push_back(item.name);
+        return names;
+    }
+
+    void add_fencing(json& out) const {
+        bool none = state_.config.cluster.fencing == cluster_config::fencing_mode::none;
+        wall_time verified;
+        bool failed = false;
+        for (const auto& [target, fence] : state_.fences) {
+            if (!fence.done) continue;
+            if (has_hit(target)) verified.us = std::max(verified.us, fence.confirmed.us);
+            bool bad = fence.result.outcome == cluster::fence_outcome::failed ||
+                       fence.result.outcome == cluster::fence_outcome::unknown;
+            failed = failed || (bad && !seen_since(fence.confirmed));
+        }
+        const auto& devices = state_.config.cluster.stonith;
+        bool answers = !devices.empty();
+        for (const auto& device : devices) {
+            auto seen = core_.devices().find(device.name);
+            bool known = seen != core_.devices().end() && seen->second.works;
+            answers = answers && known && *seen->second.works;
+            const auto& nodes = state_.config.cluster.nodes;
+            failed = failed || (known && !*seen->second.works) || cluster::fences_in_vain(state_, device) ||
+                     std::any_of(nodes.begin(), nodes.end(), [&](const auto& item) {
+                         return device.covers(item.name) && fails_about(device, item.name);
+                     });
+        }
+        out["fencing"] = {{"mode", none ? "none" : "required"},
+                          {"state", none              ? "none"
+                                    : failed          ? "failed"
+                                    : verified.us > 0 ? "verified"
+                                    : answers         ? "answers"
+                                                      : "unverified"},
+                          {"verified_at", verified.us > 0 ? json(verified.us) : json(nullptr)},
+                          {"untested", never_switched()}};
+    }
+
+    void add_protection(json& out) const {
+        auto now = standing_of(core_, links_, now_);
+        json list = json::array();
+        std::size_t survived = 0;
+        for (const auto& item : policy::single_faults(state_, now)) {
+            survived += item.why.empty() ? 1 : 0;
+            list.push_back({{"kind", to_string(item.what)},
+                            {"name", item.name},
+                            {"survived", item.why.empty()},
+                            {"why", or_null(item.why)}});
+        }
+        out["protection"] = {{"survived", survived}, {"faults", std::move(list)}};
+    }
+
+    [[nodiscard]] bool is_heard(const link_status& link, const peer_status& peer) const {
+        return runtime::is_heard(core_, link, peer, now_);
+    }
+
+    json node(const std::string& name) const {
+        auto id = state_.find_node(name);
+        auto found = state_.nodes.find(id);
+        json out{{"name", name}, {"id", id.value}};
+        if (found == state_.nodes.end()) {
+            out["state"] = "unknown";
+            return out;
+        }
+        const auto& item = found->second;
+        bool works = std::any_of(state_.packages.begin(), state_.packages.end(),
+                                 [&](const auto& entry) { return entry.second.active() && entry.second.owner == id; });
+        switch (item.status) {
+            case node_status::unseen:
+                out["state"] = "joining";
+                break;
+            case node_status::lost:
+                out["state"] = cluster::has_left(state_, id) ? "left" : "lost";
+                break;
+            case node_status::fenced:
+                out["state"] = "fenced";
+                break;
+            default:
+                out["state"] = item.halted || state_.halted              ? (works ? "halting" : "halted")
+                               : is_fresh() && core_.is_parted(id, now_) ? "waiting"
+                               : core_.is_joining(id)                    ? "joining"
+                               : is_fresh() || present(id)               ? "running"
+                                                                         : "unknown";
+                break;
+        }
+        out["reason"] = item.halted     ? item.halted_by.actor + ": " + item.halted_by.reason
+                        : state_.halted ? "the cluster is halted"
+                                        : item.status_by.reason;
+        out["since"] = item.halted ? item.halted_by.when.us : item.status_by.when.us;
+        out["detached"] = nullptr;
+        if (auto detached = state_.detached.find(id); detached != state_.detached.end()) {
+            const auto& by = detached->second.by;
+            out["state"] = detached->second.attach_asked_by.empty() ? "detached" : "attaching";
+            out["reason"] = by.actor + (by.reason.empty() ? "" : ": " + by.reason);
+            out["since"] = by.when.us;
+            out["detached"] = {{"by", by.actor},
+                               {"reason", by.reason},
+                               {"since", by.when.us},
+                               {"in_cluster", item.status == node_status::up}};
+        }
+        out["boot"] = std::to_string(item.boot.machine) + "." + std::to_string(item.boot.incarnation);
+        if (!state_.config.cluster.sites.empty()) out["site"] = or_null(state_.site_of(id));
+        out["on_battery"] = item.power_away;
+        for (const auto& config : state_.config.cluster.nodes)
+            if (config.name == name && !config.watchdog_device.empty())
+                out["watchdog"] = {{"device", config.watchdog_device}, {"timeout_us", item.watchdog.count()}};
+        out["links"] = json::array();
+        for (const auto& link : links_) add_link(out["links"], link, name);
+        out["subnets"] = json::array();
+        if (auto seen = state_.subnets.find(id); seen != state_.subnets.end() && item.status == node_status::up)
+            for (const auto& [subnet, view] : seen->second)
+                out["subnets"].push_back({{"subnet", subnet}, {"up", view.up}, {"since", view.since.us}});
+        out["stonith"] = json::array();
+        for (const auto& device : state_.config.cluster.stonith) add_device(out["stonith"], device, name, id);
+        out["fencing"] = nullptr;
+        auto fence = state_.fences.find(id);
+        if (item.status == node_status::lost && is_fresh() && state_.being_fenced(id))
+            out["fencing"] = {{"from", state_.node_name(fence->second.request.executor)},
+                              {"since", fence->second.requested.us}};
+        json packages = json::array();
+        for (const auto& config : state_.config.packages) {
+            auto entry = state_.packages.find(cluster::instance_name(config, state_.node_name(id)));
+            if (entry != state_.packages.end() && entry->second.active() && entry->second.owner == id)
+                packages.push_back(config.name);
+        }
+        out["load"] = {{"used", packages.size()}, {"capacity", nullptr}};
+        for (const auto& config : state_.config.cluster.nodes) {
+            auto limit = config.name == name ? config.capacities.find(package_limit) : config.capacities.end();
+            if (limit != config.capacities.end()) out["load"]["capacity"] = limit->second / weight_unit;
+        }
+        out["packages"] = std::move(packages);
+        return out;
+    }
+
+    // As seen from here; the own node's link is as good as its worst living peer.
+    void add_link(json& list, const link_status& link, const std::string& name) const {
+        bool own = name == core_.name();
+        bool any = false;
+        bool up = false;
+        duration round_trip{0};
+        double loss = 0;
+        for (const auto& peer : link.peers) {
+            if (!own && peer.name != name) continue;
+            any = true;
+            if (!is_heard(link, peer)) continue;
+            up = true;
+            round_trip = std::max(round_trip, peer.round_trip);
+            loss = std::max(loss, peer.loss_percent);
+        }
+        if (!any) return;
+        list.push_back({{"name", link.name},
+                        {"up", up && !link.local_fault},
+                        {"counts", counts(link.name)},
+                        {"rtt_us", round_trip.count() > 0 ? json(round_trip.count()) : json(nullptr)},
+                        {"loss_percent", loss}});
+        if (own && link.local_fault) list.back()["text"] = link.text;
+    }
+
+    // D7: for quorum and leases; a slow link only vetoes fencing.
+    [[nodiscard]] bool counts(const std::string& name) const {
+        const auto& cluster = state_.config.cluster;
+        for (const auto& link : effective_links(cluster))
+            if (link.name == name) return timing_of(cluster, link).counts;
+        return true;
+    }
+
+    void add_device(json& list, const stonith_device& device, const std::string& name, node_id id) const {
+        if (!device.covers(name)) return;
+        json out{{"name", device.name}, {"state", "unknown"}, {"checked_at", nullptr}};
+        auto fence = state_.fences.find(id);
+        if (fence != state_.fences.end() && fence->second.done &&
+            cluster::names_device(fence->second.result, device.name)) {
+            out["state"] = fence->second.result.outcome == cluster::fence_outcome::off_confirmed ? "ok" : "failed";
+            out["checked_at"] = fence->second.confirmed.us;
+        }
+        auto seen = core_.devices().find(device.name);
+        bool newer = seen != core_.devices().end() && seen->second.works &&
+                     (out["checked_at"].is_null() || seen->second.when.us > out["checked_at"]);
+        if (cluster::fences_in_vain(state_, device) || fails_about(device, name)) {
+            out["state"] = "failed";
+        } else if (newer) {
+            bool fails = seen->second.fails_for_all() || seen->second.failing.contains(name);
+            out["state"] = fails ? "failed" : "ok";
+            out["checked_at"] = seen->second.when.us;
+        }
+        list.push_back(std::move(out));
+    }
+
+    static json who(const cluster::provenance& by) {
+        return {{"by", by.actor}, {"reason", by.reason}, {"since", by.when.us}};
+    }
+
+    // Of a maintenance or a pin: where, who, why, and until when.
+    template <class Item>
+    [[nodiscard]] json kept_there(const Item& item) const {
+        json out{{"node", state_.node_name(item.node)},
+                 {"by", item.by.actor},
+                 {"reason", item.by.reason},
+                 {"since", item.by.when.us},
+                 {"until", nullptr}};
+        if (item.until) out["until"] = item.until->us;
+        return out;
+    }
+
+    static json names_of(const std::vector<package_step>& steps) {
+        json out = json::array();
+        for (auto step : steps) out.push_back(to_string(step));
+        return out;
+    }
+
+    // Of failover_limit, now; null without one.
+    static json failovers(const package_config& config, const cluster::package_state& item) {
+        if (config.failover_limit == 0) return nullptr;
+        auto span = config.failover_limit_time.count();
+        auto now = wall_now().us;
+        json out{{"used", 0}, {"limit", config.failover_limit}, {"resets", nullptr}};
+        for (const auto& when : item.failovers) {
+            if (now - when.us >= span || when.us > now) continue;
+            if (out["resets"].is_null()) out["resets"] = when.us + span;
+            out["used"] = out["used"].get<int>() + 1;
+        }
+        return out;
+    }
+
+    // The log may not say so yet: a daemon that is alone can't go on with it.
+    [[nodiscard]] bool runs_here(const cluster::package_state& item, const std::string& instance) const {
+        auto found = core_.runners().find(instance);
+        return item.phase == package_phase::starting && found != core_.runners().end() &&
+               found->second.generation() == item.generation && found->second.phase() == node::runner_phase::running;
+    }
+
+    [[nodiscard]] bool is_over_here(const cluster::package_state& item, const std::string& instance) const {
+        return item.active() && item.owner == core_.self() && item.owner_boot == core_.boot() &&
+               core_.is_over_here(instance, item.generation);
+    }
+
+    // What ran there may run or not, and waits for a proof; or it ran here before this machine booted.
+    [[nodiscard]] bool is_out_of_reach(const cluster::package_state& item) const {
+        if (item.owner == core_.self()) return item.owner_boot.machine < core_.boot().machine;
+        auto found = state_.nodes.find(item.owner);
+        return found != state_.nodes.end() && found->second.status == node_status::lost;
+    }
+
+    // Of the state that is shown: a package is lost since its node is, not since it was started there.
+    [[nodiscard]] wall_time since_of(const cluster::package_state& item, bool lost) const {
+        auto found = state_.nodes.find(item.owner);
+        bool of_node = lost && found != state_.nodes.end() && found->second.status == node_status::lost;
+        return of_node ? std::max(item.phase_by.when, found->second.status_by.when) : item.phase_by.when;
+    }
+
+    // After a restart in place the log still says `running`, but clients are not served.
+    void mark_unready(const std::string& instance, json& package) const {
+        if (package["state"] != "running") return;
+        for (auto& service : package["services"]) {
+            auto name = service["name"].get<std::string>();
+            if (!cluster::says_not_ready(cluster::service_warning(state_, instance, name))) continue;
+            package["state"] = service["state"] = "starting";
+            package["reason"] = "service " + name + " has started and does not answer yet";
+        }
+    }
+
+    json package(const std::string& instance, const package_config& config, const policy::plan& plan,
+                 policy::next_nodes& nodes) const {
+        const auto& item = state_.packages.at(instance);
+        json out{{"name", instance}};
+        auto wanted = item.switching || item.target || item.target_any;
+        switch (item.phase) {
+            case package_phase::down:
+                out["state"] = wanted && !state_.halted ? "waiting" : "halted";
+                break;
+            case package_phase::halt_failed:
+                out["state"] = "failed";
+                break;
+            default:
+                out["state"] = state_.is_detached(item.owner) && item.phase == package_phase::running ? "detached"
+                               : runs_here(item, instance)                                            ? "running"
+                               : is_over_here(item, instance) ? (core_.has_parts_here(instance) ? "halting" : "halted")
+                               : is_out_of_reach(item)        ? "lost"
+                               : !is_fresh() && item.owner != core_.self() ? "unknown"
+                               : item.failing                              ? "failing"
+                                                                           : to_string(item.phase);
+                break;
+        }
+        out["type"] = std::string(to_string(config.type));
+        out["node"] = item.active() ? json(state_.node_name(item.owner)) : json(nullptr);
+        out["since"] = since_of(item, out["state"] == "lost").us;
+        out["switching"] = item.switching;
+        out["disabled_on"] = json::array();
+        for (const auto& [id, by] : item.node_off) out["disabled_on"].push_back(state_.node_name(id));
+        out["switching_by"] = item.switching_by.actor.empty() ? json(nullptr) : who(item.switching_by);
+        out["disabled_by"] = json::array();
+        for (const auto& [id, by] : item.node_off) {
+            json flag{{"node", state_.node_name(id)}};
+            flag.update(who(by));
+            out["disabled_by"].push_back(std::move(flag));
+        }
+        out["maintenance"] = nullptr;
+        if (item.maintained) out["maintenance"] = kept_there(*item.maintained);
+        const auto* pin = state_.find_pin(instance);
+        out["pin"] = pin == nullptr ? json(nullptr) : kept_there(*pin);
+        out["partial"] = nullptr;
+        const auto* partly = state_.runs_partly(instance);
+        if (partly != nullptr)
+            out["partial"] = {{"steps", names_of(partly->steps)},
+                              {"left_out", names_of(steps_left_out(config, partly->steps))}};
+        auto begins = [partly](package_step step) {
+            return partly == nullptr || std::count(partly->steps.begin(), partly->steps.end(), step) > 0;
+        };
+        out["failovers"] = failovers(config, item);
+        auto next = nodes.of(instance);
+        if (next && cluster::is_unfit(state_, instance, next)) out["next_is_unfit"] = true;
+        out["next"] = next ? json(state_.node_name(next)) : json(nullptr);
+        out["addresses"] = json::array();
+        for (const auto& address : config.addresses) out["addresses"].push_back(address.address);
+        out["start_took_us"] = item.start_took ? json(item.start_took->count()) : json(nullptr);
+        out["halt_took_us"] = item.halt_took ? json(item.halt_took->count()) : json(nullptr);
+        out["generation"] = item.generation.value;
+        out["proof"] = to_string(item.proof);
+        out["reason"] = is_over_here(item, instance)
+                            ? instance + " was halted here: without a quorum its lease has ended"
+                            : policy::headline(state_, plan, instance, !is_fresh());
+        out["services"] = json::array();
+        auto step_state = item.phase == package_phase::running ? "running" : "halted";
+        for (const auto& service : config.services) {
+            auto count = item.restarts.find(service.name);
+            bool ended = item.maintained && item.maintained->services_down.contains(service.name);
+            out["services"].push_back(
+                {{"name", service.name},
+                 {"state", !begins(service.by_script() ? package_step::run_script : package_step::service) ? "halted"
+                           : ended                                                                         ? "failed"
+                                   : step_state},
+                 {"restarts", count == item.restarts.end() ? 0 : count->second},
+                 {"restart_max",
+                  service.restart_max && !service.by_script() ? json(*service.restart_max) : json(nullptr)}});
+        }
+        mark_unready(instance, out);
+        out["resources"] = json::array();
+        for (const auto& resource : config.resources) {
+            auto count = item.restarts.find(cluster::restarts_of_resource + resource.name);
+            out["resources"].push_back({{"name", resource.name},
+                                        {"plugin", resource.plugin},
+                                        {"state", begins(package_step::resource) ? step_state : "halted"},
+                                        {"restarts", count == item.restarts.end() ? 0 : count->second}});
+        }
+        return out;
+    }
+
+    const admin_backend& backend_;
+    const node::node& core_;
+    const cluster::state& state_;
+    std::vector<link_status> links_;
+    time_point now_;
+};
+
+}  // namespace
+
+std::string status_json(const admin_backend& backend) { return dump(status(backend).run()); }
+
+}  // namespace mainstay::runtime
