@@ -1,5 +1,8 @@
 #include "cluster/newer_keywords.hpp"
 
+#include "model/syntax/keyword.hpp"
+#include "model/syntax/print.hpp"
+
 namespace mainstay::cluster {
 
 namespace {
@@ -16,9 +19,11 @@ std::string against_level(const state& now, std::uint32_t level) {
 
 }  // namespace
 
-std::string against_newer_keywords(const state& now, const configuration&) {
-    auto wrong = against_level(now, first_feature_level);
-    return wrong.empty() ? wrong : "cluster_name: " + wrong;
+std::string against_newer_keywords(const state& now, const configuration& wanted) {
+    if (now.feature_level >= own_feature_level) return {};
+    const auto* newest = newest_keyword(wanted);
+    auto wrong = against_level(now, newest->level);
+    return wrong.empty() ? wrong : std::string(newest->name) + ": " + wrong;
 }
 
 std::string against_newer_command(const state& now, const command_body&) {

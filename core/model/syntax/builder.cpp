@@ -24,45 +24,22 @@ void builder::error_at(source_position where, std::string keyword, std::string m
         {problem::level::error, std::move(where), std::move(keyword), std::move(message), std::move(expected), {}});
 }
 
-std::string_view opener_of(section of) {
-    switch (of) {
-        case section::cluster:
-            return "cluster_name";
-        case section::node:
-            return "node_name";
-        case section::interface:
-            return "network_interface";
+plugin_instance& builder::instance() {
+    switch (reading) {
         case section::heartbeat:
-            return "heartbeat_name";
+            return cluster().heartbeats.back();
         case section::stonith:
-            return "stonith_name";
+            return cluster().stonith.back();
         case section::arbitrator:
-            return "arbitrator_name";
+            return cluster().arbitrators.back();
         case section::event:
-            return "event_name";
+            return cluster().event_sources.back();
         case section::notifier:
-            return "notifier_name";
-        case section::package:
-            return "package_name";
-        case section::subnet:
-            return "ip_subnet";
-        case section::resource:
-            return "resource_name";
-        case section::service:
-            return "service_name";
-        case section::capacity:
-            return "capacity_name";
-        case section::default_weight:
-        case section::weight:
-            return "weight_name";
-        case section::dependency:
-            return "dependency_name";
-        case section::generic_resource:
-            return "generic_resource_name";
-        case section::filesystem:
-            return "fs_name";
+            return cluster().notifiers.back();
+        default:
+            MAINSTAY_ASSERT(reading == section::resource);
+            return package().resources.back();
     }
-    return {};
 }
 
 bool builder::is_open(section of) {
@@ -276,21 +253,20 @@ void builder::text(const statement& s, std::string& target) {
         error(s, "a quote is left open", "a closing quote, or \\\" for a quote that means itself");
 }
 
-std::optional<std::size_t> builder::choice_index(const statement& s, std::initializer_list<std::string_view> choices) {
+std::optional<std::size_t> builder::choice(const statement& s, std::span<const std::string_view> choices) {
     std::string expected;
-    for (auto choice : choices) {
+    for (auto each : choices) {
         if (!expected.empty()) expected += " or ";
-        expected += choice;
+        expected += each;
     }
     auto value = word(s, expected);
     if (!value) return std::nullopt;
     std::size_t index = 0;
-    for (auto choice : choices) {
-        if (same_word(choice, *value)) return index;
+    for (auto each : choices) {
+        if (same_word(each, *value)) return index;
         ++index;
     }
-    error(s, "'" + *value + "' is not known", expected,
-          nearest_word(*value, std::span(choices.begin(), choices.size())));
+    error(s, "'" + *value + "' is not known", expected, nearest_word(*value, choices));
     return std::nullopt;
 }
 

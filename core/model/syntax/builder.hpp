@@ -9,54 +9,12 @@
 #include <string_view>
 #include <vector>
 
+#include "model/syntax/keyword.hpp"
 #include "model/syntax/lexer.hpp"
 #include "model/syntax/parse.hpp"
 #include "model/value.hpp"
 
 namespace mainstay::parsing {
-
-// Where a keyword belongs. The keyword that opens a section stands before all others of it.
-enum class section {
-    cluster,
-    node,
-    interface,
-    heartbeat,
-    stonith,
-    arbitrator,
-    event,
-    notifier,
-    package,
-    subnet,
-    resource,
-    service,
-    capacity,
-    default_weight,
-    dependency,
-    weight,
-    generic_resource,
-    filesystem
-};
-
-class builder;
-
-struct keyword {
-    std::string_view name;  // a trailing * stands for any ending
-    section of;
-    bool opens;    // starts a new section of its kind
-    bool repeats;  // may stand more than once in its section
-    void (*set)(builder&, const statement&);
-    std::string_view same_as = {};  // another spelling of that keyword
-};
-
-// Everything that may stand in the cluster part, and in a package.
-[[nodiscard]] std::span<const keyword> cluster_keywords();
-[[nodiscard]] std::span<const keyword> package_keywords();
-// The parts of package_keywords(): dependencies, weights and what else says where; file systems.
-[[nodiscard]] std::span<const keyword> placement_keywords();
-[[nodiscard]] std::span<const keyword> storage_keywords();
-
-// The keyword that opens a section.
-[[nodiscard]] std::string_view opener_of(section of);
 
 // True when the keyword is one of Serviceguard's that we do not read; what it means for the
 // administrator was reported.
@@ -83,6 +41,36 @@ public:
     generic_resource_config& generic_resource() { return package().generic_resources.back(); }
     filesystem_config& filesystem() { return package().filesystems.back(); }
 
+    section reading = section::cluster;  // of the keyword that is being read
+    plugin_instance& instance();         // of that section
+
+    // The same by type, for rows.
+    template <class T>
+    T& at() {
+        if constexpr (std::is_same_v<T, cluster_config>)
+            return cluster();
+        else if constexpr (std::is_same_v<T, node_config>)
+            return node();
+        else if constexpr (std::is_same_v<T, network_interface>)
+            return interface();
+        else if constexpr (std::is_same_v<T, package_config>)
+            return package();
+        else if constexpr (std::is_same_v<T, storage_config>)
+            return package().storage;
+        else if constexpr (std::is_same_v<T, service_config>)
+            return service();
+        else if constexpr (std::is_same_v<T, service_probes>)
+            return service().probes;
+        else if constexpr (std::is_same_v<T, dependency_config>)
+            return dependency();
+        else if constexpr (std::is_same_v<T, generic_resource_config>)
+            return generic_resource();
+        else if constexpr (std::is_same_v<T, filesystem_config>)
+            return filesystem();
+        else
+            return static_cast<T&>(instance());
+    }
+
     [[nodiscard]] bool is_open(section of);
     // Where the keywords of the open section are noted; null where all of them repeat.
     [[nodiscard]] keyword_lines* lines_of(section of);
@@ -103,11 +91,8 @@ public:
     void count(const statement& s, std::uint32_t min, std::uint32_t max, std::uint32_t& target);
     void yes_no(const statement& s, bool& target);
     void text(const statement& s, std::string& target);
-    // `choices` in the order of the enumeration.
-    template <class Enum>
-    void choice(const statement& s, std::initializer_list<std::string_view> choices, Enum& target) {
-        if (auto index = choice_index(s, choices)) target = static_cast<Enum>(*index);
-    }
+    // The place of the value among `choices`.
+    std::optional<std::size_t> choice(const statement& s, std::span<const std::string_view> choices);
 
     // ip_subnet has no object of its own until an address follows.
     struct open_subnet {
@@ -125,9 +110,6 @@ public:
         statement from;
     };
     std::optional<open_name> capacity_name, default_weight_name, weight_name;
-
-private:
-    std::optional<std::size_t> choice_index(const statement& s, std::initializer_list<std::string_view> choices);
 };
 
 }  // namespace mainstay::parsing

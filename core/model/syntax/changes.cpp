@@ -4,24 +4,13 @@
 #include <map>
 
 #include "model/mount_path.hpp"
+#include "model/syntax/keyword.hpp"
+#include "model/syntax/page.hpp"
 #include "model/syntax/print.hpp"
 
 namespace mainstay {
 
 namespace {
-
-// Services stay what and where they are; how their ends are taken may change.
-std::vector<service_config> same_processes(std::vector<service_config> to, const std::vector<service_config>& from) {
-    for (std::size_t i = 0; i < std::min(to.size(), from.size()); ++i) {
-        if (to[i].name != from[i].name) continue;
-        to[i].restart_max = from[i].restart_max;
-        to[i].restart_heal = from[i].restart_heal;
-        to[i].fail_fast = from[i].fail_fast;
-        to[i].halt_timeout = from[i].halt_timeout;
-        to[i].probes = from[i].probes;
-    }
-    return to;
-}
 
 // Those whose script starts them can't be started without it, nor halted.
 std::vector<std::string> of_script(const std::vector<service_config>& list) {
@@ -29,12 +18,6 @@ std::vector<std::string> of_script(const std::vector<service_config>& list) {
     for (const auto& item : list)
         if (item.by_script()) names.push_back(item.name);
     return names;
-}
-
-std::vector<filesystem_config> same_mounts(std::vector<filesystem_config> to,
-                                           const std::vector<filesystem_config>& from) {
-    for (std::size_t i = 0; i < std::min(to.size(), from.size()); ++i) to[i].umount_options = from[i].umount_options;
-    return to;
 }
 
 const std::string& called(const volume_group_config& item) { return item.name; }
@@ -61,67 +44,14 @@ void drop_added(std::vector<Item>& list, const std::vector<Item>& from) {
     std::erase_if(list, [&](const auto& item) { return !has_same_name(from, item); });
 }
 
-// `to`, with everything that may change at once as it is in `from`.
-package_config held_back(package_config to, const package_config& from, changeable may) {
-    if (may.storage) to = without_added_storage(std::move(to), from);
-    auto wanted_activation = to.storage.activation;  // SG 3.11: with the package down
-    // Nothing has been activated yet in another way.
-    if (may.storage && from.volume_groups.empty()) wanted_activation = from.storage.activation;
-    to.description = from.description;
-    to.nodes = from.nodes;
-    to.auto_run = from.auto_run;
-    to.node_fail_fast = from.node_fail_fast;
-    to.failover_policy = from.failover_policy;
-    to.failback_policy = from.failback_policy;
-    to.failover_limit = from.failover_limit;
-    to.failover_limit_time = from.failover_limit_time;
-    to.priority = from.priority;
-    to.run_script_timeout = from.run_script_timeout;
-    to.halt_script_timeout = from.halt_script_timeout;
-    to.successor_halt_timeout = from.successor_halt_timeout;
-    to.script_log_file = from.script_log_file;
-    to.log_level = from.log_level;
-    to.variables = from.variables;
-    to.dependencies = from.dependencies;
-    to.weight = from.weight;
-    to.monitored_subnets = from.monitored_subnets;
-    to.addresses_unwatched = from.addresses_unwatched;
-    to.generic_resources = from.generic_resources;
-    to.resource_check_interval = from.resource_check_interval;
-    to.resource_restart = from.resource_restart;
-    to.storage = from.storage;
-    to.storage.activation = wanted_activation;
-    to.filesystems = same_mounts(std::move(to.filesystems), from.filesystems);
-    if (may.parts) to.addresses = from.addresses;
-    if (may.scripts) {
-        to.external_pre_scripts = from.external_pre_scripts;
-        to.external_scripts = from.external_scripts;
-    }
-    bool own = may.parts && of_script(to.services) == of_script(from.services);
-    to.services = own ? from.services : same_processes(std::move(to.services), from.services);
-    return to;
-}
-
-struct storage_line {
+struct text_line {
     std::string keyword;
     std::string text;
-    auto operator<=>(const storage_line&) const = default;
+    auto operator<=>(const text_line&) const = default;
 };
 
-// Storage keywords that say the same in both.
-std::vector<const char*> same_storage(const storage_config& from, const storage_config& to) {
-    std::vector<const char*> list;
-    if (from.mount_retries == to.mount_retries) list.push_back("fs_mount_retry_count");
-    if (from.umount_retries == to.umount_retries) list.push_back("fs_umount_retry_count");
-    if (from.activation == to.activation) list.push_back("vgchange_cmd");
-    if (from.deactivation_retries == to.deactivation_retries) list.push_back("deactivation_retry_count");
-    if (from.kill_openers == to.kill_openers) list.push_back("kill_processes_accessing_raw_devices");
-    return list;
-}
-
-std::vector<storage_line> storage_lines_of(const package_config& package) {
-    std::vector<storage_line> list;
-    auto text = print_package(package);
+std::vector<text_line> text_lines_of(const std::string& text) {
+    std::vector<text_line> list;
     for (std::size_t at = 0; at < text.size();) {
         auto end = std::min(text.find('\n', at), text.size());
         auto row = text.substr(at, end - at);
@@ -133,16 +63,28 @@ std::vector<storage_line> storage_lines_of(const package_config& package) {
     return list;
 }
 
-}  // namespace
+// A keyword such as fs_mount_retry_count appears with the first file system. That alone is no change of it.
+bool only_appears(const std::string& name, const package_config& from, const package_config& to) {
+    const auto* row = parsing::find_keyword(parsing::package_keywords(), name);
+    if (row == nullptr || row->written_if == nullptr || row->of != parsing::section::package) return false;
+    auto line = [row](const package_config& package) {
+        page out;
+        out.enter(package);
+        row->write(out, *row);
+        return out.take();
+    };
+    return line(from) == line(to);
+}
 
-std::vector<std::string> differing(const package_config& from, const package_config& to) {
-    auto before = storage_lines_of(from);
-    auto after = storage_lines_of(to);
-    std::map<storage_line, int> count;
+std::vector<std::string> differing_among(const package_config& from, const package_config& to,
+                                         const keyword_filter& wanted) {
+    auto before = text_lines_of(print_package(from, wanted));
+    auto after = text_lines_of(print_package(to, wanted));
+    std::map<text_line, int> count;
     for (const auto& item : before) ++count[item];
     for (const auto& item : after) --count[item];
     std::vector<std::string> list;
-    auto add = [&](const storage_line& item) {
+    auto add = [&](const text_line& item) {
         if (std::find(list.begin(), list.end(), item.keyword) == list.end()) list.push_back(item.keyword);
     };
     // First where they part; a line that both have somewhere is out of its place only because of another.
@@ -157,13 +99,37 @@ std::vector<std::string> differing(const package_config& from, const package_con
         if (count[item] > 0) add(item);
     for (const auto& item : after)
         if (count[item] < 0) add(item);
-    // Printed where there is anything that they are for; the files need not have them.
-    for (const auto* keyword : same_storage(from.storage, to.storage)) std::erase(list, keyword);
+    std::erase_if(list, [&](const auto& name) { return only_appears(name, from, to); });
     return list;
 }
 
-std::vector<std::string> needs_down(const package_config& from, const package_config& to, changeable may) {
-    return differing(from, held_back(to, from, may));
+}  // namespace
+
+std::vector<std::string> differing(const package_config& from, const package_config& to) {
+    return differing_among(from, to, {});
+}
+
+std::vector<std::string> needs_down(const package_config& from, const package_config& to, bool parts_may_change) {
+    bool same_script_services = of_script(from.services) == of_script(to.services);
+    auto is_held = [&](const parsing::keyword& row) {
+        if (row.when != parsing::counts::when_down) return false;
+        return !row.part || !parts_may_change || (row.part == part_kind::service && !same_script_services);
+    };
+    return differing_among(from, parts_may_change ? without_added_storage(to, from) : to, is_held);
+}
+
+std::string_view counts_from(const std::string& keyword) {
+    const auto* row = parsing::find_keyword(parsing::package_keywords(), keyword);
+    switch (row == nullptr ? parsing::counts::at_once : row->when) {
+        case parsing::counts::next_start:
+            return "its next start";
+        case parsing::counts::next_halt:
+            return "its next halt";
+        case parsing::counts::next_cluster_start:
+            return "the next start of the cluster";
+        default:
+            return {};
+    }
 }
 
 package_config without_added_storage(package_config to, const package_config& from) {
@@ -183,56 +149,6 @@ hiding_mount hides_mounted(const package_config& from, const package_config& to)
 
 bool same_process(const service_config& one, const service_config& other) {
     return one.name == other.name && one.command == other.command;
-}
-
-namespace {
-
-// Those of `list` that are not in `other`, with their keyword.
-std::vector<std::string> more_scripts(const std::string& keyword, const std::vector<std::string>& list,
-                                      const std::vector<std::string>& other) {
-    std::vector<std::string> out;
-    for (const auto& path : list)
-        if (std::find(other.begin(), other.end(), path) == other.end()) out.push_back(keyword + path);
-    return out;
-}
-
-void change_scripts(part_changes& out, const package_config& from, const package_config& to) {
-    const std::string pre = "external_pre_script ";
-    const std::string later = "external_script ";
-    auto gone = more_scripts(pre, from.external_pre_scripts, to.external_pre_scripts);
-    auto more = more_scripts(later, from.external_scripts, to.external_scripts);
-    gone.insert(gone.end(), more.begin(), more.end());
-    out.scripts_stopped.assign(gone.rbegin(), gone.rend());
-    out.scripts_started = more_scripts(pre, to.external_pre_scripts, from.external_pre_scripts);
-    more = more_scripts(later, to.external_scripts, from.external_scripts);
-    out.scripts_started.insert(out.scripts_started.end(), more.begin(), more.end());
-}
-
-}  // namespace
-
-part_changes changes_of_parts(const package_config& from, const package_config& to) {
-    part_changes out;
-    auto service_of = [](const package_config& in, const service_config& wanted) {
-        return std::any_of(in.services.begin(), in.services.end(),
-                           [&](const auto& item) { return same_process(item, wanted); });
-    };
-    auto address_of = [](const package_config& in, const package_address& wanted) {
-        return std::any_of(in.addresses.begin(), in.addresses.end(), [&](const auto& item) {
-            return item.address == wanted.address && item.subnet == wanted.subnet;
-        });
-    };
-    out.groups_added = more(to.volume_groups, from.volume_groups);
-    out.mounts_added = more(to.filesystems, from.filesystems);
-    change_scripts(out, from, to);
-    for (const auto& item : from.services)
-        if (!service_of(to, item)) out.services_halted.push_back(item.name);
-    for (const auto& item : from.addresses)
-        if (!address_of(to, item)) out.addresses_removed.push_back(item.address);
-    for (const auto& item : to.addresses)
-        if (!address_of(from, item)) out.addresses_added.push_back(item.address);
-    for (const auto& item : to.services)
-        if (!service_of(from, item)) out.services_started.push_back(item.name);
-    return out;
 }
 
 }  // namespace mainstay

@@ -4,21 +4,17 @@
 #include <string>
 #include <vector>
 
-#include "model/config.hpp"
+#include "model/parts.hpp"
 
 namespace mainstay {
 
-// What may come and go where a package runs, beside what never touches its steps.
-struct changeable {
-    bool parts = false;    // services with a service_cmd and addresses: the old ones are halted, the new ones started
-    bool scripts = false;  // ... external scripts
-    bool storage = false;  // volume groups and file systems come; they go with the package down
-};
+// The keywords that differ and may change only while the package is down, each once, the first difference first. Empty:
+// the change can be made while it runs. `parts_may_change`: it runs in good order, so parts may come and go.
+[[nodiscard]] std::vector<std::string> needs_down(const package_config& from, const package_config& to,
+                                                  bool parts_may_change);
 
-// Keywords that differ between the two and may change only while the package is down, each once, the first
-// difference first: what was started has to be halted by the same steps. Empty: everything that differs may change at
-// once.
-[[nodiscard]] std::vector<std::string> needs_down(const package_config& from, const package_config& to, changeable may);
+// "its next start": from when a change of the keyword counts for a package that runs. Empty: at once.
+[[nodiscard]] std::string_view counts_from(const std::string& keyword);
 
 // The same service as far as its process goes. Another command is another service.
 [[nodiscard]] bool same_process(const service_config& one, const service_config& other);
@@ -32,24 +28,6 @@ struct hiding_mount {
     const filesystem_config* mounted = nullptr;
 };
 [[nodiscard]] hiding_mount hides_mounted(const package_config& from, const package_config& to);
-
-// What the change from one to the other does to the parts of a running package, by name, address or path.
-struct part_changes {
-    std::vector<std::string> groups_added;
-    std::vector<std::string> mounts_added;  // by directory
-    std::vector<std::string> services_halted;
-    std::vector<std::string> scripts_stopped;  // "external_script /p/x", in the order in which they are
-    std::vector<std::string> addresses_removed;
-    std::vector<std::string> scripts_started;  // as scripts_stopped
-    std::vector<std::string> addresses_added;
-    std::vector<std::string> services_started;
-    [[nodiscard]] bool empty() const {
-        return groups_added.empty() && mounts_added.empty() && services_halted.empty() && scripts_stopped.empty() &&
-               addresses_removed.empty() && scripts_started.empty() && addresses_added.empty() &&
-               services_started.empty();
-    }
-};
-[[nodiscard]] part_changes changes_of_parts(const package_config& from, const package_config& to);
 
 // Keywords that differ, each once, the first difference first.
 [[nodiscard]] std::vector<std::string> differing(const package_config& from, const package_config& to);

@@ -1,14 +1,12 @@
-// The keywords of a package. Every entry also stands in docs/reference/configuration.md (a test
-// compares them).
+// The keywords of a package as a whole. Each also has a line in docs/reference/configuration.md; a test checks that.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
 
 #include "base/limits.hpp"
-#include "model/address.hpp"
 #include "model/syntax/builder.hpp"
-#include "model/syntax/keywords_plugin.hpp"
+#include "model/syntax/rows.hpp"
 
 namespace mainstay::parsing {
 
@@ -39,60 +37,6 @@ void add_candidate(builder& b, const statement& s) {
     }
 }
 
-void open_subnet(builder& b, const statement& s) {
-    b.close_subnet();
-    // Opened even when wrong, so that the addresses below it do not all complain as well.
-    b.subnet = builder::open_subnet{b.subnet_text(s), s};
-}
-
-void add_address(builder& b, const statement& s) {
-    constexpr std::string_view expected = "an address such as 10.77.0.100 or fd00:77::100, without prefix";
-    b.subnet->used = true;
-    auto value = b.word(s, expected);
-    if (!value) return;
-    auto parsed = parse_address(*value);
-    if (!parsed) {
-        b.error(s, "'" + *value + "' is no address", std::string(expected));
-    } else if (is_special(*parsed)) {
-        b.error(s, *value + " is no address that a package can carry", "an address in the ip_subnet above");
-    } else {
-        b.package().addresses.push_back({to_string(*parsed), b.subnet->text, s.where});
-    }
-}
-
-plugin_instance& resource(builder& b) { return b.package().resources.back(); }
-
-void open_resource(builder& b, const statement& s) {
-    if (!s.rest.empty() && s.rest.front() == '/') {
-        b.error(s, "'" + s.rest + "' is an EMS resource, and EMS is HP-UX only",
-                "generic_resource_name, and a service that sets it with hactl resource set");
-        b.package().resources.push_back({.name = "ems", .plugin = "ems", .where = s.where});
-        return;
-    }
-    open_instance(b, s, b.package().resources);
-}
-
-void open_service(builder& b, const statement& s) {
-    b.package().services.push_back({.name = b.name(s).value_or(""), .where = s.where});
-}
-
-void set_restarts(builder& b, const statement& s, std::optional<std::uint32_t>& target) {
-    constexpr std::string_view expected = "none, unlimited or a number";
-    auto value = b.word(s, expected);
-    if (!value) return;
-    auto number = parse_count(*value);
-    if (same_word(*value, "unlimited")) {
-        target.reset();
-    } else if (same_word(*value, "none")) {
-        target = 0;
-    } else if (number && *number <= 1'000'000) {
-        target = static_cast<std::uint32_t>(*number);
-    } else {
-        constexpr std::array<std::string_view, 2> words{"none", "unlimited"};
-        b.error(s, "'" + *value + "' is not possible here", std::string(expected), nearest_word(*value, words));
-    }
-}
-
 // Serviceguard's words inside a path: the package, and two directories that only its own machines know.
 void package_path(builder& b, const statement& s, std::string& target) {
     auto own = s;
@@ -115,14 +59,14 @@ void package_path(builder& b, const statement& s, std::string& target) {
 }
 
 // The template's value is what Serviceguard does without one; so it is here.
-void set_log_file(builder& b, const statement& s) {
-    auto words = split_words(s.rest);
+void read_log_file(builder& b, const statement& s, std::string& path) {
+    auto given = split_words(s.rest);
     const auto& name = b.package().name;
     for (const std::string run : {"$SGRUN", "${SGRUN}"})
         for (const std::string& file :
              {std::string("$SG_PACKAGE"), std::string("${SG_PACKAGE}"), std::string("<package_name>"), name})
-            if (words && words->size() == 1 && words->front() == fmt::format("{}/log/{}.log", run, file)) return;
-    package_path(b, s, b.package().script_log_file);
+            if (given && given->size() == 1 && given->front() == fmt::format("{}/log/{}.log", run, file)) return;
+    package_path(b, s, path);
 }
 
 void add_script(builder& b, const statement& s, std::vector<std::string>& list) {
@@ -152,101 +96,97 @@ void set_variable(builder& b, const statement& s) {
     }
 }
 
-using sec = section;
-// SG 3.3 says one second; shorter ones are for tests and for those who know.
-constexpr duration script_timeout_min{1'000};
+void write_variables(page& out, const keyword&) {
+    for (const auto& [name, value] : out.at<package_config>().variables) out.line("pev_" + name, quoted_whole(value));
+}
+
+void write_candidates(page& out, const keyword& k) {
+    const auto& nodes = out.at<package_config>().nodes;
+    if (nodes.empty()) out.line(k.name, "*");
+    for (const auto& node : nodes) out.word(k.name, node);
+}
+
+struct priority_or_none {
+    static void read(builder& b, const statement& s, std::optional<std::uint32_t>& priority) {
+        if (same_word(s.rest, "no_priority")) return priority.reset();
+        std::uint32_t value = 0;
+        b.count(s, 1, limits::priority_max, value);
+        if (value != 0) priority = value;
+    }
+    static void write(page& out, std::string_view name, std::optional<std::uint32_t> priority) {
+        out.line(name, priority ? std::to_string(*priority) : "no_priority");
+    }
+};
+
+bool fails_over(const page& out) { return !out.at<package_config>().everywhere(); }
+
+constexpr auto type_words = words("failover", "multi_node", "system_multi_node");
+constexpr auto failover_words = words("configured_node", "min_package_node", "site_preferred", "site_preferred_manual");
+constexpr auto failback_words = words("manual", "automatic");
+constexpr auto description_row =
+    row<&package_config::description, any_text>(section::package, "description", counts::at_once, "a text for people");
 
 constexpr std::array package_table{
-    keyword{"package_name", sec::package, true, false, open_package},
-    keyword{"package_type", sec::package, false, false,
-            [](builder& b, const statement& s) {
-                b.choice(s, {"failover", "multi_node", "system_multi_node"}, b.package().type);
-            }},
-    keyword{"description", sec::package, false, false,
-            [](builder& b, const statement& s) { b.package().description = whole_value(s.rest); }},
-    keyword{"package_description", sec::package, false, false,
-            [](builder& b, const statement& s) { b.package().description = whole_value(s.rest); }, "description"},
-    keyword{"node_name", sec::package, false, true, add_candidate},
-    keyword{"auto_run", sec::package, false, false,
-            [](builder& b, const statement& s) { b.yes_no(s, b.package().auto_run); }},
-    keyword{"run_script", sec::package, false, false,
-            [](builder& b, const statement& s) { package_path(b, s, b.package().run_script); }},
-    keyword{"run_script_timeout", sec::package, false, false,
-            [](builder& b, const statement& s) {
-                b.optional_time(s, script_timeout_min, limits::script_timeout_max, b.package().run_script_timeout);
-            }},
-    keyword{"halt_script", sec::package, false, false,
-            [](builder& b, const statement& s) { package_path(b, s, b.package().halt_script); }},
-    keyword{"halt_script_timeout", sec::package, false, false,
-            [](builder& b, const statement& s) {
-                b.optional_time(s, script_timeout_min, limits::script_timeout_max, b.package().halt_script_timeout);
-            }},
-    keyword{"successor_halt_timeout", sec::package, false, false,
-            [](builder& b, const statement& s) {
-                b.optional_time(s, duration{0}, limits::script_timeout_max, b.package().successor_halt_timeout);
-            }},
-    keyword{"script_log_file", sec::package, false, false, set_log_file},
-    keyword{"log_level", sec::package, false, false,
-            [](builder& b, const statement& s) { b.count(s, 0, 5, b.package().log_level); }},
-    keyword{"node_fail_fast_enabled", sec::package, false, false,
-            [](builder& b, const statement& s) { b.yes_no(s, b.package().node_fail_fast); }},
-    keyword{"external_pre_script", sec::package, false, true,
-            [](builder& b, const statement& s) { add_script(b, s, b.package().external_pre_scripts); }},
-    keyword{"external_script", sec::package, false, true,
-            [](builder& b, const statement& s) { add_script(b, s, b.package().external_scripts); }},
-    keyword{"pev_*", sec::package, false, true, set_variable},
-
-    keyword{"ip_subnet", sec::subnet, true, true, open_subnet},
-    keyword{"ip_address", sec::subnet, false, true, add_address},
-
-    keyword{"resource_name", sec::resource, true, false, open_resource},
-    keyword{"resource_plugin", sec::resource, false, false, set_plugin<resource>},
-    keyword{"resource_param", sec::resource, false, true, set_param<resource>},
-    keyword{"resource_node_param", sec::resource, false, true, set_node_param<resource>},
-
-    keyword{"resource_check_interval", sec::package, false, false,
-            [](builder& b, const statement& s) {
-                b.time(s, bare_number::seconds, duration{1'000'000}, limits::script_timeout_max,
-                       b.package().resource_check_interval);
-            }},
-
-    keyword{"resource_restart", sec::package, false, false,
-            [](builder& b, const statement& s) { set_restarts(b, s, b.package().resource_restart); }},
-
-    keyword{"service_name", sec::service, true, false, open_service},
-    keyword{"service_cmd", sec::service, false, false,
-            [](builder& b, const statement& s) { b.text(s, b.service().command); }},
-    keyword{"service_restart", sec::service, false, false,
-            [](builder& b, const statement& s) { set_restarts(b, s, b.service().restart_max); }},
-    keyword{"service_restart_heal_time", sec::service, false, false,
-            [](builder& b, const statement& s) {
-                duration value{0};
-                // Less would let a service that dies at once be started for ever.
-                b.time(s, bare_number::seconds, duration{1'000'000}, limits::script_timeout_max, value);
-                if (value.count() > 0) b.service().restart_heal = value;
-            }},
-    keyword{"service_fail_fast_enabled", sec::service, false, false,
-            [](builder& b, const statement& s) { b.yes_no(s, b.service().fail_fast); }},
-    keyword{"service_halt_timeout", sec::service, false, false,
-            [](builder& b, const statement& s) {
-                b.time(s, bare_number::seconds, duration{0}, limits::script_timeout_max, b.service().halt_timeout);
-            }},
-    keyword{"service_ready_cmd", sec::service, false, false,
-            [](builder& b, const statement& s) { b.text(s, b.service().probes.ready_command); }},
-    keyword{"service_check_cmd", sec::service, false, false,
-            [](builder& b, const statement& s) { b.text(s, b.service().probes.check_command); }},
-    keyword{"service_check_interval", sec::service, false, false,
-            [](builder& b, const statement& s) {
-                b.time(s, bare_number::seconds, duration{100'000}, limits::script_timeout_max,
-                       b.service().probes.interval);
-            }},
-    keyword{"service_check_timeout", sec::service, false, false,
-            [](builder& b, const statement& s) {
-                b.time(s, bare_number::seconds, duration{1'000'000}, limits::script_timeout_max,
-                       b.service().probes.timeout);
-            }},
-    keyword{"service_check_tries", sec::service, false, false,
-            [](builder& b, const statement& s) { b.count(s, 1, 1000, b.service().probes.tries); }},
+    opener<package_config>(section::package, "package_name", counts::when_down, "begins a package and names it",
+                           open_package),
+    description_row,
+    description_row.also_called("package_description"),
+    row<&package_config::type, one_of<type_words>>(
+        section::package, "package_type", counts::when_down,
+        "failover, multi_node or system_multi_node: on how many nodes it runs at once"),
+    keyword{section::package, "node_name", counts::at_once,
+            "a node that the package may run on, first choice first; * is all", add_candidate, write_candidates}
+        .repeating(),
+    row<&package_config::auto_run, yes_no>(section::package, "auto_run", counts::next_cluster_start,
+                                           "start the package with the cluster, and elsewhere after a failure"),
+    row<&package_config::node_fail_fast, yes_no>(
+        section::package, "node_fail_fast_enabled", counts::at_once,
+        "reset the node when the package fails and may have left something behind"),
+    row<&package_config::failover_policy, one_of<failover_words>>(section::package, "failover_policy", counts::at_once,
+                                                                  "how the next node is chosen")
+        .only_if(fails_over),
+    row<&package_config::failback_policy, one_of<failback_words>>(
+        section::package, "failback_policy", counts::at_once,
+        "manual or automatic: whether the package goes back to its first node by itself")
+        .only_if(fails_over),
+    row<&package_config::failover_limit, number<0, 100>>(
+        section::package, "failover_limit", counts::at_once,
+        "fail over at most so often in failover_limit_time; 0 is no limit")
+        .only_if(fails_over),
+    row<&package_config::failover_limit_time, time_span<one_second, 7 * one_day>>(
+        section::package, "failover_limit_time", counts::at_once, "the time in which failover_limit counts")
+        .only_if(fails_over),
+    row<&package_config::priority, priority_or_none>(section::package, "priority", counts::at_once,
+                                                     "1 to 3000 or no_priority; a smaller number is more important"),
+    row<&package_config::run_script, word_by<package_path>>(section::package, "run_script", counts::when_down,
+                                                            "the script that is called with `start`"),
+    // SG 3.3 allows no less than a second. Shorter times are for tests.
+    row<&package_config::run_script_timeout, script_timeout<one_ms>>(
+        section::package, "run_script_timeout", counts::next_start, "the time limit for each step of the start"),
+    row<&package_config::halt_script, word_by<package_path>>(section::package, "halt_script", counts::when_down,
+                                                             "the script that is called with `stop`"),
+    row<&package_config::halt_script_timeout, script_timeout<one_ms>>(
+        section::package, "halt_script_timeout", counts::next_halt, "the time limit for each step of the halt"),
+    row<&package_config::successor_halt_timeout, script_timeout<0>>(
+        section::package, "successor_halt_timeout", counts::next_halt,
+        "how long the halt waits for packages that depend on this one"),
+    row<&package_config::script_log_file, word_by<read_log_file>>(section::package, "script_log_file", counts::at_once,
+                                                                  "the file for the output of scripts and services"),
+    row<&package_config::log_level, number<0, 5>>(section::package, "log_level", counts::at_once,
+                                                  "from 1 on, the package's log says how each step ended"),
+    row<&package_config::external_pre_scripts, list_by<add_script>>(
+        section::package, "external_pre_script", counts::when_down,
+        "a script that starts before everything else and stops after it")
+        .repeating()
+        .naming(part_kind::pre_script),
+    row<&package_config::external_scripts, list_by<add_script>>(
+        section::package, "external_script", counts::when_down,
+        "a script that starts before the services and stops after them")
+        .repeating()
+        .naming(part_kind::external_script),
+    keyword{section::package, "pev_*", counts::at_once,
+            "pev_NAME VALUE: the scripts find VALUE as PEV_NAME in their environment", set_variable, write_variables}
+        .repeating(),
 };
 
 }  // namespace
@@ -254,7 +194,8 @@ constexpr std::array package_table{
 std::span<const keyword> package_keywords() {
     static const auto whole = [] {
         std::vector<keyword> all(package_table.begin(), package_table.end());
-        for (auto part : {placement_keywords(), storage_keywords()}) all.insert(all.end(), part.begin(), part.end());
+        for (auto more : {placement_keywords(), storage_keywords(), parts_keywords()})
+            all.insert(all.end(), more.begin(), more.end());
         return all;
     }();
     return whole;

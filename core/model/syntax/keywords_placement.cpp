@@ -1,4 +1,4 @@
-// The keywords of a package that say where it may run and beside what: policies, dependencies,
+// The keywords of a package that say where it may run and beside what: dependencies,
 // weights, subnets and resources it needs (SG 3.4, 3.5, 3.7).
 #include <algorithm>
 #include <array>
@@ -11,21 +11,6 @@ namespace mainstay::parsing {
 
 namespace {
 
-void set_failover_policy(builder& b, const statement& s) {
-    b.choice(s, {"configured_node", "min_package_node", "site_preferred", "site_preferred_manual"},
-             b.package().failover_policy);
-}
-
-void set_priority(builder& b, const statement& s) {
-    if (same_word(s.rest, "no_priority")) {
-        b.package().priority.reset();
-        return;
-    }
-    std::uint32_t value = 0;
-    b.count(s, 1, limits::priority_max, value);
-    if (value != 0) b.package().priority = value;
-}
-
 void open_dependency(builder& b, const statement& s) {
     b.package().dependencies.push_back({.name = b.name(s).value_or(""), .where = s.where});
 }
@@ -35,22 +20,22 @@ void set_condition(builder& b, const statement& s) {
     constexpr std::string_view expected = "PACKAGE = UP or PACKAGE = DOWN";
     auto text = whole_value(s.rest);
     auto equals = text.find('=');
-    auto words = split_words(text.substr(0, equals));
+    auto given = split_words(text.substr(0, equals));
     auto state =
         split_words(equals == std::string::npos ? std::string_view() : std::string_view(text).substr(equals + 1));
-    bool whole = words && words->size() == 1 && state && state->size() == 1;
+    bool whole = given && given->size() == 1 && state && state->size() == 1;
     bool up = whole && same_word(state->front(), "up");
-    if (equals != std::string::npos && words && words->empty())
+    if (equals != std::string::npos && given && given->empty())
         return b.error(s, "the name of the package is missing before the =", std::string(expected));
     if (!whole || (!up && !same_word(state->front(), "down"))) {
         b.error(s, "'" + text + "' is no condition", std::string(expected));
         return;
     }
-    if (!is_valid_name(words->front())) {
-        b.error(s, "'" + words->front() + "' is no name of a package", std::string(expected));
+    if (!is_valid_name(given->front())) {
+        b.error(s, "'" + given->front() + "' is no name of a package", std::string(expected));
         return;
     }
-    b.dependency().package = words->front();
+    b.dependency().package = given->front();
     b.dependency().up = up;
 }
 
@@ -73,12 +58,6 @@ void open_generic(builder& b, const statement& s) {
     b.package().generic_resources.push_back({.name = b.name(s).value_or(""), .where = s.where});
 }
 
-void set_evaluation(builder& b, const statement& s) {
-    enum class moment { during, before } when = moment::during;
-    b.choice(s, {"during_package_start", "before_package_start"}, when);
-    b.generic_resource().before_start = when == moment::before;
-}
-
 // `>= 5`. One that is always true, or never, is a mistake (SG 3.7).
 void set_criterion(builder& b, const statement& s) {
     using comparison = generic_resource_config::comparison;
@@ -86,8 +65,8 @@ void set_criterion(builder& b, const statement& s) {
     auto text = whole_value(s.rest);
     auto end = text.find_first_not_of("=!<>");
     auto sign = std::string_view(text).substr(0, end);
-    auto words = split_words(end == std::string::npos ? std::string_view() : std::string_view(text).substr(end));
-    std::uint64_t number = words && words->size() == 1 ? parse_count(words->front()).value_or(0) : 0;
+    auto given = split_words(end == std::string::npos ? std::string_view() : std::string_view(text).substr(end));
+    std::uint64_t number = given && given->size() == 1 ? parse_count(given->front()).value_or(0) : 0;
     constexpr std::uint64_t max = 2'147'483'647;
     std::optional<comparison> how;
     for (int i = 0; i < static_cast<int>(comparison::count_); ++i)
@@ -113,51 +92,75 @@ void set_lan_failover(builder& b, const statement& s) {
 
 // Of the subnet above it; a Serviceguard template may have the line without one.
 void set_access(builder& b, const statement& s) {
-    enum class access { full, partial } chosen = access::full;
-    b.choice(s, {"full", "partial"}, chosen);
-    if (chosen == access::full) return;
+    if (b.choice(s, words("full", "partial")).value_or(0) == 0) return;
     if (b.package().monitored_subnets.empty())
         return b.error(s, "stands above every monitored_subnet", "a monitored_subnet line above it");
     b.package().monitored_subnets.back().partial = true;
 }
 
-using sec = section;
+void write_monitored(page& out, const keyword& k) {
+    const auto& package = out.at<package_config>();
+    if (package.addresses_unwatched) out.line(k.name, "none");
+    for (const auto& item : package.monitored_subnets) {
+        out.word(k.name, item.subnet);
+        if (item.partial) out.line("monitored_subnet_access", "partial");
+    }
+}
+
+void write_condition(page& out, const keyword& k) {
+    const auto& dependency = out.at<dependency_config>();
+    out.line(k.name, dependency.package + (dependency.up ? " = UP" : " = DOWN"));
+}
+
+void write_criterion(page& out, const keyword& k) {
+    if (const auto& up = out.at<generic_resource_config>().up_when)
+        out.line(k.name, std::string(to_string(up->how)) + ' ' + std::to_string(up->value));
+}
+
+void open_own_weight(builder& b, const statement& s) { open_weight(b, s, b.weight_name); }
+void read_own_weight(builder& b, const statement& s) { set_weight(b, s, b.weight_name, b.package().weight); }
+void write_own_weights(page& out, const keyword& k) {
+    write_weights(out, k, "weight_value", out.at<package_config>().weight);
+}
+
+constexpr auto location_words = words("same_node", "any_node", "different_node", "all_nodes");
+constexpr auto evaluation_words = words("during_package_start", "before_package_start");
+constexpr auto monitored_row =
+    keyword{section::package, "monitored_subnet",
+            counts::at_once,  "a node can run the package only while it is connected to this subnet",
+            add_monitored,    write_monitored}
+        .repeating();
 
 constexpr std::array placement_table{
-    keyword{"failover_policy", sec::package, false, false, set_failover_policy},
-    keyword{"failback_policy", sec::package, false, false,
-            [](builder& b, const statement& s) {
-                b.choice(s, {"manual", "automatic"}, b.package().failback_policy);
-            }},
-    keyword{"failover_limit", sec::package, false, false,
-            [](builder& b, const statement& s) { b.count(s, 0, 100, b.package().failover_limit); }},
-    keyword{"failover_limit_time", sec::package, false, false,
-            [](builder& b, const statement& s) {
-                b.time(s, bare_number::refused, duration{1'000'000}, duration{604'800'000'000},
-                       b.package().failover_limit_time);
-            }},
-    keyword{"priority", sec::package, false, false, set_priority},
+    keyword{section::weight, "weight_name", counts::at_once, "names the capacity that weight_value below is about",
+            open_own_weight, write_own_weights}
+        .opening()
+        .repeating(),
+    keyword{section::weight, "weight_value", counts::at_once, "how much of that capacity of its node the package takes",
+            read_own_weight, nullptr}
+        .repeating(),
+    monitored_row,
+    monitored_row.also_called("subnet"),
+    keyword{section::package, "monitored_subnet_access", counts::at_once,
+            "full or partial: whether all nodes of the package are on the subnet above", set_access, nullptr}
+        .repeating(),
+    keyword{section::package, "local_lan_failover_allowed", counts::at_once,
+            "is accepted and has no effect; use a bond", set_lan_failover, nullptr},
 
-    keyword{"dependency_name", sec::dependency, true, false, open_dependency},
-    keyword{"dependency_condition", sec::dependency, false, false, set_condition},
-    keyword{"dependency_location", sec::dependency, false, false,
-            [](builder& b, const statement& s) {
-                b.choice(s, {"same_node", "any_node", "different_node", "all_nodes"}, b.dependency().location);
-            }},
+    opener<dependency_config>(section::dependency, "dependency_name", counts::at_once,
+                              "begins a dependency on another package", open_dependency),
+    keyword{section::dependency, "dependency_condition", counts::at_once, "PACKAGE = UP or PACKAGE = DOWN",
+            set_condition, write_condition},
+    row<&dependency_config::location, one_of<location_words>>(
+        section::dependency, "dependency_location", counts::at_once, "where the other package has to be up or down"),
 
-    keyword{"weight_name", sec::weight, true, true,
-            [](builder& b, const statement& s) { open_weight(b, s, b.weight_name); }},
-    keyword{"weight_value", sec::weight, false, true,
-            [](builder& b, const statement& s) { set_weight(b, s, b.weight_name, b.package().weight); }},
-
-    keyword{"monitored_subnet", sec::package, false, true, add_monitored},
-    keyword{"subnet", sec::package, false, true, add_monitored, "monitored_subnet"},
-    keyword{"monitored_subnet_access", sec::package, false, true, set_access},
-    keyword{"local_lan_failover_allowed", sec::package, false, false, set_lan_failover},
-
-    keyword{"generic_resource_name", sec::generic_resource, true, false, open_generic},
-    keyword{"generic_resource_evaluation_type", sec::generic_resource, false, false, set_evaluation},
-    keyword{"generic_resource_up_criteria", sec::generic_resource, false, false, set_criterion},
+    opener<generic_resource_config>(section::generic_resource, "generic_resource_name", counts::at_once,
+                                    "begins a resource that a monitor sets with `hactl resource set`", open_generic),
+    row<&generic_resource_config::before_start, one_of<evaluation_words>>(
+        section::generic_resource, "generic_resource_evaluation_type", counts::at_once,
+        "whether the resource has to be up before the start, or at its end"),
+    keyword{section::generic_resource, "generic_resource_up_criteria", counts::at_once,
+            "the values with which the resource is up, such as >= 5", set_criterion, write_criterion},
 };
 
 }  // namespace

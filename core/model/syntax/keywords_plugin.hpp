@@ -1,24 +1,21 @@
-// Inside of parse_configuration: what plugin instances, and what weights and capacities have in common. `current` gives
-// the instance that is being read.
+// Rows that all instances of plugins have, and what weights and capacities have in common.
 #pragma once
 
-#include <algorithm>
-#include <vector>
-
-#include "model/syntax/builder.hpp"
+#include "model/syntax/rows.hpp"
 
 namespace mainstay::parsing {
 
-using current_instance = plugin_instance& (*)(builder&);
-
-// Adds to `params` unless the name stands there already.
-void add_param(builder& b, const statement& s, std::vector<parameter>& params, std::string name, std::string value);
-void set_plugin_name(builder& b, const statement& s, plugin_instance& instance);
-void add_instance_node(builder& b, const statement& s, plugin_instance& instance);
+void read_plugin_name(builder& b, const statement& s, std::string& plugin);
+void read_instance_nodes(builder& b, const statement& s, std::vector<std::string>& nodes);
+void read_param(builder& b, const statement& s);
+void write_params(page& out, const keyword& k);
+void read_node_param(builder& b, const statement& s);
+void write_node_params(page& out, const keyword& k);
 
 // capacity_name or weight_name, and the value on the line below it.
 void open_weight(builder& b, const statement& s, std::optional<builder::open_name>& open);
 void set_weight(builder& b, const statement& s, std::optional<builder::open_name>& open, weights& target);
+void write_weights(page& out, const keyword& k, std::string_view value_keyword, const weights& all);
 
 template <class Instance>
 void open_instance(builder& b, const statement& s, std::vector<Instance>& all) {
@@ -28,36 +25,30 @@ void open_instance(builder& b, const statement& s, std::vector<Instance>& all) {
     instance.where = s.where;
 }
 
-template <current_instance current>
-void set_plugin(builder& b, const statement& s) {
-    set_plugin_name(b, s, current(b));
+constexpr keyword plugin_row(section of, std::string_view name, counts when = counts::at_once) {
+    return row<&plugin_instance::plugin, word_by<read_plugin_name>>(of, name, when, "the name of its plugin");
 }
-
-template <current_instance current>
-void set_param(builder& b, const statement& s) {
-    auto parts = b.words_and_rest(s, 2, "NAME VALUE");
-    if (parts) add_param(b, s, current(b).params, (*parts)[0], (*parts)[1]);
+constexpr keyword param_row(section of, std::string_view name, counts when = counts::at_once) {
+    return keyword{of,         name,
+                   when,       "NAME VALUE: a parameter of the plugin; `hactl plugin info` lists them",
+                   read_param, write_params}
+        .repeating();
 }
-
-template <current_instance current>
-void set_switch(builder& b, const statement& s) {
-    current(b).network_switch = b.name(s).value_or("");
+constexpr keyword node_param_row(section of, std::string_view name, counts when = counts::at_once) {
+    return keyword{
+        of, name, when, "NODE NAME VALUE: a parameter of the plugin for one node", read_node_param, write_node_params}
+        .repeating();
 }
-
-template <current_instance current>
-void set_power_source(builder& b, const statement& s) {
-    current(b).power_source = b.name(s).value_or("");
+constexpr keyword nodes_row(section of, std::string_view name, std::string_view help) {
+    return row<&plugin_instance::nodes, list_by<read_instance_nodes>>(of, name, counts::at_once, help).repeating();
 }
-
-template <current_instance current>
-void add_node(builder& b, const statement& s) {
-    add_instance_node(b, s, current(b));
+constexpr keyword switch_row(section of, std::string_view name) {
+    return row<&plugin_instance::network_switch, valid_name>(of, name, counts::at_once,
+                                                             "the network switch that it depends on");
 }
-
-template <current_instance current>
-void set_node_param(builder& b, const statement& s) {
-    auto parts = b.words_and_rest(s, 3, "NODE NAME VALUE");
-    if (parts) add_param(b, s, current(b).node_params[(*parts)[0]], (*parts)[1], (*parts)[2]);
+constexpr keyword power_source_row(section of, std::string_view name) {
+    return row<&plugin_instance::power_source, valid_name>(of, name, counts::at_once,
+                                                           "the event source (UPS) that feeds the device");
 }
 
 }  // namespace mainstay::parsing

@@ -3,7 +3,7 @@
 #include <array>
 #include <sstream>
 
-#include "model/syntax/builder.hpp"
+#include "model/syntax/rows.hpp"
 
 namespace mainstay::parsing {
 
@@ -31,28 +31,28 @@ void take_group(builder& b, const statement& s) {
 }
 
 // What follows -a or --activate: y, ey, n, ...
-std::string activation_mode(const std::vector<std::string>& words) {
-    for (std::size_t i = 1; i < words.size(); ++i) {
-        const auto& word = words[i];
-        if (word == "-a" || word == "--activate") return i + 1 < words.size() ? words[i + 1] : std::string();
+std::string activation_mode(const std::vector<std::string>& given) {
+    for (std::size_t i = 1; i < given.size(); ++i) {
+        const auto& word = given[i];
+        if (word == "-a" || word == "--activate") return i + 1 < given.size() ? given[i + 1] : std::string();
         if (word.starts_with("-a")) return word.substr(2);
         if (word.starts_with("--activate=")) return word.substr(word.find('=') + 1);
     }
     return {};
 }
 
-void take_activation(builder& b, const statement& s) {
+void read_activation(builder& b, const statement& s, std::string& activation) {
     constexpr const char* expected = "vgchange -a y, or the same with the absolute path of vgchange";
     auto command = whole_value(s.rest);
-    std::vector<std::string> words;
+    std::vector<std::string> given;
     std::istringstream list(command);
-    for (std::string word; list >> word;) words.push_back(word);
-    if (words.empty()) return b.error(s, "has no value", expected);
-    if (words.front() != "vgchange" && words.front().front() != '/')
-        return b.error(s, "'" + words.front() + "' is neither vgchange nor an absolute path", expected);
+    for (std::string word; list >> word;) given.push_back(word);
+    if (given.empty()) return b.error(s, "has no value", expected);
+    if (given.front() != "vgchange" && given.front().front() != '/')
+        return b.error(s, "'" + given.front() + "' is neither vgchange nor an absolute path", expected);
     if (command.find_first_of("\"'\\;|&$<>`") != std::string::npos)
         return b.error(s, "it is not run by a shell, so it has no quotes and the like", expected);
-    auto mode = activation_mode(words);
+    auto mode = activation_mode(given);
     if (mode == "s" || mode == "sy")
         return b.error(s, "-a s activates a volume group on several nodes at once, which is not handled", expected);
     if (mode == "r") return b.error(s, "-a r is HP-UX only; mount with fs_mount_opt -o ro", expected);
@@ -62,8 +62,8 @@ void take_activation(builder& b, const statement& s) {
         b.warning(
             s, "on Linux -a e is exclusive through lvmlockd alone, else as -a y; a tag says which node has the group");
     std::string joined;
-    for (const auto& word : words) joined += (joined.empty() ? "" : " ") + word;
-    b.package().storage.activation = std::move(joined);
+    for (const auto& word : given) joined += (joined.empty() ? "" : " ") + word;
+    activation = std::move(joined);
 }
 
 void open_filesystem(builder& b, const statement& s) {
@@ -71,49 +71,77 @@ void open_filesystem(builder& b, const statement& s) {
     b.package().filesystems.push_back({.name = name.value_or(""), .where = s.where});
 }
 
-using sec = section;
-constexpr std::uint32_t retries_max = 1000;
-constexpr std::uint32_t concurrent_max = 100;
-constexpr std::uint32_t deactivation_max = 100;  // a second apart, and a stop has no more time than that
+void read_server(builder& b, const statement& s, std::string& server) {
+    server = b.word(s, "the name of a server").value_or("");
+}
+void read_type(builder& b, const statement& s, std::string& type) {
+    type = b.word(s, "a file system type, such as ext4 or nfs").value_or("");
+}
+
+void write_groups(page& out, const keyword& k) {
+    for (const auto& group : out.at<package_config>().volume_groups) out.word(k.name, group.name);
+}
+
+bool has_groups(const page& out) { return !out.at<package_config>().volume_groups.empty(); }
+bool has_mounts(const page& out) { return !out.at<package_config>().filesystems.empty(); }
+
+using side_by_side = number<1, 100>;
 
 constexpr std::array storage_table{
-    keyword{"vg", sec::package, false, true, take_group},
-    keyword{"vgchange_cmd", sec::package, false, false, take_activation},
-    keyword{"concurrent_vgchange_operations", sec::package, false, false,
-            [](builder& b, const statement& s) {
-                b.count(s, 1, concurrent_max, b.package().storage.concurrent_activation);
-            }},
-    keyword{"deactivation_retry_count", sec::package, false, false,
-            [](builder& b, const statement& s) {
-                b.count(s, 0, deactivation_max, b.package().storage.deactivation_retries);
-            }},
-    keyword{"kill_processes_accessing_raw_devices", sec::package, false, false,
-            [](builder& b, const statement& s) { b.yes_no(s, b.package().storage.kill_openers); }},
-    keyword{"fs_name", sec::filesystem, true, false, open_filesystem},
-    keyword{
-        "fs_server", sec::filesystem, false, false,
-        [](builder& b, const statement& s) { b.filesystem().server = b.word(s, "the name of a server").value_or(""); }},
-    keyword{"fs_directory", sec::filesystem, false, false,
-            [](builder& b, const statement& s) { b.path(s, b.filesystem().directory); }},
-    keyword{"fs_type", sec::filesystem, false, false,
-            [](builder& b, const statement& s) {
-                b.filesystem().type = b.word(s, "a file system type, such as ext4 or nfs").value_or("");
-            }},
-    keyword{"fs_mount_opt", sec::filesystem, false, false,
-            [](builder& b, const statement& s) { b.filesystem().mount_options = whole_value(s.rest); }},
-    keyword{"fs_umount_opt", sec::filesystem, false, false,
-            [](builder& b, const statement& s) { b.filesystem().umount_options = whole_value(s.rest); }},
-    keyword{"fs_fsck_opt", sec::filesystem, false, false,
-            [](builder& b, const statement& s) { b.filesystem().fsck_options = whole_value(s.rest); }},
-    keyword{"fs_mount_retry_count", sec::package, false, false,
-            [](builder& b, const statement& s) { b.count(s, 0, retries_max, b.package().storage.mount_retries); }},
-    keyword{"fs_umount_retry_count", sec::package, false, false,
-            [](builder& b, const statement& s) { b.count(s, 1, retries_max, b.package().storage.umount_retries); }},
-    keyword{"concurrent_fsck_operations", sec::package, false, false,
-            [](builder& b, const statement& s) { b.count(s, 1, concurrent_max, b.package().storage.concurrent_fsck); }},
-    keyword{
-        "concurrent_mount_and_umount_operations", sec::package, false, false,
-        [](builder& b, const statement& s) { b.count(s, 1, concurrent_max, b.package().storage.concurrent_mount); }},
+    row<&storage_config::activation, text_by<read_activation>>(section::package, "vgchange_cmd", counts::when_down,
+                                                               "the command that activates a volume group")
+        .only_if(has_groups)
+        .after_gap(),
+    // The tries are a second apart, and a stop has time for no more than 100.
+    row<&storage_config::deactivation_retries, number<0, 100>>(
+        section::package, "deactivation_retry_count", counts::next_halt,
+        "how often the deactivation of a group that is in use is tried again")
+        .only_if(has_groups),
+    row<&storage_config::kill_openers, yes_no>(section::package, "kill_processes_accessing_raw_devices",
+                                               counts::next_halt,
+                                               "end processes that have a volume open before each such try")
+        .only_if(has_groups),
+    row<&storage_config::concurrent_activation, side_by_side>(
+        section::package, "concurrent_vgchange_operations", counts::next_halt,
+        "how many volume groups are activated or deactivated at once")
+        .only_if(has_groups)
+        .unless_default(),
+    keyword{section::package, "vg", counts::when_down, "an LVM volume group that is activated where the package runs",
+            take_group, write_groups}
+        .repeating(),
+
+    row<&storage_config::mount_retries, number<0, 1000>>(
+        section::package, "fs_mount_retry_count", counts::next_start,
+        "how often the users of a busy mount point are ended and the mount is tried again")
+        .only_if(has_mounts)
+        .after_gap(),
+    row<&storage_config::umount_retries, number<1, 1000>>(
+        section::package, "fs_umount_retry_count", counts::next_halt,
+        "how often the users of a busy file system are ended and the unmount is tried again")
+        .only_if(has_mounts),
+    row<&storage_config::concurrent_fsck, side_by_side>(section::package, "concurrent_fsck_operations",
+                                                        counts::next_start, "how many file systems are checked at once")
+        .only_if(has_mounts)
+        .unless_default(),
+    row<&storage_config::concurrent_mount, side_by_side>(section::package, "concurrent_mount_and_umount_operations",
+                                                         counts::next_halt,
+                                                         "how many file systems are mounted or unmounted at once")
+        .only_if(has_mounts)
+        .unless_default(),
+    opener<filesystem_config>(section::filesystem, "fs_name", counts::when_down,
+                              "begins a file system and names its device", open_filesystem),
+    row<&filesystem_config::server, word_by<read_server>>(section::filesystem, "fs_server", counts::when_down,
+                                                          "the server of an NFS file system"),
+    row<&filesystem_config::directory, absolute_path>(section::filesystem, "fs_directory", counts::when_down,
+                                                      "where the file system is mounted"),
+    row<&filesystem_config::type, word_by<read_type>>(section::filesystem, "fs_type", counts::when_down,
+                                                      "the type of the file system, such as ext4 or nfs"),
+    row<&filesystem_config::mount_options, any_text>(section::filesystem, "fs_mount_opt", counts::when_down,
+                                                     "options for mount, such as -o noatime"),
+    row<&filesystem_config::umount_options, any_text>(section::filesystem, "fs_umount_opt", counts::next_halt,
+                                                      "options for umount"),
+    row<&filesystem_config::fsck_options, any_text>(section::filesystem, "fs_fsck_opt", counts::when_down,
+                                                    "options for fsck"),
 };
 
 }  // namespace

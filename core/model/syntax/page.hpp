@@ -3,6 +3,8 @@
 
 #include <string>
 #include <string_view>
+#include <tuple>
+#include <type_traits>
 
 #include "model/config.hpp"
 #include "model/syntax/lexer.hpp"
@@ -32,12 +34,29 @@ public:
     void indent(std::size_t columns) { indent_ = columns; }
     std::string take() { return std::move(text_); }
 
+    // The item that is being written, and those that it stands in. Rows find their values there.
+    template <class T>
+    void enter(const T& item) {
+        std::get<const T*>(items_) = &item;
+        if constexpr (std::is_base_of_v<plugin_instance, T>) std::get<const plugin_instance*>(items_) = &item;
+        if constexpr (std::is_same_v<T, package_config>) enter(item.storage);
+        if constexpr (std::is_same_v<T, service_config>) enter(item.probes);
+    }
+    template <class T>
+    [[nodiscard]] const T& at() const {
+        return *std::get<const T*>(items_);
+    }
+    [[nodiscard]] std::size_t size() const { return text_.size(); }
+
 private:
+    template <class... T>
+    using pointers = std::tuple<const T*...>;
+    pointers<cluster_config, node_config, network_interface, plugin_instance, stonith_device, arbitrator_config,
+             event_source, notifier, package_config, storage_config, service_config, service_probes, dependency_config,
+             generic_resource_config, filesystem_config>
+        items_;
     std::string text_;
     std::size_t indent_ = 0;
 };
-
-// An instance of a plugin with the keywords of its kind.
-void print_instance(page& out, const std::string& kind, const plugin_instance& instance);
 
 }  // namespace mainstay

@@ -16,15 +16,6 @@ namespace {
 
 enum class part { none, cluster, package };
 
-const keyword* find_keyword(std::span<const keyword> table, std::string_view name) {
-    auto found = std::find_if(table.begin(), table.end(), [name](const keyword& k) {
-        if (k.name.back() != '*') return k.name == name;
-        auto start = k.name.substr(0, k.name.size() - 1);
-        return name.size() > start.size() && name.substr(0, start.size()) == start;
-    });
-    return found == table.end() ? nullptr : &*found;
-}
-
 std::string nearest_in(std::span<const keyword> table, std::string_view name) {
     std::vector<std::string_view> names;
     for (const auto& k : table) names.push_back(k.name);
@@ -69,28 +60,6 @@ bool note_line(builder& b, const statement& s, const keyword& k) {
     return false;
 }
 
-// What has to be open before the keyword may stand there; itself when nothing has to.
-section needed_by(const keyword& k) {
-    if (!k.opens) return k.of;
-    switch (k.of) {
-        case section::interface:
-        case section::capacity:
-            return section::node;
-        case section::subnet:
-        case section::resource:
-        case section::service:
-        case section::weight:
-        case section::dependency:
-        case section::generic_resource:
-        case section::filesystem:
-            return section::package;
-        case section::package:
-            return section::package;
-        default:
-            return section::cluster;
-    }
-}
-
 bool starts_part(builder& b, const std::string& keyword, part& now) {
     if (keyword != "cluster_name" && keyword != "package_name") return false;
     b.close_subnet();
@@ -126,17 +95,18 @@ void read_known(builder& b, statement& s, const keyword& k, bool said) {
         if (!k.opens) return;
         s.rest.clear();  // opened all the same, or all lines of the section would be errors too
     }
-    auto needed = needed_by(k);
+    auto needed = k.opens ? parent_of(k.of) : k.of;
     bool first = k.opens && needed == k.of;
     if (!first && !b.is_open(needed)) {
         b.error(s, "stands before any " + std::string(opener_of(needed)), std::string(opener_of(needed)) + " above it");
         return;
     }
+    b.reading = k.of;
     if (k.opens) {
-        k.set(b, s);
+        k.read(b, s);
         note_line(b, s, k);
     } else if (said || note_line(b, s, k)) {
-        k.set(b, s);
+        k.read(b, s);
     }
 }
 

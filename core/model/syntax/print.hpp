@@ -4,17 +4,27 @@
 // changes nothing under a running cluster.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "model/config.hpp"
 
 namespace mainstay {
 
+namespace parsing {
+struct keyword;
+}
+using keyword_filter = std::function<bool(const parsing::keyword&)>;
+
 [[nodiscard]] std::string print_configuration(const configuration& config);
 // Why the log does not take a configuration of this text, with the number; empty = it does.
 [[nodiscard]] std::string too_large(const std::string& canonical);
 // One part of it; two packages are the same when their texts are.
 [[nodiscard]] std::string print_cluster(const cluster_config& cluster);
-[[nodiscard]] std::string print_package(const package_config& package);
+// With `wanted`, only the keywords that it accepts.
+[[nodiscard]] std::string print_package(const package_config& package, keyword_filter wanted = {});
+
+// The keyword of the canonical text that needs the highest feature level. Never null.
+[[nodiscard]] const parsing::keyword* newest_keyword(const configuration& config);
 
 }  // namespace mainstay

@@ -1,0 +1,42 @@
+#include "model/syntax/keyword.hpp"
+
+#include <algorithm>
+
+namespace mainstay::parsing {
+
+const keyword* find_keyword(std::span<const keyword> table, std::string_view name) {
+    auto found = std::find_if(table.begin(), table.end(), [name](const keyword& k) {
+        if (k.name.back() != '*') return k.name == name;
+        auto start = k.name.substr(0, k.name.size() - 1);
+        return name.size() > start.size() && name.starts_with(start);
+    });
+    return found == table.end() ? nullptr : &*found;
+}
+
+section parent_of(section of) {
+    switch (of) {
+        case section::interface:
+        case section::capacity:
+            return section::node;
+        case section::package:
+        case section::subnet:
+        case section::resource:
+        case section::service:
+        case section::weight:
+        case section::dependency:
+        case section::generic_resource:
+        case section::filesystem:
+            return section::package;
+        default:
+            return section::cluster;
+    }
+}
+
+std::string_view opener_of(section of) {
+    for (auto table : {cluster_keywords(), package_keywords()})
+        for (const auto& row : table)
+            if (row.opens && row.of == of) return row.name;
+    return {};
+}
+
+}  // namespace mainstay::parsing
