@@ -156,7 +156,8 @@ void fold::forget_services(const configuration& former) {
         const auto* from = find_package(former, package_of(name));
         const auto* to = state_.find_package(name);
         if (from == nullptr || to == nullptr || item.restarts.empty()) continue;
-        for (const auto& service : changes_of_parts(*from, *to).services_halted) item.restarts.erase(service);
+        for (const auto& going : parts_only_in(*from, *to))
+            if (about(going.kind).how == run_as::process) item.restarts.erase(going.name);
     }
 }
 

@@ -9,15 +9,35 @@ namespace mainstay::cluster {
 
 namespace {
 
-// SG 3.11: what it was started with is not touched by these.
-const char* when_it_counts(const std::string& keyword) {
-    static const std::set<std::string> at_start{"run_script_timeout", "fs_mount_retry_count"};
-    static const std::set<std::string> at_halt{"halt_script_timeout",      "successor_halt_timeout",
-                                               "fs_umount_retry_count",    "fs_umount_opt",
-                                               "deactivation_retry_count", "kill_processes_accessing_raw_devices"};
-    if (keyword == "auto_run") return "the next start of the cluster";
-    if (at_start.contains(keyword)) return "its next start";
-    return at_halt.contains(keyword) ? "its next halt" : nullptr;
+std::string step_text(const part& item, bool start) {
+    auto name = name_of(item);
+    if (is_script(item.kind)) return "runs " + name + (start ? " start" : " stop");
+    switch (item.kind) {
+        case part_kind::volume_group:
+            return "activates " + name;
+        case part_kind::file_system:
+            return "mounts file system " + item.name;
+        case part_kind::address:
+            return start ? "adds " + name : "takes " + name + " away";
+        default:
+            return (start ? "starts " : "halts ") + name;
+    }
+}
+
+// In the order of runner::next_change(): storage comes first, then old parts end, then new ones start.
+std::vector<std::string> steps_of_change(const package_config& from, const package_config& to) {
+    std::vector<std::string> lines;
+    auto add = [&lines](const std::vector<part>& parts, while_running which, bool start) {
+        for (const auto& item : parts)
+            if (about(item.kind).changes == which) lines.push_back(step_text(item, start));
+    };
+    auto coming = parts_only_in(to, from);
+    auto going = parts_only_in(from, to);
+    std::reverse(going.begin(), going.end());
+    add(coming, while_running::may_come, true);
+    add(going, while_running::may_come_and_go, false);
+    add(coming, while_running::may_come_and_go, true);
+    return lines;
 }
 
 // As fold::prune_pins() has it.
@@ -38,18 +58,10 @@ std::vector<std::string> effects_on_packages(const state& now, const configurati
         if (from == nullptr || to == nullptr || !item.active()) continue;
         auto say = [&, head = "package " + package_of(name) + " on " + now.node_name(item.owner) +
                               ": "](const std::string& text) { list.push_back(head + text); };
-        auto parts = changes_of_parts(*from, *to);
-        for (const auto& group : parts.groups_added) say("activates vg " + group);
-        for (const auto& directory : parts.mounts_added) say("mounts file system " + directory);
-        for (const auto& service : parts.services_halted) say("halts service " + service);
-        for (const auto& script : parts.scripts_stopped) say("runs " + script + " stop");
-        for (const auto& address : parts.addresses_removed) say("takes address " + address + " away");
-        for (const auto& script : parts.scripts_started) say("runs " + script + " start");
-        for (const auto& address : parts.addresses_added) say("adds address " + address);
-        for (const auto& service : parts.services_started) say("starts service " + service);
-        // What is added is used as it is at once.
+        for (const auto& line : steps_of_change(*from, *to)) say(line);
+        // New storage uses its own settings at once, so they are not listed here.
         for (const auto& keyword : differing(*from, without_added_storage(*to, *from)))
-            if (const auto* when = when_it_counts(keyword)) say(keyword + " counts from " + when);
+            if (auto when = counts_from(keyword); !when.empty()) say(keyword + " counts from " + std::string(when));
     }
     // As fold::add_instances() has it: the cluster runs.
     for (const auto& package : wanted.packages)

@@ -17,24 +17,22 @@ std::vector<std::string> held_keywords(const state& now, const package_state& it
                                        const package_config& to) {
     // SG 7.2
     if (item.maintained) return differing(from, to);
-    return needs_down(from, to, {now.parts_may_change(item), now.scripts_may_change(item), now.storage_may_come(item)});
+    return needs_down(from, to, now.parts_may_change(item));
 }
 
 // Else both would have it for a while.
-std::string against_moving_parts(const package_config& to, const part_changes& parts, const state& after) {
-    auto in_steps = [](const std::string& part, const std::string& package) {
-        return "take " + part + " from it first, and give it to package " + package + " when it is gone";
-    };
-    auto leaves = [](const std::vector<std::string>& list, const std::string& name) {
-        return std::find(list.begin(), list.end(), name) != list.end();
-    };
+std::string against_moving_parts(const package_config& from, const package_config& to, const state& after) {
+    auto going = parts_only_in(from, to);
+    std::erase_if(going, [](const part& item) { return !is_exclusive(item.kind); });
+    if (going.empty()) return {};
     for (const auto& other : after.config.packages) {
         if (other.name == to.name) continue;
-        for (const auto& address : other.addresses)
-            if (leaves(parts.addresses_removed, address.address))
-                return in_steps("ip_address " + address.address, other.name);
-        for (const auto& service : other.services)
-            if (leaves(parts.services_halted, service.name)) return in_steps("service " + service.name, other.name);
+        for (const auto& item : parts_of(other)) {
+            auto same = [&item](const part& each) { return name_of(each) == name_of(item); };
+            if (std::none_of(going.begin(), going.end(), same)) continue;
+            auto name = item.kind == part_kind::address ? "ip_address " + item.name : name_of(item);
+            return "take " + name + " from it first, and give it to package " + other.name + " when it is gone";
+        }
     }
     return {};
 }
@@ -47,12 +45,14 @@ std::string against_hiding(const package_config& from, const package_config& to)
            found.mounted->directory + ", which is mounted already";
 }
 
-std::string against_restarts(const std::string& instance, const package_state& item, const package_config& to,
-                             const part_changes& parts) {
+std::string against_restarts(const std::string& instance, const package_state& item, const package_config& from,
+                             const package_config& to) {
+    auto coming = parts_only_in(to, from);
     for (const auto& service : to.services) {
         auto count = item.restarts.find(service.name);
         if (service.by_script()) continue;  // its script says how often
-        bool fresh = std::count(parts.services_started.begin(), parts.services_started.end(), service.name) > 0;
+        bool fresh =
+            std::count(coming.begin(), coming.end(), part{part_kind::service, service.name, service.command}) > 0;
         if (fresh) continue;
         if (count != item.restarts.end() && service.restart_max && count->second > *service.restart_max)
             return std::to_string(count->second) + " restarts of service " + service.name +
@@ -193,7 +193,7 @@ void say_of_package(const state& now, const std::string& name, const package_sta
                                  : std::string(to_string(item.phase)) + " on " + now.node_name(item.owner) +
                                        ": hactl package halt ") +
                 package_of(name) + " first";
-    auto differs = now.storage_may_come(item) ? without_added_storage(*to, from) : *to;
+    auto differs = now.parts_may_change(item) ? without_added_storage(*to, from) : *to;
     for (const auto& keyword : worth_naming(keywords))
         found.push_back(told(place_of(from, differs, keyword), keyword, text));
 }
@@ -302,12 +302,11 @@ std::string against_change(const state& now, const std::string& instance, const 
     if (!from.volume_groups.empty() && now.config.cluster.name != after.config.cluster.name)
         return head + "halt it before cluster_name is changed: its volume groups are marked with the name";
     if (auto wrong = against_hiding(from, *to); !wrong.empty()) return head + wrong;
-    auto parts = changes_of_parts(from, *to);
-    if (auto wrong = against_moving_parts(*to, parts, after); !wrong.empty()) return head + wrong;
+    if (auto wrong = against_moving_parts(from, *to, after); !wrong.empty()) return head + wrong;
     auto list = after.node_list(*to);
     if (std::find(list.begin(), list.end(), item.owner) == list.end())
         return head + "move it before node " + now.node_name(item.owner) + " leaves its node list";
-    if (auto wrong = against_restarts(instance, item, *to, parts); !wrong.empty()) return head + wrong;
+    if (auto wrong = against_restarts(instance, item, from, *to); !wrong.empty()) return head + wrong;
     auto wrong = after.against_staying(instance, now);
     return wrong.empty() ? wrong : head + "the change would fail it: " + wrong;
 }

@@ -421,7 +421,7 @@ struct package_pin {
 };
 
 // hactl package start P [--node N] --to STEP --without STEP: only in maintenance (SG 7.2, cmrunpkg -m and -e). Steps as
-// package_steps.hpp names them, as they were written.
+// model/partial_start.hpp names them, as they were written.
 struct package_run_partly {
     static constexpr const char* name_ = "package_run_partly";
     std::string package;

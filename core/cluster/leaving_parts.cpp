@@ -35,19 +35,16 @@ void note_leaving_parts(state& current, const configuration& former, log_index e
         const auto* from = find_package(former, package_of(instance));
         const auto* to = current.find_package(instance);
         if (from == nullptr || to == nullptr || !item.active()) continue;
-        auto changes = changes_of_parts(*from, *to);
-        auto note = [&, &name = instance, number = item.generation](const std::string& part) {
-            auto& list = current.leaving[name];
-            if (list.generation != number) list = {number, {}};
-            list.parts[part] = entry;
-        };
-        for (const auto& service : changes.services_halted) {
-            // Another command makes it another process of the same service.
-            bool stays = std::any_of(to->services.begin(), to->services.end(),
-                                     [&service](const auto& each) { return each.name == service; });
-            if (!stays) note(service_part(service));
+        for (const auto& going : parts_only_in(*from, *to)) {
+            // With another command it is still the same service of this package.
+            auto is_same = [&going](const auto& service) { return service.name == going.name; };
+            bool stays =
+                going.kind == part_kind::service && std::any_of(to->services.begin(), to->services.end(), is_same);
+            if (!is_exclusive(going.kind) || stays) continue;
+            auto& list = current.leaving[instance];
+            if (list.generation != item.generation) list = {item.generation, {}};
+            list.parts[name_of(going)] = entry;
         }
-        for (const auto& address : changes.addresses_removed) note(address_part(address));
     }
 }
 

@@ -10,6 +10,11 @@
 
 namespace mainstay::cluster {
 
+// No two packages may have the same part of this kind at once.
+[[nodiscard]] inline bool is_exclusive(part_kind kind) {
+    return kind == part_kind::address || kind == part_kind::service;
+}
+
 // As in alarms about parts.
 [[nodiscard]] inline std::string service_part(const std::string& name) { return "service " + name; }
 [[nodiscard]] inline std::string address_part(const std::string& address) { return "address " + address; }

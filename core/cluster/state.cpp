@@ -186,10 +186,6 @@ bool state::parts_may_change(const package_state& item) const {
     return item.phase == package_phase::running && !item.failing && item.stop_asked_by.empty();
 }
 
-bool state::scripts_may_change(const package_state& item) const { return parts_may_change(item); }
-
-bool state::storage_may_come(const package_state& item) const { return parts_may_change(item); }
-
 const partial_start* state::runs_partly(const std::string& instance) const {
     auto found = partial_starts.find(instance);
     auto item = packages.find(instance);

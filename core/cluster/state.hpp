@@ -12,7 +12,7 @@
 #include "base/feature_level.hpp"
 #include "cluster/commands.hpp"
 #include "model/config.hpp"
-#include "model/parts.hpp"
+#include "model/partial_start.hpp"
 #include "model/timing.hpp"
 
 namespace mainstay::cluster {
@@ -151,7 +151,7 @@ struct leaving_parts {
 // SG 7.2: the one generation of a package that takes these steps and no others.
 struct partial_start {
     mainstay::generation generation;  // the next one while it is asked for, then the newest
-    std::vector<package_step> steps;
+    std::vector<part_kind> steps;
     MAINSTAY_FIELDS(generation, steps)
 };
 
@@ -363,10 +363,6 @@ struct state {
     [[nodiscard]] std::string against_staying(const std::string& instance, const state& before) const;
     // SG 3.11: services and addresses come and go where it runs, but not in the middle of its start or its end.
     [[nodiscard]] bool parts_may_change(const package_state& item) const;
-    // ... and its external scripts.
-    [[nodiscard]] bool scripts_may_change(const package_state& item) const;
-    // ... and volume groups and file systems may come.
-    [[nodiscard]] bool storage_may_come(const package_state& item) const;
     // The steps that its newest generation, which is active, was started with; null = all of them.
     [[nodiscard]] const partial_start* runs_partly(const std::string& instance) const;
     // What speaks against ending its maintenance; empty = nothing.

@@ -7,6 +7,7 @@ mainstay_library(model
   links_in_use.cpp
   mount_path.cpp
   node_changes.cpp
+  partial_start.cpp
   parts.cpp
   problem.cpp
   timing.cpp
@@ -28,8 +29,10 @@ mainstay_library(model
   syntax/builder.cpp
   syntax/changes.cpp
   syntax/difference.cpp
+  syntax/keyword.cpp
   syntax/keywords_cluster.cpp
   syntax/keywords_package.cpp
+  syntax/keywords_parts.cpp
   syntax/keywords_placement.cpp
   syntax/keywords_plugin.cpp
   syntax/keywords_serviceguard.cpp
@@ -38,7 +41,6 @@ mainstay_library(model
   syntax/own_subnets.cpp
   syntax/parse.cpp
   syntax/print.cpp
-  syntax/print_package.cpp
   syntax/reword.cpp
   syntax/written.cpp
   LINK mainstay_base)

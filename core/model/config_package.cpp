@@ -10,21 +10,6 @@ const package_config* find_package(const configuration& in, const std::string& n
     return nullptr;
 }
 
-plugin_instance volume_group_instance(const cluster_config& cluster, const package_config& package,
-                                      const volume_group_config& item) {
-    plugin_instance out;
-    out.name = "vg " + item.name;
-    out.plugin = "lvm";
-    out.where = item.where;
-    auto add = [&](const char* name, const std::string& value) { out.params.push_back({name, value, item.where}); };
-    add("group", item.name);
-    add("cluster", cluster.name);
-    add("activation", package.storage.activation);
-    add("deactivation_retries", std::to_string(package.storage.deactivation_retries));
-    add("kill_openers", package.storage.kill_openers ? "yes" : "no");
-    return out;
-}
-
 std::string address_of(const plugin_instance& resource) {
     if (resource.plugin != address_plugin) return {};
     for (const auto& param : resource.params)
@@ -41,26 +26,6 @@ std::vector<std::string> volume_group_tools(const package_config& package) {
     for (const char* name : {"vgchange", "vgs", "lvs"})
         if (folder + name != program) list.push_back(folder + name);
     return list;
-}
-
-plugin_instance filesystem_instance(const package_config& package, const filesystem_config& item) {
-    plugin_instance out;
-    out.name = "filesystem " + item.directory;
-    out.plugin = "filesystem";
-    out.where = item.where;
-    auto add = [&](const char* name, const std::string& value) {
-        if (!value.empty()) out.params.push_back({name, value, item.where});
-    };
-    add("device", item.name);
-    add("server", item.server);
-    add("directory", item.directory);
-    add("type", item.type);
-    add("mount_options", item.mount_options);
-    add("umount_options", item.umount_options);
-    add("fsck_options", item.fsck_options);
-    add("mount_retries", std::to_string(package.storage.mount_retries));
-    add("umount_retries", std::to_string(package.storage.umount_retries));
-    return out;
 }
 
 bool at_place(dependency_config::place location, node_id other, node_id own) {

@@ -2,152 +2,154 @@
 
 #include <algorithm>
 #include <array>
-#include <optional>
-#include <utility>
 
-#include "model/problem.hpp"
+#include "base/assert.hpp"
 
 namespace mainstay {
-
 namespace {
 
-// Serviceguard's names of modules (SG 3.2, 3.10), and what else they may be called by. sg/resource is none of them: it
-// is about EMS, not about what a plugin runs.
-constexpr std::array<std::pair<std::string_view, package_step>, 16> other_names{{
-    {"external_pre", package_step::external_pre_script},
-    {"sg/external_pre", package_step::external_pre_script},
-    {"sg/external_pre_script", package_step::external_pre_script},
-    {"sg/volume_group", package_step::volume_group},
-    {"vg", package_step::volume_group},
-    {"sg/filesystem", package_step::filesystem},
-    {"sg/package_ip", package_step::address},
-    {"package_ip", package_step::address},
-    {"ip_address", package_step::address},
-    {"external", package_step::external_script},
-    {"sg/external", package_step::external_script},
-    {"sg/external_script", package_step::external_script},
-    {"sg/service", package_step::service},
-    {"sg/generic_resource", package_step::generic_resource},
-    {"control_script", package_step::run_script},
-    {"resource_name", package_step::resource},
-}};
-
-std::vector<std::string_view> plain_names() {
-    std::vector<std::string_view> names;
-    names.reserve(static_cast<std::size_t>(package_step::count_));
-    for (int i = 0; i < static_cast<int>(package_step::count_); ++i)
-        names.push_back(to_string(static_cast<package_step>(i)));
-    return names;
+template <auto Paths>
+void list_scripts(const package_config& package, part_kind kind, std::vector<part>& out) {
+    for (const auto& path : package.*Paths) out.push_back({kind, path});
 }
 
-std::optional<package_step> step_called(const std::string& name) {
-    for (int i = 0; i < static_cast<int>(package_step::count_); ++i)
-        if (name == to_string(static_cast<package_step>(i))) return static_cast<package_step>(i);
-    for (const auto& [other, step] : other_names)
-        if (name == other) return step;
-    return std::nullopt;
+template <auto Items, auto Name>
+void list_named(const package_config& package, part_kind kind, std::vector<part>& out) {
+    for (const auto& item : package.*Items) out.push_back({kind, item.*Name});
 }
 
-bool has_step(const std::vector<package_step>& list, package_step step) {
-    return std::find(list.begin(), list.end(), step) != list.end();
+void list_addresses(const package_config& package, part_kind kind, std::vector<part>& out) {
+    for (const auto& item : package.addresses) out.push_back({kind, item.address, item.subnet});
 }
 
-// The step of the package that is called so.
-result<package_step> step_of(const package_config& package, const std::vector<package_step>& all,
-                             const std::string& name) {
-    auto step = step_called(name);
-    auto steps = "; the steps of package " + package.name + " are " + listed(all);
-    if (!step) {
-        auto nearest = nearest_word(name, plain_names());
-        return fail("'" + name + "' is no step of a start" +
-                    (nearest.empty() ? "" : ", did you mean " + std::string(nearest) + "?") + steps);
-    }
-    if (!has_step(all, *step))
-        return fail("package " + package.name + " has no " + std::string(to_string(*step)) + steps);
-    return *step;
+void list_control_script(const package_config& package, part_kind kind, std::vector<part>& out) {
+    if (!package.run_script.empty() || !package.halt_script.empty()) out.push_back({kind, {}});
 }
+
+void list_services(const package_config& package, part_kind kind, std::vector<part>& out) {
+    for (const auto& item : package.services)
+        if (item.by_script() == (kind == part_kind::script_service)) out.push_back({kind, item.name, item.command});
+}
+
+void list_awaited(const package_config& package, part_kind kind, std::vector<part>& out) {
+    const auto& all = package.generic_resources;
+    if (std::any_of(all.begin(), all.end(), [](const auto& item) { return !item.before_start; }))
+        out.push_back({kind, {}});
+}
+
+void list_nothing(const package_config&, part_kind, std::vector<part>&) {}
+
+// The item of the configuration that a part stands for.
+template <class Item>
+const Item& item_of(const std::vector<Item>& items, std::string Item::*name, const part& wanted) {
+    auto found = std::find_if(items.begin(), items.end(), [&](const auto& item) { return item.*name == wanted.name; });
+    MAINSTAY_ASSERT(found != items.end());
+    return *found;
+}
+
+// Parameters without a value are left out.
+plugin_instance made(const part& item, const char* plugin, const source_position& where,
+                     std::initializer_list<std::pair<const char*, std::string>> params) {
+    plugin_instance out{.name = name_of(item), .plugin = plugin, .where = where};
+    for (const auto& [name, value] : params)
+        if (!value.empty()) out.params.push_back({name, value, where});
+    return out;
+}
+
+plugin_instance volume_group_instance(const cluster_config& cluster, const package_config& package, const part& item) {
+    const auto& storage = package.storage;
+    return made(item, "lvm", item_of(package.volume_groups, &volume_group_config::name, item).where,
+                {{"group", item.name},
+                 {"cluster", cluster.name},
+                 {"activation", storage.activation},
+                 {"deactivation_retries", std::to_string(storage.deactivation_retries)},
+                 {"kill_openers", storage.kill_openers ? "yes" : "no"}});
+}
+
+plugin_instance file_system_instance(const cluster_config&, const package_config& package, const part& item) {
+    const auto& mount = item_of(package.filesystems, &filesystem_config::directory, item);
+    return made(item, "filesystem", mount.where,
+                {{"device", mount.name},
+                 {"server", mount.server},
+                 {"directory", mount.directory},
+                 {"type", mount.type},
+                 {"mount_options", mount.mount_options},
+                 {"umount_options", mount.umount_options},
+                 {"fsck_options", mount.fsck_options},
+                 {"mount_retries", std::to_string(package.storage.mount_retries)},
+                 {"umount_retries", std::to_string(package.storage.umount_retries)}});
+}
+
+// The address may be in no configuration: a script has added it, or it is on its way out.
+plugin_instance address_instance(const cluster_config&, const package_config& package, const part& item) {
+    source_position where;
+    for (const auto& address : package.addresses)
+        if (address.address == item.name) where = address.where;
+    return made(item, address_plugin, where, {{"address", item.name}, {"subnet", item.detail}});
+}
+
+plugin_instance resource_instance(const cluster_config&, const package_config& package, const part& item) {
+    return item_of(package.resources, &plugin_instance::name, item);
+}
+
+// The order of the rows is the order of a start (SG 4.3).
+constexpr std::array kind_rows{
+    part_kind_row{part_kind::pre_script, "external_pre_script", "external_pre_script ", run_as::script,
+                  while_running::may_come_and_go, list_scripts<&package_config::external_pre_scripts>},
+    part_kind_row{part_kind::volume_group, "volume_group", "vg ", run_as::plugin, while_running::may_come,
+                  list_named<&package_config::volume_groups, &volume_group_config::name>, volume_group_instance},
+    part_kind_row{part_kind::file_system, "filesystem", "filesystem ", run_as::plugin, while_running::may_come,
+                  list_named<&package_config::filesystems, &filesystem_config::directory>, file_system_instance},
+    part_kind_row{part_kind::address, "address", "address ", run_as::plugin, while_running::may_come_and_go,
+                  list_addresses, address_instance},
+    part_kind_row{part_kind::resource, "resource", "", run_as::plugin, while_running::fixed,
+                  list_named<&package_config::resources, &plugin_instance::name>, resource_instance},
+    // What a script has begun and not ended is ended after the script's own turn to halt, so these stand before it.
+    part_kind_row{part_kind::script_address, "script_address", "address ", run_as::plugin, while_running::may_come,
+                  list_nothing, address_instance},
+    part_kind_row{part_kind::script_service, "script_service", "service ", run_as::process, while_running::may_come,
+                  list_services},
+    part_kind_row{part_kind::control_script, "run_script", "control script", run_as::script, while_running::fixed,
+                  list_control_script},
+    part_kind_row{part_kind::external_script, "external_script", "external_script ", run_as::script,
+                  while_running::may_come_and_go, list_scripts<&package_config::external_scripts>},
+    part_kind_row{part_kind::service, "service", "service ", run_as::process, while_running::may_come_and_go,
+                  list_services},
+    part_kind_row{part_kind::awaited, "generic_resource", "generic resources", run_as::nothing, while_running::fixed,
+                  list_awaited},
+};
+static_assert(kind_rows.size() == static_cast<std::size_t>(part_kind::count_), "each part_kind needs a row");
 
 }  // namespace
 
-std::string_view to_string(package_step value) {
-    switch (value) {
-        case package_step::external_pre_script:
-            return "external_pre_script";
-        case package_step::volume_group:
-            return "volume_group";
-        case package_step::filesystem:
-            return "filesystem";
-        case package_step::address:
-            return "address";
-        case package_step::resource:
-            return "resource";
-        case package_step::run_script:
-            return "run_script";
-        case package_step::external_script:
-            return "external_script";
-        case package_step::service:
-            return "service";
-        default:
-            return "generic_resource";
-    }
+std::span<const part_kind_row> part_kinds() { return kind_rows; }
+
+const part_kind_row& about(part_kind kind) {
+    const auto* row =
+        std::find_if(kind_rows.begin(), kind_rows.end(), [kind](const auto& each) { return each.kind == kind; });
+    MAINSTAY_ASSERT(row != kind_rows.end());
+    return *row;
 }
 
-std::vector<package_step> steps_of(const package_config& package) {
-    std::vector<package_step> list;
-    auto add = [&list](package_step step, bool there) {
-        if (there) list.push_back(step);
-    };
-    bool own = std::any_of(package.services.begin(), package.services.end(),
-                           [](const auto& item) { return !item.by_script(); });
-    bool waits = std::any_of(package.generic_resources.begin(), package.generic_resources.end(),
-                             [](const auto& item) { return !item.before_start; });
-    add(package_step::external_pre_script, !package.external_pre_scripts.empty());
-    add(package_step::volume_group, !package.volume_groups.empty());
-    add(package_step::filesystem, !package.filesystems.empty());
-    add(package_step::address, !package.addresses.empty());
-    add(package_step::resource, !package.resources.empty());
-    add(package_step::run_script, !package.run_script.empty() || !package.halt_script.empty());
-    add(package_step::external_script, !package.external_scripts.empty());
-    add(package_step::service, own);
-    add(package_step::generic_resource, waits);
+bool starts_before(part_kind one, part_kind other) { return &about(one) < &about(other); }
+
+std::vector<part> parts_of(const package_config& package) {
+    std::vector<part> list;
+    for (const auto& row : kind_rows) row.list(package, row.kind, list);
     return list;
 }
 
-std::string listed(const std::vector<package_step>& steps) {
-    std::string text;
-    for (auto step : steps) text.append(text.empty() ? "" : ", ").append(to_string(step));
-    return text.empty() ? "none" : text;
+std::string name_of(const part& item) { return std::string(about(item.kind).label) + item.name; }
+
+plugin_instance instance_of(const cluster_config& cluster, const package_config& package, const part& item) {
+    MAINSTAY_ASSERT(about(item.kind).how == run_as::plugin);
+    return about(item.kind).instance(cluster, package, item);
 }
 
-std::vector<package_step> steps_left_out(const package_config& package, const std::vector<package_step>& taken) {
-    auto list = steps_of(package);
-    std::erase_if(list, [&taken](package_step step) { return has_step(taken, step); });
-    return list;
-}
-
-result<std::vector<package_step>> chosen_steps(const package_config& package, const std::string& last,
-                                               const std::vector<std::string>& without) {
-    auto all = steps_of(package);
-    auto list = all;
-    if (!last.empty()) {
-        auto step = step_of(package, all, last);
-        if (!step) return tl::make_unexpected(step.error());
-        list.erase(std::find(list.begin(), list.end(), *step) + 1, list.end());
-    }
-    auto reached = list;
-    for (const auto& name : without) {
-        auto step = step_of(package, all, name);
-        if (!step) return tl::make_unexpected(step.error());
-        bool counts = has_step(reached, *step) && (last.empty() || *step != reached.back());
-        if (!counts)
-            return fail(std::string(to_string(*step)) + " does not come before " +
-                        std::string(to_string(reached.back())) + ", the last step to be taken; the steps of package " +
-                        package.name + " are " + listed(all));
-        std::erase(list, *step);
-    }
-    if (list.empty()) return fail("nothing of package " + package.name + " would be started");
-    if (list.size() == all.size())
-        return fail("that is all of package " + package.name + ": hactl package start " + package.name);
+std::vector<part> parts_only_in(const package_config& one, const package_config& other) {
+    auto list = parts_of(one);
+    auto known = parts_of(other);
+    std::erase_if(list, [&](const part& item) { return std::find(known.begin(), known.end(), item) != known.end(); });
     return list;
 }
 

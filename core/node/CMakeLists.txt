@@ -26,22 +26,18 @@ mainstay_library(node
   lead/on_its_way.cpp
   lead/ties.cpp
   packages/exit_text.cpp
+  packages/health.cpp
   packages/lease.cpp
   packages/packages.cpp
+  packages/part_list.cpp
   packages/record.cpp
   packages/runner.cpp
   packages/runner_answers.cpp
-  packages/runner_change.cpp
-  packages/runner_change_scripts.cpp
-  packages/runner_change_storage.cpp
-  packages/runner_end.cpp
-  packages/runner_repair.cpp
-  packages/runner_script.cpp
-  packages/runner_services.cpp
-  packages/runner_status.cpp
-  packages/runner_storage.cpp
-  packages/runner_wait.cpp
+  packages/script_requests.cpp
   packages/service_watch.cpp
+  packages/services.cpp
+  packages/situation.cpp
+  packages/steps.cpp
   peers/fork.cpp
   peers/fragment.cpp
   peers/hearing.cpp

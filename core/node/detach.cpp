@@ -57,8 +57,7 @@ bool node::let_go() {
                     known->second.phase == cluster::package_phase::running && known->second.owner == self_ &&
                     known->second.generation == item.generation() && record != local_.packages.end() &&
                     record->second.generation == item.generation();
-        bool recorded =
-            runs && !item.is_changing() && record->second.parts == item.parts() && record->second.own == own_of(item);
+        bool recorded = runs && !item.is_changing() && record->second.parts == item.recorded();
         if (!recorded) {
             all = all && !runs;
             ++next;

@@ -207,7 +207,11 @@ void node::handle(const stored& item) {
     start_stored();
     reports_stored();
     scripts_stored();
-    for (auto& [name, runner] : runners_) runner.stored(stores_done_, out_);
+    std::erase_if(change_after_store_, [this](const auto& item) {
+        if (item.second > stores_done_) return false;
+        if (runners_.contains(item.first)) runners_.at(item.first).record_stored(out_);
+        return true;
+    });
 }
 
 // ---- the log ---------------------------------------------------------------------------------------

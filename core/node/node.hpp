@@ -350,7 +350,6 @@ private:
     void runner_says(const std::string& name, runner& item);
     void forget_ended();
     void record_phases();
-    [[nodiscard]] std::optional<own_parts> own_of(const runner& item) const;
     [[nodiscard]] local_record::active record_of(const runner& item, runner_phase phase) const;
     void check_lease();
     void end_generations();
@@ -557,10 +556,11 @@ private:
     log_index reconciled_;         // applied when they were last compared with the log
     time_point parts_due_ = time_point::min();
     std::map<std::string, std::uint64_t> start_after_store_;  // runner waits for its record
-    std::map<std::string, generation> ended_;                 // newest generation over here for good
-    std::map<std::string, ending> reports_after_store_;       // told once the record says so too
-    std::vector<recorded_call> script_calls_;                 // in the order of their records
-    std::map<std::string, std::uint64_t> reports_open_;       // last report's serial, until it is counted
+    std::map<std::string, std::uint64_t> change_after_store_;
+    std::map<std::string, generation> ended_;            // newest generation over here for good
+    std::map<std::string, ending> reports_after_store_;  // told once the record says so too
+    std::vector<recorded_call> script_calls_;            // in the order of their records
+    std::map<std::string, std::uint64_t> reports_open_;  // last report's serial, until it is counted
     bool lease_lapsed_ = false;  // since it was last valid; what was given to this node until then is over
     bool lease_lost_ = false;    // the same with packages active here
     bool reset_asked_ = false;
@@ -687,6 +687,7 @@ public:
         visit("reports_after_store", self.reports_after_store_);
         visit("script_calls", self.script_calls_);
         visit("ended", self.ended_);
+        visit("change_after_store", self.change_after_store_);
         visit("reports_open", self.reports_open_);
         visit("lease_lapsed", self.lease_lapsed_);
         visit("lease_lost", self.lease_lost_);

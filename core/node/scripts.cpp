@@ -19,7 +19,7 @@ void node::script_asks(const admin_call& call, script_call asked) {
     bool known = record != local_.packages.end() && record->second.generation == found->second.generation();
     if (!found->second.script_asks(asked, call.id, out_)) return;
     MAINSTAY_ASSERT(known);
-    record->second.parts = found->second.parts();
+    record->second.parts = found->second.recorded();
     persist_local();
     script_calls_.push_back({stores_made_, call.id, std::move(asked)});
 }
@@ -66,7 +66,7 @@ std::string node::against_address(script_call& asked) const {
             if (parse_address(item.address) == address)
                 return asked.name + " is an ip_address of package " + package.name;
     for (const auto& [name, item] : runners_)
-        if (name != asked.package && item.parts().addresses.contains(asked.name))
+        if (name != asked.package && item.parts().find(part_kind::script_address, asked.name) != nullptr)
             return "package " + name + " has added " + asked.name + " here";
     return {};
 }

@@ -150,10 +150,11 @@ void forecaster::replace_services(const std::vector<package_config>& former) {
     for (const auto& from : former) {
         const auto* to = state_.find_package(from.name);
         if (to == nullptr) continue;
-        auto parts = changes_of_parts(from, *to);
-        for (const auto& service : parts.services_halted) {
-            const auto& again = parts.services_started;
-            if (std::find(again.begin(), again.end(), service) == again.end()) continue;
+        for (const auto& going : parts_only_in(from, *to)) {
+            const auto& service = going.name;
+            auto is_same = [&service](const auto& each) { return each.name == service; };
+            if (going.kind != part_kind::service || std::none_of(to->services.begin(), to->services.end(), is_same))
+                continue;
             for (auto& [name, item] : state_.packages) {
                 const auto* config = state_.find_package(name);
                 bool feels_it = config != nullptr && (config->name == from.name || config->needs(from.name));

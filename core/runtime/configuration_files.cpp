@@ -11,6 +11,7 @@
 #include <set>
 
 #include "base/limits.hpp"
+#include "model/parts.hpp"
 #include "model/rules/check.hpp"
 #include "model/syntax/print.hpp"
 #include "runtime/own_files.hpp"
@@ -79,19 +80,10 @@ checked_files check_files(std::span<const named_text> files, std::span<const plu
     for (const auto& item : cluster.arbitrators) require(item, plugin_dir, known, broken, out.found);
     for (const auto& item : cluster.event_sources) require(item, plugin_dir, known, broken, out.found);
     for (const auto& item : cluster.notifiers) require(item, plugin_dir, known, broken, out.found);
-    for (const auto& package : out.config.packages) {
-        for (const auto& item : package.volume_groups)
-            require(volume_group_instance(cluster, package, item), plugin_dir, known, broken, out.found);
-        for (const auto& item : package.filesystems)
-            require(filesystem_instance(package, item), plugin_dir, known, broken, out.found);
-        for (const auto& item : package.resources) require(item, plugin_dir, known, broken, out.found);
-        for (const auto& item : package.addresses) {
-            plugin_instance address;
-            address.plugin = address_plugin;
-            address.where = item.where;
-            require(address, plugin_dir, known, broken, out.found);
-        }
-    }
+    for (const auto& package : out.config.packages)
+        for (const auto& item : parts_of(package))
+            if (about(item.kind).how == run_as::plugin)
+                require(instance_of(cluster, package, item), plugin_dir, known, broken, out.found);
     if (!has_errors(out.found)) {
         out.canonical = print_configuration(out.config);
         if (auto wrong = too_large(out.canonical); !wrong.empty()) {

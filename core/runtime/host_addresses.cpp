@@ -18,10 +18,11 @@ constexpr std::string_view own_mark = ":ms";
 bool has_begun(const std::map<std::string, node::runner>& runners, const ip_address& address) {
     auto is_it = [&address](const std::string& text) { return parse_address(text) == address; };
     return std::any_of(runners.begin(), runners.end(), [&](const auto& item) {
-        const auto& by_script = item.second.parts().addresses;
-        const auto& own = item.second.own().addresses;
-        return std::any_of(by_script.begin(), by_script.end(), [&](const auto& each) { return is_it(each.first); }) ||
-               std::any_of(own.begin(), own.end(), [&](const auto& each) { return is_it(each.address); });
+        const auto& parts = item.second.parts();
+        return std::any_of(parts.begin(), parts.end(), [&](const auto& held) {
+            bool is_address = held.what.kind == part_kind::address || held.what.kind == part_kind::script_address;
+            return is_address && is_it(held.what.name);
+        });
     });
 }
 

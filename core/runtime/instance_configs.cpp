@@ -45,19 +45,14 @@ void add_new_addresses(const host_setup& setup, const std::set<std::string>& kno
     for (const auto& package : wanted.packages)
         for (const auto& item : package.addresses)
             if (!known.contains(item.address))
-                out.push_back({config_of_instance(setup, address_instance(item),
-                                                  package.name + std::string(plugin::address_part) + item.address, {}),
-                               item.where, "ip_address"});
+                out.push_back(
+                    {config_of_instance(
+                         setup, instance_of(wanted.cluster, package, {part_kind::address, item.address, item.subnet}),
+                         package.name + std::string(plugin::address_part) + item.address, {}),
+                     item.where, "ip_address"});
 }
 
 }  // namespace
-
-plugin_instance address_instance(const package_address& item) {
-    plugin_instance out;
-    out.plugin = address_plugin;
-    out.params = {{"address", item.address, {}}, {"subnet", item.subnet, {}}};
-    return out;
-}
 
 std::vector<node_config> switched_by(const plugin_instance& device, std::vector<node_config> nodes) {
     const auto& named = device.nodes;

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "model/config.hpp"
+#include "model/parts.hpp"
 #include "model/problem.hpp"
 #include "runtime/plugin/trial.hpp"
 
@@ -25,9 +25,6 @@ struct host_setup {
 [[nodiscard]] plugin::instance_config config_of_instance(const host_setup& setup, const plugin_instance& from,
                                                          const std::string& name,
                                                          const std::vector<node_config>& nodes);
-
-// An ip_address of a package, as its plugin is given it.
-[[nodiscard]] plugin_instance address_instance(const package_address& item);
 
 // An instance that a configuration is the first to have, or to have so.
 struct new_instance {

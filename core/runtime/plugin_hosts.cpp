@@ -113,20 +113,12 @@ void plugin_hosts::configure(const configuration& config) {
     std::erase_if(nodes, [&](const auto& node) { return node.name != setup_.own_node; });
     for (const auto& package : config.packages) {
         auto instance = cluster::instance_name(package, setup_.own_node);
-        for (const auto& item : package.volume_groups) {
-            auto from = volume_group_instance(config.cluster, package, item);
+        for (const auto& item : parts_of(package)) {
+            if (about(item.kind).how != run_as::plugin) continue;
+            auto from = instance_of(config.cluster, package, item);
             add(from, instance + "/" + from.name);
+            if (item.kind == part_kind::resource) add(from, instance + "/" + from.name + apart);
         }
-        for (const auto& item : package.filesystems) {
-            auto from = filesystem_instance(package, item);
-            add(from, instance + "/" + from.name);
-        }
-        for (const auto& item : package.resources) {
-            add(item, instance + "/" + item.name);
-            add(item, instance + "/" + item.name + apart);
-        }
-        for (const auto& item : package.addresses)
-            add(address_instance(item), package.name + std::string(plugin::address_part) + item.address);
     }
     wanted.insert(script_addresses_.begin(), script_addresses_.end());
     instances_ = std::move(wanted);

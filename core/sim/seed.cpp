@@ -480,10 +480,10 @@ private:
         if (!item.maintained) return name + " runs partly and is not in maintenance";
         auto config = *state.find_package(name);
         for (auto step : steps_left_out(config, partly->steps)) {
-            if (step == package_step::address) config.addresses.clear();
-            if (step == package_step::volume_group) config.volume_groups.clear();
-            if (step == package_step::filesystem) config.filesystems.clear();
-            if (step == package_step::service)
+            if (step == part_kind::address) config.addresses.clear();
+            if (step == part_kind::volume_group) config.volume_groups.clear();
+            if (step == part_kind::file_system) config.filesystems.clear();
+            if (step == part_kind::service)
                 std::erase_if(config.services, [](const auto& each) { return !each.by_script(); });
         }
         auto wrong = world_->astray(name, config);

@@ -82,7 +82,7 @@ void node::tell_parts_gone() {
         auto runner = runners_.find(name);
         if (!settled() || runner == runners_.end() || runner->second.generation() != leaving.generation) continue;
         for (const auto& [part, entry] : leaving.parts) {
-            if (runner->second.own().has(part)) continue;
+            if (runner->second.parts().has(part)) continue;
             auto known = name;
             known.append("/").append(part);
             auto item = *told.emplace(std::move(known), entry).first;
@@ -228,7 +228,7 @@ void node::adopt_recovered() {
         if (over && recorded.phase == runner_phase::running) recorded.phase = runner_phase::halting;
         runner item(*config, recorded.generation, name_, environment_of(*config, recorded.generation));
         if (!recorded.only.empty()) item.take_only(recorded.only);
-        item.recall(recorded.parts, recorded.own);
+        item.recall(recorded.parts);
         bool counted = known != state_.packages.end() && known->second.generation == recorded.generation;
         if (counted) item.restarts_counted(known->second.restarts);
         item.maintained(known != state_.packages.end() && known->second.maintained);
@@ -350,36 +350,25 @@ void node::record_parts(bool ticked) {
 // taking its dead services for failed ones. Starts are recorded before, ends with their report.
 void node::record_phases() {
     bool changed = false;
-    for (const auto& [name, item] : runners_) {
+    std::vector<std::string> waiting;
+    for (auto& [name, item] : runners_) {
         auto found = local_.packages.find(name);
         bool ending = item.phase() == runner_phase::halting || item.phase() == runner_phase::undoing;
         if (found == local_.packages.end() || found->second.generation != item.generation()) continue;
-        auto own = own_of(item);
-        changed = changed || (ending && found->second.phase != item.phase()) || found->second.parts != item.parts() ||
-                  found->second.own != own || item.wants_record();
+        auto parts = item.recorded();
+        if (item.take_record_wish()) waiting.push_back(name);
+        changed = changed || (ending && found->second.phase != item.phase()) || found->second.parts != parts;
         if (ending) found->second.phase = item.phase();
-        found->second.parts = item.parts();
-        found->second.own = std::move(own);
+        found->second.parts = std::move(parts);
     }
-    if (!changed) return;
-    // What a part is that came while it runs, the log alone says: whoever finds the record has to find that too.
-    bool comes =
-        std::any_of(runners_.begin(), runners_.end(), [](const auto& item) { return item.second.wants_record(); });
-    if (comes) raft_.keep_commit();
-    if (comes) flush_stores();
+    if (!changed && waiting.empty()) return;
+    if (!waiting.empty()) raft_.keep_commit(), flush_stores();
     persist_local();
-    for (auto& [name, item] : runners_)
-        if (item.wants_record()) item.record_is(stores_made_);
-}
-
-// D2: an older version could not read it. From that level on it may change while the package runs (SG 3.11).
-std::optional<own_parts> node::own_of(const runner& item) const {
-    auto own = item.own();
-    return own;
+    for (const auto& name : waiting) change_after_store_[name] = stores_made_;
 }
 
 local_record::active node::record_of(const runner& item, runner_phase phase) const {
-    return {item.generation(), boot_.machine, phase, item.parts(), own_of(item), item.taken_only()};
+    return {item.generation(), boot_.machine, phase, item.recorded(), item.taken_only()};
 }
 
 void node::forget_ended() {

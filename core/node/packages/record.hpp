@@ -10,7 +10,7 @@
 
 #include "base/codec.hpp"
 #include "base/ids.hpp"
-#include "node/packages/runner.hpp"
+#include "node/packages/situation.hpp"
 
 namespace mainstay::node {
 
@@ -27,21 +27,18 @@ struct local_record {
         mainstay::generation generation;
         std::uint32_t machine = 0;  // of the boot it runs in; dead with it
         runner_phase phase = runner_phase::starting;
-        script_parts parts;
-        std::optional<own_parts> own;    // nothing: all of the configuration, which can't change while it runs
-        std::vector<package_step> only;  // started partly (SG 7.2): these steps; empty = all
-        MAINSTAY_FIELDS(generation, machine, phase, parts, own, only)
+        std::vector<recorded_part> parts;
+        std::vector<part_kind> only;  // started partly (SG 7.2): these steps; empty = all
+        MAINSTAY_FIELDS(generation, machine, phase, parts, only)
     };
     std::map<std::string, active> packages;
     std::optional<cluster_membership> joined;
     MAINSTAY_FIELDS(packages, joined)
 };
 
-// The form on disk. Feature level 1 knew no script_parts, level 2 no own_parts, level 3 no scripts and no storage in
-// them and no partial starts; they stand behind what those wrote, and only when there are any: without them all write
-// and read the same.
+// The form on disk. It stays readable for the version before, so that an upgrade can be taken back.
 [[nodiscard]] bytes stored_form(const local_record& record);
-// Each of the forms; nothing when it is none of them.
+// Nothing if it is damaged, or of a newer version.
 [[nodiscard]] std::optional<local_record> read_stored_form(std::string_view stored);
 
 }  // namespace mainstay::node

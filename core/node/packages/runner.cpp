@@ -2,486 +2,432 @@
 
 #include <algorithm>
 
-#include "base/assert.hpp"
-#include "base/mutation.hpp"
-#include "cluster/fail_fast.hpp"
-#include "node/packages/exit_text.hpp"
+#include "model/syntax/changes.hpp"
 
 namespace mainstay::node {
 
 using cluster::report;
 
-namespace {
-
-// For what has no limit: longer than any fsck.
-constexpr duration no_timeout{std::int64_t{7} * 24 * 3600 * 1'000'000};
-
-}  // namespace
-
-runner::runner(package_config config, mainstay::generation generation, std::string own_node, string_pairs environment)
-    : config_(std::move(config)),
-      generation_(generation),
-      own_node_(std::move(own_node)),
-      environment_(std::move(environment)) {
-    set_wanted(config_);
-    own_all();
+runner::runner(package_config config, mainstay::generation generation, std::string own_node, string_pairs environment) {
+    now_.config = std::move(config);
+    now_.generation = generation;
+    now_.own_node = std::move(own_node);
+    now_.environment = std::move(environment);
+    take_only({});
 }
 
-std::vector<runner::step> runner::steps() const {
-    using kind = step::kind_type;
-    std::vector<step> list;
-    auto add = [&](kind what, package_step name, std::size_t count) {
-        if (!takes(name)) return;
-        for (std::size_t i = 0; i < count; ++i) list.push_back({what, i});
+void runner::take_only(std::vector<part_kind> kinds) {
+    only_ = std::move(kinds);
+    now_.parts.want(now_.config, only_);
+    now_.parts.hold_wanted(now_.config);
+}
+
+void runner::doubt(const std::string& address) {
+    if (auto* held = now_.parts.find(part_kind::address, address)) held->check_first = true;
+    for (const auto& resource : now_.config.resources)
+        if (auto* held = now_.parts.find(part_kind::resource, resource.name);
+            held != nullptr && address_of(resource) == address)
+            held->check_first = true;
+}
+
+// ---- the loop ------------------------------------------------------------------------------------
+
+// Called after every wish, every answer and every write.
+void runner::go_on(effects& out) {
+    while (may_go_on(out)) {
+        auto next = halt_stopped_ ? std::nullopt : next_step(now_, under_way_, stuck_);
+        if (!next) return under_way_.empty() ? arrived(out) : void();
+        if (!may_begin(*next) || !put_on_record(*next, out)) return;  // an answer or the disk leads back here
+        begin(*next, out);
+    }
+}
+
+bool runner::may_go_on(effects& out) {
+    if (now_.phase == runner_phase::starting && under_way_.empty() && !now_.halt_asked && !start_failure_) {
+        services_.judge_early_ends(now_);
+        judge_services(out);
+    }
+    if (now_.phase == runner_phase::over || resets_node_ || clearing_ || !orphans_.empty()) return false;
+    if (now_.phase == runner_phase::starting && (now_.halt_asked || start_failure_)) {
+        // What is under way ends first: a script was told to, and a call has its time limit.
+        if (!under_way_.empty()) return false;
+        if (now_.halt_asked) start_failure_.reset(), failure_detail_.clear();
+        now_.phase = now_.halt_asked ? runner_phase::halting : runner_phase::undoing;
+    }
+    if (now_.is_ending()) return true;
+    if (now_.phase == runner_phase::starting && now_.hurried) return false;  // a service has died; a halt will come
+    return !now_.behind && record_ == record_stage::stored;
+}
+
+bool runner::may_begin(const step& next) const {
+    if (!goes_beside(now_, next, under_way_)) return false;
+    if (now_.is_ending()) return !scripts_.is_busy() || starts_before(part_kind::script_service, next.what.kind);
+    if (is_stuck(stuck_, next.what)) return false;
+    if (now_.phase == runner_phase::starting) return next.what.kind == part_kind::service || services_.are_ready();
+    return !now_.failed || next.to == verb::stop;
+}
+
+// A restarted daemon has to find all that may be here. A start is on record as a whole; a change part by part. False:
+// the step waits for the disk.
+bool runner::put_on_record(const step& next, effects& out) {
+    if (now_.phase != runner_phase::running) return true;
+    const auto& kind = about(next.what.kind);
+    if (kind.how == run_as::process && next.to == verb::stop) {
+        // Its end must not be taken for a failure.
+        for (auto& held : now_.parts) {
+            if (held.what.kind != kind.kind || held.wanted || held.leaving || !services_.runs(held.what.name)) continue;
+            held.leaving = true;
+            services_.stop_asking(held.what.name, out);
+            record_ = record_stage::wanted;
+            for (const auto& service : now_.config.services)
+                if (service.name == held.what.name) now_.tell("service_replaced", name_of(held.what));
+        }
+    } else if (now_.parts.find(next.what.kind, next.what.name) == nullptr) {
+        // The guard knows a new service, so it needs no record. A script is listed alone: whoever finds it runs its
+        // stop.
+        for (const auto& wanted : now_.parts.wanted()) {
+            const auto& other = about(wanted.kind);
+            bool together = kind.how == run_as::plugin && other.how == kind.how && other.changes == kind.changes;
+            if ((wanted != next.what && !together) || now_.parts.find(wanted.kind, wanted.name) != nullptr) continue;
+            auto& held = now_.parts.add(wanted, now_.config);
+            held.confirmed = kind.how == run_as::process;
+            held.check_first = wanted.kind == part_kind::address;  // SG 6.1
+        }
+        if (kind.how != run_as::process) record_ = record_stage::wanted;
+    }
+    return record_ == record_stage::stored;
+}
+
+void runner::begin(step next, effects& out) {
+    auto& held = *now_.parts.find(next.what.kind, next.what.name);
+    bool start = next.to == verb::start;
+    bool is_here = held.stage != part_stage::idle;
+    next.online = now_.phase == runner_phase::running;
+    if (start) held.stage = part_stage::begun;
+    if (held.how() == run_as::process) {
+        if (!start) return begin_service_stops(next.what.kind, out);
+        if (next.online) services_.doubt_check(next.what.name, out);  // its check has never been seen to pass
+        services_.start(now_, held, true, out);
+    } else if (held.how() == run_as::nothing) {
+        if (start) return;  // lacks() ends the wait
+    } else if (next.to == verb::stop && !is_here) {
+        // It was only on record.
+    } else if (held.how() == run_as::script) {
+        if (!now_.path_of(next.what, start).empty()) next.request = now_.run_script(next.what, start, out);
+    } else if (next.to == verb::end_rest) {
+        next.request = out.new_request();
+        out.add(clear_package{next.request, now_.config.name, name_of(next.what)});
+    } else {
+        next.request = now_.call(held,
+                                 start                    ? "start"
+                                 : next.to == verb::stop  ? "stop"
+                                 : next.to == verb::check ? "prepare"
+                                                          : "status",
+                                 out);
+    }
+    under_way_.push_back(next);
+    if (!next.request) step_ended(next.request, {}, out);
+}
+
+// Services end together, so that the halt takes one service_halt_timeout and not their sum.
+void runner::begin_service_stops(part_kind kind, effects& out) {
+    bool online = now_.phase == runner_phase::running;
+    std::vector<step> stops;
+    for (const auto& held : now_.parts) {
+        bool goes = online ? !held.wanted || held.leaving : held.stage != part_stage::idle;
+        bool told = std::any_of(under_way_.begin(), under_way_.end(),
+                                [&held](const step& each) { return each.what == held.what; });
+        if (held.what.kind == kind && goes && !told)
+            stops.push_back({verb::stop, held.what, services_.stop(now_, held, out), online});
+    }
+    for (const auto& stop : stops) {
+        under_way_.push_back(stop);
+        if (!stop.request) step_ended(stop.request, {}, out);
+    }
+}
+
+// No step is left: the package is started, changed, undone or halted.
+void runner::arrived(effects& out) {
+    if (now_.phase == runner_phase::starting) {
+        const auto* awaited = now_.parts.find(part_kind::awaited, {});
+        if (!services_.are_ready() || (awaited != nullptr && awaited->stage != part_stage::up)) return;
+        now_.phase = runner_phase::running;
+        now_.log_frame("package start completed", out);
+        now_.news.push_back({.report = report::running});
+        go_on(out);  // the configuration may have changed meanwhile
+    } else if (now_.phase == runner_phase::running) {
+        std::string text;
+        for (const auto& item : std::exchange(changed_, {})) text += (text.empty() ? "" : ", ") + item;
+        if (!text.empty()) now_.tell("package_changed", std::move(text));
+    } else if (scripts_.is_busy()) {
+        return;
+    } else if (halt_failure_ && halt_failure_ != report::halt_exit_2) {
+        tell_end(out);  // the package stays as it is, for the administrator to look into
+    } else {
+        // A script may say that all is down while what it started lives on. No other node may run it before that is
+        // gone.
+        clearing_ = out.new_request();
+        out.add(clear_package{clearing_, now_.config.name});
+    }
+}
+
+const step* runner::under_way(request_id request) const {
+    auto found = std::find_if(under_way_.begin(), under_way_.end(),
+                              [request](const step& each) { return each.request == request; });
+    return found == under_way_.end() ? nullptr : &*found;
+}
+
+// The start has come as far as the services, and no further.
+bool runner::awaits_services() const {
+    auto has_begun = [this](part_kind kind) {
+        return std::any_of(now_.parts.begin(), now_.parts.end(), [kind](const auto& held) {
+            return held.what.kind == kind && held.stage != part_stage::idle;
+        });
     };
-    add(kind::pre_script, package_step::external_pre_script, config_.external_pre_scripts.size());
-    add(kind::volume_group, package_step::volume_group, config_.volume_groups.size());
-    add(kind::file_system_check, package_step::filesystem, config_.filesystems.size());
-    add(kind::file_system, package_step::filesystem, config_.filesystems.size());
-    add(kind::address, package_step::address, config_.addresses.size());
-    add(kind::resource, package_step::resource, config_.resources.size());
-    list.push_back({kind::script_parts, 0});
-    bool scripts = !config_.run_script.empty() || !config_.halt_script.empty();
-    add(kind::script, package_step::run_script, scripts ? 1 : 0);
-    add(kind::external, package_step::external_script, config_.external_scripts.size());
-    bool own = std::any_of(config_.services.begin(), config_.services.end(),
-                           [](const auto& item) { return !item.by_script(); });
-    add(kind::services, package_step::service, own ? 1 : 0);
-    bool waits = std::any_of(config_.generic_resources.begin(), config_.generic_resources.end(),
-                             [](const auto& item) { return !item.before_start; });
-    add(kind::conditions, package_step::generic_resource, waits ? 1 : 0);
-    return list;
+    return now_.phase == runner_phase::starting && has_begun(part_kind::service) && !has_begun(part_kind::awaited);
 }
 
-bool runner::takes(package_step what) const {
-    return only_.empty() || std::find(only_.begin(), only_.end(), what) != only_.end();
+bool runner::repairs() const {
+    return std::any_of(now_.parts.begin(), now_.parts.end(), [](const auto& held) { return held.restarting; });
 }
 
-void runner::take_only(std::vector<package_step> steps) {
-    only_ = std::move(steps);
-    set_wanted(config_);
-    own_all();
-}
-
-bool runner::is_script(const step& item) {
-    using kind = step::kind_type;
-    return item.kind == kind::script || item.kind == kind::pre_script || item.kind == kind::external;
-}
-
-const std::string& runner::path_of(const step& item, bool start) const {
-    if (item.kind == step::kind_type::pre_script) return config_.external_pre_scripts[item.index];
-    if (item.kind == step::kind_type::external) return config_.external_scripts[item.index];
-    return start ? config_.run_script : config_.halt_script;
-}
-
-void runner::report(cluster::report what, std::string detail) {
-    runner_news item;
-    item.report = what;
-    item.detail = std::move(detail);
-    news_.push_back(std::move(item));
-}
-
-std::vector<runner_news> runner::take_news() { return std::exchange(news_, {}); }
-
-// ---- start -------------------------------------------------------------------------------------
+// ---- wishes --------------------------------------------------------------------------------------
 
 void runner::start(effects& out) {
-    phase_ = runner_phase::starting;
-    begun_ = 0;
-    log_frame("starting package " + config_.name, out);
-    next_start(out);
+    now_.phase = runner_phase::starting;
+    now_.log_frame("starting package " + now_.config.name, out);
+    go_on(out);
 }
-
-void runner::next_start(effects& out) {
-    auto list = steps();
-    while (phase_ == runner_phase::starting) {
-        if (!beside_.empty() && (begun_ == list.size() || !goes_beside(list[begun_]))) return;
-        if (begun_ == list.size()) {
-            phase_ = runner_phase::running;
-            log_frame("package start completed", out);
-            report(report::running, "");
-            return;
-        }
-        auto now = list[begun_++];
-        switch (now.kind) {
-            case step::kind_type::script:
-            case step::kind_type::pre_script:
-            case step::kind_type::external:
-                if (path_of(now, true).empty()) continue;
-                return script(now, true, out);
-            case step::kind_type::services:
-                for (std::size_t i = 0; i < services_.size(); ++i)
-                    if (!config_.services[i].by_script()) start_service(i, out);
-                if (services_ready()) continue;
-                return;
-            case step::kind_type::script_parts:
-                continue;
-            case step::kind_type::conditions:
-                awaits_ = true;
-                return;
-            case step::kind_type::volume_group:
-            case step::kind_type::file_system_check:
-            case step::kind_type::file_system:
-                call_beside(now, now.kind == step::kind_type::file_system_check ? "prepare" : "start", out);
-                continue;
-            case step::kind_type::address:
-                probing_ = doubtful_.erase(config_.addresses[now.index].address) > 0;
-                return call(now, probing_ ? "prepare" : "start", out);
-            default:
-                probing_ = doubtful_.erase(address_of(config_.resources[now.index])) > 0;
-                return call(now, probing_ ? "prepare" : "start", out);
-        }
-    }
-}
-
-void runner::start_step_ended(bool ok, cluster::report how, const std::string& detail, bool nothing_begun,
-                              effects& out) {
-    if (ok && !halt_asked_) return died_early(out) ? void() : next_start(out);
-    if (nothing_begun) --begun_;
-    if (halt_asked_) return begin_undo(out);
-    failed(how, detail, nothing_begun, out);
-}
-
-// `nothing_begun`: the step left nothing, neither to undo nor to reset a node for.
-void runner::failed(cluster::report how, std::string detail, bool nothing_begun, effects& out) {
-    stop_asking(out);
-    // A plugin says what it did and undoes it: a typo must not reset one node after the other. When undoing fails, the
-    // halt has failed.
-    bool by_plugin = how == report::start_exit_2 && begun_ > 0 && !runs_script();
-    if (!nothing_begun && !by_plugin && fails_fast(how)) return fail_fast(std::move(detail), out);
-    start_failure_ = how;
-    failure_detail_ = std::move(detail);
-    // SG 4.9: after a failed run script its halt script does not run; what began before it is undone.
-    if (!nothing_begun && runs_script()) --begun_;
-    phase_ = runner_phase::undoing;
-    next_undo(out);
-}
-
-void runner::call(const step& item, const char* verb, effects& out) {
-    waiting_ = out.new_request();
-    killing_ = false;
-    auto arguments = environment_;
-    if (item.kind == step::kind_type::address) {
-        const auto& address = own_.addresses[item.index];
-        // No configuration says any more what it is.
-        if (!is_wanted(address)) {
-            arguments.emplace_back("address", address.address);
-            arguments.emplace_back("subnet", address.subnet);
-        }
-    }
-    auto limit = call_limit(item, verb != std::string_view("stop"));
-    out.add(call_plugin{waiting_, config_.name + "/" + name_of(item), verb, std::move(arguments), limit});
-}
-
-duration runner::call_limit(const step& item, bool start) const {
-    const auto& wanted = start ? config_.run_script_timeout : config_.halt_script_timeout;
-    if (wanted && !maintained_) return *wanted;
-    if (mutated(mutation::slow_start_fails)) return address_timeout;
-    return item.kind == step::kind_type::address ? address_timeout : no_timeout;
-}
-
-std::string runner::name_of(const step& item) const {
-    switch (item.kind) {
-        case step::kind_type::address:
-            return "address " + own_.addresses[item.index].address;
-        case step::kind_type::volume_group:
-            return "vg " + config_.volume_groups[item.index].name;
-        case step::kind_type::file_system_check:
-        case step::kind_type::file_system:
-            return "filesystem " + config_.filesystems[item.index].directory;
-        default:
-            return config_.resources[item.index].name;
-    }
-}
-
-bool runner::fails_fast(cluster::report how) const { return cluster::resets_node(config_, maintained_, how); }
-
-std::string runner::label_of(const step& item, bool start) const {
-    if (item.kind == step::kind_type::script) return start ? "run_script" : "halt_script";
-    auto kind = std::string(item.kind == step::kind_type::external ? "external_script " : "external_pre_script ");
-    return kind + path_of(item, start) + (start ? "" : " stop");
-}
-
-void runner::script(const step& item, bool start, effects& out) {
-    waiting_ = out.new_request();
-    killing_ = false;
-    const auto& path = path_of(item, start);
-    run_process run;
-    run.request = waiting_;
-    run.package = config_.name;
-    run.label = label_of(item, start);
-    run.argv = {path, start ? "start" : "stop"};
-    run.environment = environment_;
-    run.log_file = config_.script_log_file;
-    if (!maintained_) run.timeout = start ? config_.run_script_timeout : config_.halt_script_timeout;
-    out.add(std::move(run));
-}
-
-// ---- while it runs -----------------------------------------------------------------------------
-
-time_point runner::deadline() const {
-    auto due = never;
-    for (const auto& item : services_) due = std::min({due, item.restart_at, item.steady_at, item.watch.deadline()});
-    due = std::min({due, look_at_, change_again_, step_slow_at_, probe_again_});
-    return awaits_ ? std::min(due, awaits_until_) : due;
-}
-
-void runner::lacks(const std::vector<cluster::lacking>& now, time_point at, effects& out) {
-    if (awaits_ && phase_ == runner_phase::starting) {
-        auto missing = std::find_if(now.begin(), now.end(),
-                                    [](const auto& item) { return item.what == report::during_resource_down; });
-        if (missing == now.end() || maintained_) {
-            awaits_ = false;
-            return next_start(out);
-        }
-        if (awaits_until_ == never && config_.run_script_timeout) awaits_until_ = at + *config_.run_script_timeout;
-        if (at < awaits_until_) return;
-        awaits_ = false;
-        return failed(report::start_timeout, missing->text, false, out);
-    }
-    auto gone = std::find_if(now.begin(), now.end(), [](const auto& item) { return !item.unknown; });
-    if (gone == now.end() || maintained_ || phase_ != runner_phase::running || condition_failed_ || halt_asked_) return;
-    condition_failed_ = true;
-    runner_news lost;
-    // SG 4.9: with node_fail_fast_enabled the node is reset, no halt script runs.
-    lost.report = config_.node_fail_fast ? report::failing_fast : gone->what;
-    lost.detail = gone->text;
-    lost.fail_fast = config_.node_fail_fast;
-    news_.push_back(std::move(lost));
-    if (!config_.node_fail_fast && !needed_) halt(out, gone->text);
-}
-
-// ---- halt --------------------------------------------------------------------------------------
 
 void runner::halt(effects& out, const std::string& why) {
-    if (halt_asked_ && !ended_) return;
-    if (ended_ && !halt_failure_) return;
-    if (ended_) {  // halt_failed: tried again, after exit 3 from where it stopped, else from the top
-        ended_ = false;
-        if (halt_failure_ != report::halt_exit_3) begun_ = steps().size();
+    if (ended_ ? !halt_failure_ : now_.halt_asked) return;
+    if (std::exchange(ended_, false)) {
+        // The halt had failed. After exit 3 it goes on where it stopped; else it begins from the top.
+        for (auto& held : now_.parts)
+            if (halt_failure_ != report::halt_exit_3) held.stage = part_stage::begun;
         halt_failure_.reset();
         failure_detail_.clear();
-        kept_.clear();
+        halt_stopped_ = false;
     }
-    halt_asked_ = true;
-    stop_asking(out);
-    log_frame("halting package " + config_.name + (why.empty() ? "" : " (" + why + ")"), out);
-    if (phase_ == runner_phase::starting && waiting_) {
-        // The step under way ends first: a script is told to, a plugin call has its limit.
-        if (!killing_ && runs_script()) {
-            killing_ = true;
-            out.add(kill_process{waiting_, duration{5'000'000}});
-        }
-        return;
-    }
-    if (phase_ == runner_phase::undoing) return;
-    phase_ = runner_phase::halting;
-    drop_uncalled_script();
-    if (changing_ == part_change::starting_script && !std::exchange(killing_, true))
-        out.add(kill_process{waiting_, duration{5'000'000}});
-    // The call of a change under way ends first.
-    if (orphans_.empty() && !waiting_) next_undo(out);
+    now_.halt_asked = true;
+    services_.stop_asking(out);
+    now_.log_frame("halting package " + now_.config.name + (why.empty() ? "" : " (" + why + ")"), out);
+    constexpr duration script_grace{5'000'000};
+    for (const auto& each : under_way_)
+        if (is_script(each.what.kind) && each.to == verb::start) out.add(kill_process{each.request, script_grace});
+    if (now_.phase == runner_phase::running || now_.phase == runner_phase::over) now_.phase = runner_phase::halting;
+    // A script that is on record and was never run must not get a stop, not even from the next daemon.
+    auto never_run = std::find_if(now_.parts.begin(), now_.parts.end(), [](const auto& held) {
+        return held.how() == run_as::script && !held.confirmed && held.stage == part_stage::idle;
+    });
+    if (never_run != now_.parts.end()) now_.parts.forget(never_run->what);
+    go_on(out);
 }
 
-void runner::begin_undo(effects& out) {
-    phase_ = runner_phase::halting;
-    next_undo(out);
+void runner::set_config(package_config config) {
+    now_.config = std::move(config);
+    now_.parts.want(now_.config, only_);
 }
 
-bool runner::runs_script() const {
-    auto list = steps();
-    return begun_ > 0 && is_script(list[begun_ - 1]);
+void runner::take_config(package_config config, string_pairs environment, effects& out) {
+    bool begun = now_.phase != runner_phase::over || halt_failure_;
+    if (begun && !needs_down(now_.config, config, true).empty()) return;
+    for (const auto& held : now_.parts) {
+        if (held.how() != run_as::process || now_.phase != runner_phase::running) continue;
+        const auto& was = settings_of(now_, held).probes;
+        for (const auto& wanted : config.services) {
+            bool other = wanted.probes.check_command != was.check_command || wanted.probes.timeout < was.timeout ||
+                         config.variables != now_.config.variables;
+            if (wanted.name == held.what.name && other) services_.doubt_check(wanted.name, out);
+        }
+    }
+    bool other_parts = parts_of(config) != parts_of(now_.config);
+    set_config(std::move(config));
+    if (!begun && other_parts) now_.parts.hold_wanted(now_.config);
+    now_.environment = std::move(environment);
+    if (now_.phase == runner_phase::running) stuck_.clear();
+    go_on(out);
 }
 
-void runner::next_undo(effects& out) {
-    auto list = steps();
-    while (begun_ > 0) {
-        auto now = list[begun_ - 1];
-        if (!goes_beside(now)) return;
-        if (now.kind == step::kind_type::conditions || now.kind == step::kind_type::file_system_check) {
-            awaits_ = false;
-            --begun_;
-            continue;
-        }
-        if (now.kind == step::kind_type::services) {
-            if (!end_services(false, out)) return;
-            --begun_;
-            continue;
-        }
-        if (now.kind == step::kind_type::script_parts) {
-            if (!end_services(true, out) || !end_script_parts(out)) return;
-            --begun_;
-            continue;
-        }
-        --begun_;
-        if (is_script(now)) {
-            if (path_of(now, false).empty()) continue;
-            return script(now, false, out);
-        }
-        if (now.kind != step::kind_type::volume_group && now.kind != step::kind_type::file_system)
-            return call(now, "stop", out);
-        call_beside(now, "stop", out);
-    }
-    if (beside_.empty()) undone(out);
-}
-
-void runner::undo_step_ended(bool ok, cluster::report how, const std::string& detail, effects& out) {
-    if (ok) return next_undo(out);
-    if (fails_fast(how)) return fail_fast(detail, out);
-    // What failed first and worst is reported at the end: exit 2 says that it is down all the same.
-    bool worse = halt_failure_ == report::halt_exit_2 && how != report::halt_exit_2;
-    if (!halt_failure_ || worse) halt_failure_ = how;
-    failure_detail_ = failure_detail_.empty() ? detail : failure_detail_ + "; then " + detail;
-    if (how == report::halt_exit_3) {
-        ++begun_;  // SG 4.8: it stops here, and goes on from here when it is halted again
-        return undone(out);
-    }
-    next_undo(out);  // the rest is halted all the same
-}
-
-// ---- answers -----------------------------------------------------------------------------------
-
-bool runner::process_ended(const process_exited& item, time_point now, effects& out) {
-    for (std::size_t i = 0; i < services_.size(); ++i) {
-        if (services_[i].process != item.request) continue;
-        service_ended(i, item, now, out);
-        return true;
-    }
-    if (answer_came(item, now, out)) return true;
-    if (orphans_.erase(item.request) > 0) {
-        if (orphans_.empty() && phase_ == runner_phase::halting && !waiting_) next_undo(out);
-        next_change(out);
-        return true;
-    }
-    if (!waiting_ || item.request != waiting_) return false;
-    waiting_ = request_id{};
-    killing_ = false;
-    if (script_changed(item, out)) return true;
-    bool ok = item.code == 0 && !item.timed_out;
-    auto list = steps();
-    if (phase_ == runner_phase::starting) {
-        MAINSTAY_ASSERT(begun_ > 0);
-        auto name = list[begun_ - 1].kind == step::kind_type::script ? "run_script" : path_of(list[begun_ - 1], true);
-        log_step(name + " start: " + how_it_ended(item), out);
-        start_step_ended(ok, start_verdict(item), name + " " + how_it_ended(item), false, out);
-    } else {
-        MAINSTAY_ASSERT(begun_ < list.size());
-        auto name = list[begun_].kind == step::kind_type::script ? "halt_script" : path_of(list[begun_], false);
-        log_step(name + " stop: " + how_it_ended(item), out);
-        undo_step_ended(ok, halt_verdict(item), name + " " + how_it_ended(item), out);
-    }
+bool runner::take_record_wish() {
+    if (record_ != record_stage::wanted) return false;
+    record_ = record_stage::on_its_way;
     return true;
 }
 
-cluster::report runner::start_verdict(const process_exited& item) const {
-    if (item.timed_out) return report::start_timeout;
-    // A program that this machine lacks, or can't execute, is a fault of this machine: another one may have it. Not
-    // where that would reset it.
-    bool missing = (item.code == 126 || item.code == 127) && !config_.node_fail_fast;
-    return item.code == 2 || missing ? report::start_exit_2 : report::start_exit_1;
+void runner::record_stored(effects& out) {
+    if (record_ != record_stage::on_its_way) return;
+    record_ = record_stage::stored;
+    go_on(out);
 }
 
-cluster::report runner::halt_verdict(const process_exited& item) const {
-    // SG 4.8: a halt script that is missing or not executable counts as one that hangs.
-    bool missing = item.code == 126 || item.code == 127;
-    if (missing && config_.node_fail_fast && !maintained_) return report::failing_fast;
-    if (item.timed_out) return report::halt_timeout;
-    if (item.code == 2) return report::halt_exit_2;
-    return item.code == 3 ? report::halt_exit_3 : report::halt_exit_1;
+bool runner::script_may_begin(request_id script) const {
+    return under_way(script) != nullptr && now_.phase == runner_phase::starting && !now_.halt_asked;
 }
 
-bool runner::plugin_answered(const plugin_answer& item, effects& out) {
-    if (address_answered(item, out) || change_answered(item, out) || status_answered(item, out)) return true;
-    if (storage_answered(item, out)) return true;
-    if (!waiting_ || item.request != waiting_) return false;
-    waiting_ = request_id{};
-    auto list = steps();
-    if (phase_ == runner_phase::starting) {
-        MAINSTAY_ASSERT(begun_ > 0);
-        if (std::exchange(probing_, false) && !halt_asked_) {
-            if (item.outcome == call_outcome::failed) return wait_for_address(item.text), true;
-            address_is_free();
-            return call(list[begun_ - 1], "start", out), true;
-        }
-        auto name = name_of(list[begun_ - 1]);
-        log_step(name + " start: " + how_it_ended(item), out);
-        start_step_ended(item.outcome == call_outcome::ok, report::start_exit_2, words_of(name, item.text),
-                         item.outcome == call_outcome::not_running, out);
-    } else {
-        if (stop_answered(item, out)) return true;
-        bool stopped = item.outcome == call_outcome::ok || item.outcome == call_outcome::not_running;
-        auto address = std::exchange(removing_, {});
-        log_step((address.empty() ? name_of(list[begun_]) : "address " + address) + " stop: " + how_it_ended(item),
-                 out);
-        if (!address.empty()) stopped ? void(parts_.addresses.erase(address)) : void(kept_.insert(address));
-        undo_step_ended(stopped, report::halt_exit_1, item.text, out);
+bool runner::script_asks(const script_call& asked, std::uint64_t admin, effects& out) {
+    const auto* asking = under_way(asked.script);
+    bool known = asking != nullptr && is_script(asking->what.kind);
+    return scripts_.asks(now_, services_, known ? &asking->what : nullptr, asked, admin, out);
+}
+
+void runner::script_recorded(const script_call& asked, std::uint64_t admin, effects& out) {
+    scripts_.recorded(now_, services_, script_may_begin(asked.script), asked, admin, out);
+}
+
+void runner::lacks(const std::vector<cluster::lacking>& missing, time_point at, effects& out) {
+    auto* awaited = now_.parts.find(part_kind::awaited, {});
+    if (now_.phase == runner_phase::starting && awaited != nullptr && awaited->stage == part_stage::begun) {
+        auto down = std::find_if(missing.begin(), missing.end(),
+                                 [](const auto& item) { return item.what == report::during_resource_down; });
+        bool waits = down != missing.end() && !now_.maintained;
+        if (waits && awaited_until_ == never && now_.config.run_script_timeout)
+            awaited_until_ = at + *now_.config.run_script_timeout;
+        if (waits && at < awaited_until_) return;
+        awaited->stage = part_stage::up;
+        if (waits) start_failed(report::start_timeout, down->text, false, out);
+        return go_on(out);
     }
-    return true;
+    auto gone = std::find_if(missing.begin(), missing.end(), [](const auto& item) { return !item.unknown; });
+    if (gone == missing.end() || now_.maintained || !now_.runs() || now_.failed) return;
+    // SG 4.9: with node_fail_fast_enabled the node is reset, and no halt script runs.
+    fail(now_.config.node_fail_fast ? report::failing_fast : gone->what, gone->text, now_.config.node_fail_fast, out);
+}
+
+// ---- time ----------------------------------------------------------------------------------------
+
+void runner::ask_services(time_point at, effects& out) {
+    services_.ask(now_, at, out);
+    judge_services(out);
+    if (now_.phase == runner_phase::starting) go_on(out);
+}
+
+void runner::tick(time_point at, effects& out) {
+    constexpr duration start_pause{5'000'000};
+    constexpr duration change_pause{10'000'000};
+    services_.tick(now_, at, out);
+    bool starts = now_.phase == runner_phase::starting;
+    bool waits = (starts || now_.runs()) &&
+                 std::any_of(stuck_.begin(), stuck_.end(), [](const auto& item) { return item.second; });
+    if (!waits) try_again_ = never;
+    if (waits && try_again_ == never) try_again_ = at + (starts ? start_pause : change_pause);
+    if (at >= try_again_) {
+        try_again_ = never;
+        for (auto& [name, waiting] : stuck_) waiting = false;
+        go_on(out);
+    }
+    ask_services(at, out);
+    health_.tick(now_, at, out);
+    tell_if_slow(at);
+}
+
+time_point runner::deadline() const {
+    const auto* awaited = now_.parts.find(part_kind::awaited, {});
+    bool awaits = now_.phase == runner_phase::starting && awaited != nullptr && awaited->stage == part_stage::begun;
+    return std::min({services_.deadline(), health_.deadline(), try_again_, slow_at_, awaits ? awaited_until_ : never});
+}
+
+// A start or halt that hangs looks like any other. After a while the status says what it waits for.
+void runner::tell_if_slow(time_point at) {
+    constexpr duration worth_a_word{30'000'000};
+    bool starts = now_.phase == runner_phase::starting;
+    bool waits = starts || now_.is_ending();
+    const auto* first = waits && !under_way_.empty() ? &under_way_.front() : nullptr;
+    if (first != nullptr && about(first->what.kind).how == run_as::process) first = nullptr;  // it has a time limit
+    if (auto request = first != nullptr ? first->request : request_id{}; request != slow_step_) {
+        slow_step_ = request;
+        slow_at_ = request ? at + worth_a_word : never;
+        if (std::exchange(slow_told_, false) && waits) now_.tell("step_over", "it goes on", "step");
+    }
+    if (at < slow_at_ || first == nullptr) return;
+    slow_at_ = never;
+    slow_told_ = true;
+    auto what =
+        is_script(first->what.kind) ? now_.path_of(first->what, first->to == verb::start) : name_of(first->what);
+    now_.tell(starts ? "start_takes_long" : "halt_takes_long", "it waits for " + what, "step");
 }
 
 // ---- after a daemon restart ----------------------------------------------------------------------
 
-std::size_t runner::begun_with(const std::vector<living_process>& living) const {
-    auto list = steps();
-    for (std::size_t i = 0; i < list.size(); ++i) {
-        bool at_it = is_script(list[i]) && std::any_of(living.begin(), living.end(), [&](const auto& item) {
-                         return item.package == config_.name && item.label == label_of(list[i], true);
-                     });
-        if (at_it) return i + 1;
-    }
-    return list.size();
-}
-
-void runner::adopt(const std::vector<living_process>& living, runner_phase recorded, effects& out, bool wanted) {
+void runner::adopt(const std::vector<living_process>& living, runner_phase recorded, effects& out, bool may_go_on) {
     adopted_ = true;
-    begun_ = steps().size();
-    phase_ = runner_phase::running;
-    for (const auto& item : living) {
-        if (item.package != config_.name) continue;
-        bool known = false;
-        for (std::size_t i = 0; i < services_.size(); ++i) {
-            if (item.label != "service:" + config_.services[i].name) continue;
-            services_[i].process = item.request;
-            known = true;
-        }
-        if (known) continue;
+    now_.phase = runner_phase::running;
+    bool reached = true;  // by the start; a script that is still at its start shows that nothing after it has begun
+    for (auto& held : now_.parts) {
+        if (!reached) held.stage = part_stage::idle;
+        if (reached && held.stage == part_stage::idle) held.stage = part_stage::up;
+        auto is_at_it = [&](const living_process& process) {
+            return process.package == now_.config.name && process.label == label_of(held.what, true);
+        };
+        if (recorded == runner_phase::starting && held.how() == run_as::script &&
+            std::any_of(living.begin(), living.end(), is_at_it))
+            reached = false;
+    }
+    for (const auto& process : living) {
+        if (process.package != now_.config.name || services_.adopt(now_, process)) continue;
         // Ready and check commands change nothing, so no step waits for their end.
-        if (!item.label.starts_with("ready:") && !item.label.starts_with("check:")) orphans_.insert(item.request);
-        // Begun by a change of which nothing is on record yet; what is wanted is begun after it.
+        if (!process.label.starts_with("ready:") && !process.label.starts_with("check:"))
+            orphans_.insert(process.request);
+        // It may be a new service that is not on record yet. It is started again after its end.
         auto grace = duration{1'000'000};
-        for (const auto& each : wanted_services_)
-            if (item.label == "service:" + each.name) grace = each.halt_timeout;
-        out.add(kill_process{item.request, grace});
+        for (const auto& service : now_.config.services)
+            if (process.label == "service:" + service.name) grace = service.halt_timeout;
+        out.add(kill_process{process.request, grace});
     }
     if (recorded == runner_phase::over) {
-        // Only a failed halt is kept on record: something may be left, so it must not pass for halted.
-        phase_ = runner_phase::over;
+        // Only a failed halt stays on record. Something may be left, so it must not pass for halted.
+        now_.phase = runner_phase::over;
         ended_ = true;
         halt_failure_ = report::halt_exit_1;
-        return report(*halt_failure_, "the halt had failed before the daemon restarted");
+        return now_.news.push_back(
+            {.report = halt_failure_, .detail = "the halt had failed before the daemon restarted"});
     }
-    bool resumed = recorded == runner_phase::starting && wanted && resume_start();
-    if (recorded != runner_phase::running && !resumed) {
-        halt_asked_ = true;  // or the log's wish to halt would start the next step beside this one
-        // How far the start got, and how far it was undone, is unknown: each script is told to stop what it left. But
-        // for a script that is still at its start: nothing after it has begun.
-        if (recorded == runner_phase::starting) begun_ = std::min(begun_, begun_with(living));
-        if (recorded != runner_phase::halting) {
-            start_failure_ = report::start_exit_2;
-            failure_detail_ = "the daemon ended in the middle of the start";
-        }
-        phase_ = runner_phase::halting;
-        if (orphans_.empty()) next_undo(out);
+    if (recorded == runner_phase::running || (recorded == runner_phase::starting && may_go_on && resume_start())) {
+        services_.note_missing(now_);
+        health_.adopted();
+        now_.behind = true;
         return;
     }
-    for (std::size_t i = 0; i < services_.size(); ++i) {
-        if (services_[i].process) continue;
-        const auto& config = config_.services[i];
-        if (config.by_script() && !parts_.services.contains(config.name)) continue;
-        if (own_.services[i].leaving) continue;
-        services_[i].unjudged = true;
+    // Nobody knows how far it had come, so each part is told to stop.
+    if (recorded != runner_phase::halting) {
+        start_failure_ = report::start_exit_2;
+        failure_detail_ = "the daemon ended in the middle of the start";
     }
-    behind_ = unwatched_ = true;
+    now_.halt_asked = true;
+    now_.phase = runner_phase::halting;
+    go_on(out);
+}
+
+// If all services run, every step before them has succeeded. A long recovery need not begin again on another node.
+bool runner::resume_start() {
+    bool awaited = false;
+    for (const auto& held : now_.parts) {
+        if (held.what.kind != part_kind::service) continue;
+        if (!services_.runs(held.what.name)) return false;
+        awaited = awaited || !settings_of(now_, held).probes.ready_command.empty();
+    }
+    if (!awaited || !orphans_.empty()) return false;
+    now_.phase = runner_phase::starting;
+    if (auto* last = now_.parts.find(part_kind::awaited, {})) last->stage = part_stage::idle;
+    return true;
+}
+
+void runner::restarts_counted(const std::map<std::string, std::uint32_t>& counts) {
+    services_.restarts_counted(now_, counts);
+    health_.restarts_counted(now_, counts);
+}
+
+void runner::resume_asking(const cluster::state& known) {
+    if (!now_.behind || now_.halt_asked) return;
+    services_.resume_asking(now_, known);
+    health_.resume(now_, known);
+}
+
+void runner::caught_up(time_point at, effects& out) {
+    if (!std::exchange(now_.behind, false)) return;
+    services_.caught_up(now_, now_.phase == runner_phase::running || awaits_services(), at, out);
+    judge_services(out);
+    go_on(out);
 }
 
 }  // namespace mainstay::node

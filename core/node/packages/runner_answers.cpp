@@ -1,107 +1,330 @@
-// A service runs when it answers. The runner starts the commands that service_watch asks for, and acts on its verdicts.
+// What follows from the end of a step: the part's next stage, or a failure (SG 4.8, 4.9). The loop takes it from there.
 #include <algorithm>
 
-#include "cluster/service_warnings.hpp"
+#include "base/mutation.hpp"
+#include "cluster/fail_fast.hpp"
+#include "node/packages/exit_text.hpp"
 #include "node/packages/runner.hpp"
 
 namespace mainstay::node {
 
 using cluster::report;
 
-service_watch::terms runner::terms_of(std::size_t index) const {
-    bool failing = hurried_ || condition_failed_;
-    return {config_.services[index].probes, config_.run_script_timeout, phase_ == runner_phase::starting,
-            !maintained_ && !failing};
+namespace {
+
+bool is_missing_program(const process_exited& exit) { return exit.code == 126 || exit.code == 127; }
+
+report start_verdict(const situation& now, const process_exited& exit) {
+    if (exit.timed_out) return report::start_timeout;
+    // A program that is missing is a fault of this machine, and another node may have it. But exit 2 would reset this
+    // node if the package fails fast.
+    bool missing = is_missing_program(exit) && !now.config.node_fail_fast;
+    return exit.code == 2 || missing ? report::start_exit_2 : report::start_exit_1;
 }
 
-bool runner::awaits_services() const {
-    return phase_ == runner_phase::starting && begun_ > 0 && steps()[begun_ - 1].kind == step::kind_type::services;
+report halt_verdict(const situation& now, const process_exited& exit) {
+    // SG 4.8: a halt script that is missing counts as one that hangs.
+    if (is_missing_program(exit) && now.config.node_fail_fast && !now.maintained) return report::failing_fast;
+    if (exit.timed_out) return report::halt_timeout;
+    if (exit.code == 2) return report::halt_exit_2;
+    return exit.code == 3 ? report::halt_exit_3 : report::halt_exit_1;
 }
 
-// A service that has ended in maintenance is not started again, so nobody waits for it.
-bool runner::services_ready() const {
-    return std::none_of(services_.begin(), services_.end(), [](const auto& item) {
-        return item.watch.is_awaited() || (!item.watch.was_ready() && item.restart_at != never);
-    });
+std::string called(const part& item, bool start) {
+    if (!is_script(item.kind)) return name_of(item);
+    return item.kind == part_kind::control_script ? label_of(item, start) : item.name;
 }
 
-void runner::ask_services(time_point now, effects& out) {
-    if (behind_) return;
-    for (std::size_t i = 0; i < services_.size(); ++i) {
-        if (phase_ != runner_phase::starting && phase_ != runner_phase::running) return;
-        act_on(i, services_[i].watch.tick(terms_of(i), now, out), now, out);
+const char* word_for(verb done) {
+    if (done == verb::check) return "check";
+    return done == verb::start ? "start" : done == verb::stop ? "stop" : "status";
+}
+
+const char* word_for_added(part_kind kind) {
+    if (kind == part_kind::volume_group) return " activated";
+    return kind == part_kind::file_system ? " mounted" : kind == part_kind::address ? " added" : " started";
+}
+
+std::string in_a_row(const std::vector<std::string>& words) {
+    constexpr std::size_t told_max = 8;
+    std::string text;
+    for (std::size_t i = 0; i < words.size() && i < told_max; ++i) text += (i == 0 ? "" : ", ") + words[i];
+    if (words.size() > told_max) text += " and " + std::to_string(words.size() - told_max) + " more";
+    return text;
+}
+
+void append_failure(std::string& all, const std::string& more) { all += (all.empty() ? "" : "; then ") + more; }
+
+}  // namespace
+
+// ---- answers -------------------------------------------------------------------------------------
+
+bool runner::process_ended(const process_exited& exit, time_point at, effects& out) {
+    const auto* done = under_way(exit.request);
+    if (services_.process_ended(now_, exit, at, out)) {
+        if (done != nullptr) step_ended(exit.request, {}, out);
+        judge_services(out);
+    } else if (done != nullptr) {
+        auto verdict = done->to == verb::start ? start_verdict(now_, exit) : halt_verdict(now_, exit);
+        auto how = how_it_ended(exit);
+        step_ended(exit.request,
+                   {.ok = exit.code == 0 && !exit.timed_out,
+                    .verdict = verdict,
+                    .said = called(done->what, done->to == verb::start) + ' ' + how,
+                    .how = how},
+                   out);
+    } else if (orphans_.erase(exit.request) == 0) {
+        return false;
     }
-    if (!hurried_ && awaits_services() && services_ready()) next_start(out);
-}
-
-bool runner::answer_came(const process_exited& item, time_point now, effects& out) {
-    for (std::size_t i = 0; i < services_.size(); ++i) {
-        auto& watch = services_[i].watch;
-        if (watch.command() != item.request) continue;
-        act_on(i, watch.command_ended(item, terms_of(i), now), now, out);
-        ask_services(now, out);
-        return true;
-    }
-    return false;
-}
-
-void runner::act_on(std::size_t index, service_watch::verdict what, time_point now, effects& out) {
-    using verdict = service_watch::verdict;
-    auto& watch = services_[index].watch;
-    const auto& config = config_.services[index];
-    if (what == verdict::run_command) {
-        auto run = watch.is_awaited() ? service_process(index, "ready:", config.probes.ready_command, out)
-                                      : service_process(index, "check:", config.probes.check_command, out);
-        run.timeout = config.probes.timeout;
-        watch.command_runs(run.request, terms_of(index), now);
-        out.add(std::move(run));
-    } else if (what == verdict::does_not_end) {
-        service_dead(index, watch.failure() + "; SIGKILL does not end it", out);
-    } else if (what != verdict::nothing && phase_ == runner_phase::starting) {
-        auto how = what == verdict::late ? report::start_timeout : report::start_exit_2;
-        hurried_ = fails_fast(how);  // the node is reset, and the start must not go on meanwhile
-        failed(how, "service " + config.name + " " + watch.failure(), false, out);
-    } else if (what != verdict::nothing) {
-        // The rest is as after any other end of the service.
-        auto grace = time_to_end(index);
-        watch.service_ends(now + grace, out);
-        out.add(kill_process{services_[index].process, grace});
-    }
-    tell_watch(index);
-}
-
-void runner::tell_watch(std::size_t index) {
-    auto word = services_[index].watch.take_word();
-    const auto& name = config_.services[index].name;
-    if (word) tell(word->event.c_str(), "service " + name + " " + word->text, cluster::answers_part(name));
-}
-
-void runner::stop_asking(effects& out) {
-    for (auto& item : services_) item.watch.stop(out);
-}
-
-// ---- after a daemon restart ----------------------------------------------------------------------
-
-// If all services run, every step before them has succeeded. A long recovery need not begin again on another node.
-bool runner::resume_start() {
-    bool awaited = false;
-    for (std::size_t i = 0; i < services_.size(); ++i) {
-        if (!config_.services[i].by_script() && !services_[i].process) return false;
-        awaited = awaited || !config_.services[i].probes.ready_command.empty();
-    }
-    if (!awaited || !orphans_.empty()) return false;
-    phase_ = runner_phase::starting;
-    while (begun_ > 0 && !awaits_services()) --begun_;
+    go_on(out);
     return true;
 }
 
-void runner::resume_asking(const cluster::state& known) {
-    if (!behind_ || halt_asked_) return;
-    for (std::size_t i = 0; i < services_.size(); ++i)
-        services_[i].watch.resume(terms_of(i), cluster::service_warning(known, config_.name, config_.services[i].name));
-    // The next look that finds the part well takes the former daemon's warning back.
-    for (const char* event : {"resource_in_doubt", "resource_down"})
-        for (const auto& part : cluster::parts_warned_of(known, config_.name, event)) seen_[part].doubt = event;
+bool runner::plugin_answered(const plugin_answer& answer, effects& out) {
+    if (auto script = scripts_.script_of(answer.request)) {
+        scripts_.answered(now_, script_may_begin(*script), answer, out);
+    } else if (health_.has_asked(answer.request)) {
+        if (auto why = health_.answered(now_, answer, is_changing(), out))
+            fail(report::service_failed, *why, false, out);
+        if (!repairs()) return true;
+    } else if (const auto* done = under_way(answer.request)) {
+        bool down = answer.outcome == call_outcome::not_running;
+        bool starts = done->to == verb::start || done->to == verb::check;
+        bool ok = done->to == verb::ask_if_down ? down : answer.outcome == call_outcome::ok || (down && !starts);
+        step_ended(
+            answer.request,
+            {ok, down, answer.outcome == call_outcome::failed, starts ? report::start_exit_2 : report::halt_exit_1,
+             done->online ? said_by(answer) : answer.text, how_it_ended(answer)},
+            out);
+    } else {
+        return false;
+    }
+    go_on(out);
+    return true;
+}
+
+bool runner::cleared(const package_cleared& answer, effects& out) {
+    bool whole = clearing_ && answer.request == clearing_;
+    if (!whole && under_way(answer.request) == nullptr) return false;
+    if (!answer.ended.empty()) {
+        auto text = "what it left behind was ended: " + in_a_row(answer.ended);
+        now_.log_frame(text, out);
+        now_.tell("processes_left", std::move(text));
+    }
+    if (!whole) {
+        step_ended(answer.request, {}, out);
+        return go_on(out), true;
+    }
+    clearing_ = request_id{};
+    if (!answer.living.empty())
+        halt_failed(report::halt_timeout, "what it left behind goes on after SIGKILL: " + in_a_row(answer.living), out);
+    if (!resets_node_) tell_end(out);
+    return true;
+}
+
+// ---- the end of a step ---------------------------------------------------------------------------
+
+void runner::step_ended(request_id request, const outcome& end, effects& out) {
+    auto done = *under_way(request);
+    std::erase_if(under_way_, [request](const step& each) { return each.request == request; });
+    auto& held = *now_.parts.find(done.what.kind, done.what.name);
+    bool probe = done.to == verb::check && done.what.kind != part_kind::file_system;
+    if (!end.how.empty() && !probe)
+        now_.log_step(called(done.what, done.to == verb::start) + ' ' + word_for(done.to) + ": " + end.how, out);
+    if (done.to == verb::check) return checked(held, end, out);
+    if (done.online && held.restarting) return restart_went_on(held, done.to, end, out);
+    if (done.to == verb::start) return done.online ? added(held, end, out) : started(held, end, out);
+    done.online ? removed(held, end) : halted(held, end, out);
+}
+
+// True the first time: then the cluster is told.
+bool runner::gets_stuck(const part& item) { return stuck_.insert_or_assign(name_of(item), true).second; }
+
+void runner::checked(held_part& held, const outcome& end, effects& out) {
+    auto name = name_of(held.what);
+    bool starts = now_.phase == runner_phase::starting;
+    if (held.what.kind == part_kind::file_system) {
+        held.check_first = false;
+        if (!end.ok) start_failed(end.verdict, words_of(name, end.said), false, out);
+    } else if (end.refused) {
+        // Another machine answers for the address, and every other node would find the same. So it is tried again here.
+        if (gets_stuck(held.what) && !now_.halt_asked)
+            now_.tell("address_not_added", end.said + (starts ? "; its start waits until that has ended" : ""), name);
+    } else {
+        held.check_first = false;
+        if (starts && stuck_.erase(name) > 0) now_.tell("resource_seen_again", name + " is free now", name);
+    }
+}
+
+void runner::started(held_part& held, const outcome& end, effects& out) {
+    if (end.ok) {
+        held.stage = part_stage::up;
+        return;
+    }
+    // SG 4.9: a script that has failed is not told to stop, unless a halt broke it off. A plugin's part is, unless the
+    // plugin says that nothing of it is here.
+    bool script = held.how() == run_as::script;
+    bool storage = held.changes() == while_running::may_come;
+    if (script ? !now_.halt_asked : end.down && !storage) held.stage = part_stage::idle;
+    start_failed(end.verdict, script ? end.said : words_of(name_of(held.what), end.said), script, out);
+}
+
+// A part has come while the package runs (SG 3.11).
+void runner::added(held_part& held, const outcome& end, effects& out) {
+    auto name = name_of(held.what);
+    bool address = held.what.kind == part_kind::address;
+    if (end.ok) {
+        // The daemon before this one may have said that it is stuck.
+        bool was_stuck = stuck_.erase(name) > 0 || (adopted_ && !held.confirmed && !address);
+        if (was_stuck)
+            now_.tell(address ? "resource_seen_again" : "step_over",
+                      name + (held.how() == run_as::script ? " has started" : " is there now"), name);
+        held.stage = part_stage::up;
+        held.confirmed = true;
+        return changed_.push_back(name + word_for_added(held.what.kind));
+    }
+    if (!now_.runs()) return;  // the halt stops it: it may have done half of its work
+    bool is_news = gets_stuck(held.what);
+    if (held.how() == run_as::script) {
+        if (is_news)
+            now_.tell("script_not_started",
+                      name + ' ' + end.how + "; the package runs on without it, and its next start would fail", name);
+        now_.parts.forget(held.what);
+    } else if (!address) {
+        if (is_news) now_.tell("storage_not_added", name + ": " + end.said, name);
+    } else if (held.check_first = true; !now_.maintained) {
+        fail(report::service_failed, name + ": " + end.said, false, out);  // its clients count on the address
+    } else if (is_news) {
+        now_.tell("address_not_added", held.what.name + ": " + end.said);
+    }
+}
+
+// A part has gone while the package runs.
+void runner::removed(const held_part& held, const outcome& end) {
+    auto name = name_of(held.what);
+    if (held.how() == run_as::process) {
+        services_.forget(now_, held.what.name);
+        changed_.push_back(name + " halted");
+    } else if (held.how() == run_as::script) {
+        // It is in no configuration any more, so nobody could ask for its stop again.
+        end.ok ? changed_.push_back(name + " stopped") : now_.tell("script_not_stopped", name + ' ' + end.how);
+    } else if (!end.ok) {
+        // It is tried again, and once more when the package halts.
+        if (gets_stuck(held.what)) now_.tell("address_not_removed", held.what.name + ": " + end.said);
+        return;
+    } else {
+        // Nobody looks at it any more, so an alarm about it is taken back here.
+        bool was_missed = stuck_.erase(name) > 0 && !held.confirmed;
+        if (health_.forget(name) || was_missed) now_.tell("resource_seen_again", name + " was removed", name);
+        changed_.push_back(name + " removed");
+    }
+    now_.parts.forget(held.what);
+}
+
+// The next node starts a server because this one says that it has stopped, so the plugin's word is checked.
+void runner::halted(held_part& held, const outcome& end, effects& out) {
+    auto was = std::exchange(held.stage, part_stage::idle);
+    bool checks = held.what.kind == part_kind::resource && !mutated(mutation::believe_stop);
+    if (was == part_stage::left_over) {
+        held.stage = part_stage::cleared;
+    } else if (was == part_stage::stopped) {
+        if (!end.ok) held.stage = part_stage::left_over;
+    } else if (was == part_stage::cleared) {
+        if (!end.ok)
+            halt_failed(end.verdict, held.what.name + " has stopped, says its plugin, but its status is " + end.how,
+                        out);
+    } else if (!end.ok) {
+        halt_failed(end.verdict, end.said, out);  // the rest is halted all the same
+        halt_stopped_ = end.verdict == report::halt_exit_3;
+        if (halt_stopped_) held.stage = was;
+    } else if (checks) {
+        held.stage = part_stage::stopped;
+    } else if (held.what.kind == part_kind::script_address) {
+        now_.parts.forget(held.what);
+    } else {
+        held.command.clear();
+    }
+}
+
+// A restart in place: stop, end what is left (workers may hold the port), ask whether it is down, start.
+void runner::restart_went_on(held_part& held, verb done, const outcome& end, effects& out) {
+    if (now_.runs() && end.ok && done != verb::start) {
+        held.stage = done == verb::stop       ? part_stage::left_over
+                     : done == verb::end_rest ? part_stage::cleared
+                                              : part_stage::idle;
+        return;
+    }
+    held.restarting = false;
+    held.stage = end.ok && done == verb::start ? part_stage::up : part_stage::begun;
+    if (!now_.runs()) return;
+    if (end.ok) return health_.look_soon();
+    now_.hurried = true;
+    fail(report::service_failed,
+         words_of(held.what.name + (done == verb::start ? " did not start again" : " did not end"), end.said), false,
+         out);
+}
+
+// ---- failures ------------------------------------------------------------------------------------
+
+void runner::judge_services(effects& out) {
+    while (auto failure = services_.take_failure()) {
+        auto name = "service " + failure->name + ' ';
+        if (failure->not_ready) {
+            start_failed(*failure->not_ready, name + failure->how, false, out);
+            continue;
+        }
+        now_.hurried = true;
+        if (awaits_services() && !failure->fail_fast) {
+            start_failed(report::start_exit_2, name + "ended during the start: " + failure->how, false, out);
+        } else {
+            fail(report::service_failed, name + failure->how, failure->fail_fast, out);
+        }
+    }
+}
+
+// What has begun is undone, then the failure is reported.
+void runner::start_failed(cluster::report how, std::string detail, bool by_script, effects& out) {
+    if (now_.halt_asked) return;
+    services_.stop_asking(out);
+    // A plugin undoes what it did: a typo in its parameters must not reset one node after the other.
+    bool may_reset = by_script || how != report::start_exit_2;
+    if (may_reset && cluster::resets_node(now_.config, now_.maintained, how)) return fail_fast(std::move(detail), out);
+    start_failure_ = how;
+    append_failure(failure_detail_, detail);
+}
+
+void runner::halt_failed(cluster::report how, const std::string& detail, effects& out) {
+    if (cluster::resets_node(now_.config, now_.maintained, how)) return fail_fast(detail, out);
+    // The first failure is reported, unless it is exit 2: that says that the package is down all the same.
+    if (!halt_failure_ || halt_failure_ == report::halt_exit_2) halt_failure_ = how;
+    append_failure(failure_detail_, detail);
+}
+
+// The package has failed while it ran. With fail fast the node is reset, and no halt script runs (SG 4.9).
+void runner::fail(cluster::report how, const std::string& why, bool fail_fast, effects& out) {
+    now_.failed = true;
+    now_.news.push_back({.report = how, .detail = why, .fail_fast = fail_fast});
+    if (!fail_fast && !needed_) halt(out, why);
+}
+
+void runner::fail_fast(std::string detail, effects& out) {
+    resets_node_ = true;
+    now_.log_frame("this node is reset: " + detail, out);
+    now_.news.push_back({.report = report::failing_fast, .detail = std::move(detail), .fail_fast = true});
+}
+
+void runner::tell_end(effects& out) {
+    now_.phase = runner_phase::over;
+    ended_ = true;
+    auto how = start_failure_.value_or(report::halted);
+    if (halt_failure_ && !(start_failure_ && halt_failure_ == report::halt_exit_2)) how = *halt_failure_;
+    if (how == report::halted) {
+        now_.log_frame("package halt completed", out);
+    } else {
+        const auto* what = how == start_failure_ ? "package start failed: " : "package halt failed: ";
+        now_.log_frame(what + std::string(to_string(how)) + ": " + failure_detail_, out);
+    }
+    now_.news.push_back({.report = how, .detail = how == report::halted ? "" : failure_detail_});
 }
 
 }  // namespace mainstay::node

@@ -492,7 +492,7 @@ private:
         return out;
     }
 
-    static json names_of(const std::vector<package_step>& steps) {
+    static json names_of(const std::vector<part_kind>& steps) {
         json out = json::array();
         for (auto step : steps) out.push_back(to_string(step));
         return out;
@@ -593,7 +593,7 @@ private:
         if (partly != nullptr)
             out["partial"] = {{"steps", names_of(partly->steps)},
                               {"left_out", names_of(steps_left_out(config, partly->steps))}};
-        auto begins = [partly](package_step step) {
+        auto begins = [partly](part_kind step) {
             return partly == nullptr || std::count(partly->steps.begin(), partly->steps.end(), step) > 0;
         };
         out["failovers"] = failovers(config, item);
@@ -616,9 +616,9 @@ private:
             bool ended = item.maintained && item.maintained->services_down.contains(service.name);
             out["services"].push_back(
                 {{"name", service.name},
-                 {"state", !begins(service.by_script() ? package_step::run_script : package_step::service) ? "halted"
-                           : ended                                                                         ? "failed"
-                                   : step_state},
+                 {"state", !begins(service.by_script() ? part_kind::control_script : part_kind::service) ? "halted"
+                           : ended                                                                       ? "failed"
+                                                                                                         : step_state},
                  {"restarts", count == item.restarts.end() ? 0 : count->second},
                  {"restart_max",
                   service.restart_max && !service.by_script() ? json(*service.restart_max) : json(nullptr)}});
@@ -629,7 +629,7 @@ private:
             auto count = item.restarts.find(cluster::restarts_of_resource + resource.name);
             out["resources"].push_back({{"name", resource.name},
                                         {"plugin", resource.plugin},
-                                        {"state", begins(package_step::resource) ? step_state : "halted"},
+                                        {"state", begins(part_kind::resource) ? step_state : "halted"},
                                         {"restarts", count == item.restarts.end() ? 0 : count->second}});
         }
         return out;

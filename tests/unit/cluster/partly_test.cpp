@@ -103,7 +103,7 @@ TEST_CASE("partial starts survive as bytes, are a part of plans, and are not the
     auto back = cluster::decode_state(encode(lab.state));
     REQUIRE(back);
     CHECK(encode(*back) == encode(lab.state));
-    CHECK(back->partial_starts.at("fill").steps == std::vector<package_step>{package_step::run_script});
+    CHECK(back->partial_starts.at("fill").steps == std::vector<part_kind>{part_kind::control_script});
     auto odd = lab.state;
     odd.partial_starts["nothing"] = odd.partial_starts["fill"];
     CHECK_FALSE(cluster::coherent(odd));

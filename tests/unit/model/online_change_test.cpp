@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 #include <functional>
 
+#include "model/parts.hpp"
 #include "model/syntax/changes.hpp"
 
 using namespace mainstay;
@@ -25,15 +26,20 @@ package_config running_web() {
     return item;
 }
 
-names down_for(const std::function<void(package_config&)>& change, changeable may = {}) {
+names down_for(const std::function<void(package_config&)>& change, bool may = false) {
     auto to = running_web();
     change(to);
     CHECK_FALSE(differing(running_web(), to).empty());
     return needs_down(running_web(), to, may);
 }
 
-constexpr changeable parts{.parts = true};
-constexpr changeable storage{.parts = true, .scripts = true, .storage = true};
+constexpr bool parts_may_change = true;
+
+names names_only_in(const package_config& one, const package_config& other) {
+    names list;
+    for (const auto& item : parts_only_in(one, other)) list.push_back(name_of(item));
+    return list;
+}
 
 filesystem_config mount(const char* device, const char* directory) {
     return {.name = device, .directory = directory, .type = "ext4"};
@@ -43,8 +49,8 @@ filesystem_config mount(const char* device, const char* directory) {
 
 TEST_CASE("the same is no difference") {
     CHECK(differing(running_web(), running_web()).empty());
-    CHECK(needs_down(running_web(), running_web(), {}).empty());
-    CHECK(changes_of_parts(running_web(), running_web()).empty());
+    CHECK(needs_down(running_web(), running_web(), false).empty());
+    CHECK(parts_only_in(running_web(), running_web()).empty());
 }
 
 TEST_CASE("where it runs, and what its failure means, changes at once") {
@@ -89,8 +95,8 @@ TEST_CASE("what may change at once does not hide what may not") {
     CHECK(found == names{"halt_script"});
 }
 
-TEST_CASE("services and addresses come and go once every node can do that") {
-    auto online = [](const std::function<void(package_config&)>& change) { return down_for(change, parts); };
+TEST_CASE("services and addresses come and go while the package runs") {
+    auto online = [](const std::function<void(package_config&)>& change) { return down_for(change, parts_may_change); };
     CHECK(online([](auto& p) { p.services[0].command = "/p/new"; }).empty());
     CHECK(online([](auto& p) { p.services[0].name = "new"; }).empty());
     CHECK(online([](auto& p) { p.services.clear(); }).empty());
@@ -98,7 +104,6 @@ TEST_CASE("services and addresses come and go once every node can do that") {
     CHECK(online([](auto& p) { std::swap(p.services[0], p.services[1]); }).empty());
     CHECK(online([](auto& p) { p.addresses.clear(); }).empty());
     CHECK(online([](auto& p) { p.addresses.push_back({"10.0.0.8", "10.0.0.0/24", {}}); }).empty());
-    CHECK(online([](auto& p) { p.external_scripts.pop_back(); }) == names{"external_script"});
     CHECK(online([](auto& p) { p.filesystems[0].mount_options = "ro"; }) == names{"fs_mount_opt"});
     CHECK(online([](auto& p) {
               p.addresses.clear();
@@ -108,8 +113,8 @@ TEST_CASE("services and addresses come and go once every node can do that") {
 
 TEST_CASE("what only a control script can start needs the package down") {
     auto script_too = [](package_config& p) { p.services.push_back({.name = "c"}); };
-    CHECK(down_for(script_too, parts).front() == "service_name");
-    CHECK_FALSE(down_for([](auto& p) { p.services[0].command.clear(); }, parts).empty());
+    CHECK(down_for(script_too, parts_may_change).front() == "service_name");
+    CHECK_FALSE(down_for([](auto& p) { p.services[0].command.clear(); }, parts_may_change).empty());
 }
 
 TEST_CASE("what a change does to the parts of a running package") {
@@ -118,15 +123,12 @@ TEST_CASE("what a change does to the parts of a running package") {
     to.services[1].restart_max = 5;
     to.services.push_back({.name = "u", .command = "/p/u"});
     to.addresses = {{"10.0.0.8", "10.0.0.0/24", {}}};
-    auto found = changes_of_parts(running_web(), to);
-    CHECK(found.services_halted == names{"s"});
-    CHECK(found.services_started == names{"s", "u"});
-    CHECK(found.addresses_removed == names{"10.0.0.9"});
-    CHECK(found.addresses_added == names{"10.0.0.8"});
+    CHECK(names_only_in(running_web(), to) == names{"address 10.0.0.9", "service s"});
+    CHECK(names_only_in(to, running_web()) == names{"address 10.0.0.8", "service s", "service u"});
 }
 
-TEST_CASE("volume groups and file systems come, wherever they stand, once every node can do that") {
-    auto online = [](const std::function<void(package_config&)>& change) { return down_for(change, storage); };
+TEST_CASE("volume groups and file systems come, wherever they stand, while the package runs") {
+    auto online = [](const std::function<void(package_config&)>& change) { return down_for(change, parts_may_change); };
     CHECK(online([](auto& p) { p.volume_groups.push_back({.name = "vg02"}); }).empty());
     CHECK(online([](auto& p) { p.volume_groups.insert(p.volume_groups.begin(), {.name = "vg00"}); }).empty());
     CHECK(online([](auto& p) { p.filesystems.push_back(mount("/dev/b", "/b")); }).empty());
@@ -136,12 +138,10 @@ TEST_CASE("volume groups and file systems come, wherever they stand, once every 
               p.filesystems[1].umount_options = "-f";
               p.storage.umount_retries = 3;
           }).empty());
-    auto before = [](auto& p) { p.filesystems.push_back(mount("/dev/b", "/b")); };
-    CHECK(down_for(before, {.parts = true, .scripts = true}).front() == "fs_name");
 }
 
 TEST_CASE("what is mounted or active stays as it is, whatever comes with it") {
-    auto online = [](const std::function<void(package_config&)>& change) { return down_for(change, storage); };
+    auto online = [](const std::function<void(package_config&)>& change) { return down_for(change, parts_may_change); };
     CHECK(online([](auto& p) { p.volume_groups.clear(); }).front() == "vg");
     CHECK(online([](auto& p) { p.volume_groups = {{.name = "vg02"}}; }) == names{"vg"});
     CHECK(online([](auto& p) { p.filesystems.clear(); }).front() == "fs_name");
@@ -161,8 +161,7 @@ TEST_CASE("the first volume group of a package brings its vgchange_cmd with it")
     from.volume_groups.clear();
     auto to = running_web();
     to.storage.activation = "vgchange -a ay";
-    CHECK(needs_down(from, to, storage).empty());
-    CHECK_FALSE(needs_down(from, to, parts).empty());
+    CHECK(needs_down(from, to, parts_may_change).empty());
 }
 
 TEST_CASE("the order of what is there does not change, and an added directory does not hide it") {
@@ -170,7 +169,7 @@ TEST_CASE("the order of what is there does not change, and an added directory do
     from.filesystems.push_back(mount("/dev/d", "/d/in/here"));
     auto to = from;
     std::swap(to.filesystems[0], to.filesystems[1]);
-    CHECK_FALSE(needs_down(from, to, storage).empty());
+    CHECK_FALSE(needs_down(from, to, parts_may_change).empty());
     CHECK(hides_mounted(from, to).added == nullptr);
     to = from;
     to.filesystems.push_back(mount("/dev/e", "/a/below"));
@@ -187,9 +186,6 @@ TEST_CASE("what comes of storage is named by group and directory") {
     auto to = running_web();
     to.volume_groups.push_back({.name = "vg02"});
     to.filesystems.insert(to.filesystems.begin(), mount("/dev/b", "/b"));
-    auto found = changes_of_parts(running_web(), to);
-    CHECK(found.groups_added == names{"vg02"});
-    CHECK(found.mounts_added == names{"/b"});
-    CHECK_FALSE(found.empty());
+    CHECK(names_only_in(to, running_web()) == names{"vg vg02", "filesystem /b"});
     CHECK(differing(running_web(), without_added_storage(to, running_web())).empty());
 }

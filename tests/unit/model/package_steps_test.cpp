@@ -1,5 +1,5 @@
 // Which steps of a package are taken when some are asked for (SG 7.2).
-#include "model/parts.hpp"
+#include "model/partial_start.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -7,7 +7,7 @@ using namespace mainstay;
 
 namespace {
 
-using steps = std::vector<package_step>;
+using steps = std::vector<part_kind>;
 
 package_config all_steps() {
     package_config out;
@@ -40,13 +40,13 @@ TEST_CASE("steps come in the order in which they are taken, and only those there
 }
 
 TEST_CASE("up to a step, without some, or both; by Serviceguard's names too") {
-    CHECK(chosen("address") == steps{package_step::volume_group, package_step::filesystem, package_step::address});
+    CHECK(chosen("address") == steps{part_kind::volume_group, part_kind::file_system, part_kind::address});
     CHECK(chosen("sg/package_ip") == chosen("address"));
     CHECK(chosen("", {"sg/service"}) == chosen("sg/external"));
     CHECK(chosen("external_script", {"filesystem", "address"}) ==
-          steps{package_step::volume_group, package_step::external_script});
-    CHECK(steps_left_out(all_steps(), {package_step::address, package_step::service}) ==
-          steps{package_step::volume_group, package_step::filesystem, package_step::external_script});
+          steps{part_kind::volume_group, part_kind::external_script});
+    CHECK(steps_left_out(all_steps(), {part_kind::address, part_kind::service}) ==
+          steps{part_kind::volume_group, part_kind::file_system, part_kind::external_script});
 }
 
 TEST_CASE("what can't be meant is said in a sentence") {

@@ -11,7 +11,7 @@ using namespace mainstay;
 
 namespace {
 
-std::string page(const std::filesystem::path& path) {
+std::string file_text(const std::filesystem::path& path) {
     std::ifstream in(path, std::ios::binary);
     REQUIRE(in.good());
     std::ostringstream out;
@@ -24,7 +24,7 @@ const std::filesystem::path source = MAINSTAY_SOURCE_DIR;
 }  // namespace
 
 TEST_CASE("every keyword stands in the reference") {
-    auto manual = page(source / "docs/reference/configuration.md");
+    auto manual = file_text(source / "docs/reference/configuration.md");
     for (auto table : {parsing::cluster_keywords(), parsing::package_keywords()}) {
         for (const auto& keyword : table) {
             CAPTURE(keyword.name);
@@ -38,7 +38,7 @@ TEST_CASE("every keyword stands in the reference") {
 }
 
 TEST_CASE("the example without a fencing device is told about that, and nothing else") {
-    named_text file{"cluster.conf", page(source / "examples/two-guests/cluster.conf")};
+    named_text file{"cluster.conf", file_text(source / "examples/two-guests/cluster.conf")};
     auto outcome = parse_configuration(std::span(&file, 1));
     CHECK(outcome.found.empty());
     auto found = check_configuration(outcome.config);
@@ -58,8 +58,8 @@ TEST_CASE("the examples load without a complaint") {
                              example{"examples/three-node/cluster.conf", {"examples/postgresql/db.conf"}},
                              example{"examples/two-node/cluster.conf", {}},
                              example{"examples/portal/cluster.conf", {"examples/portal/portal.conf"}}}) {
-        std::vector<named_text> files{{item.cluster, page(source / item.cluster)}};
-        for (const char* package : item.packages) files.push_back({package, page(source / package)});
+        std::vector<named_text> files{{item.cluster, file_text(source / item.cluster)}};
+        for (const char* package : item.packages) files.push_back({package, file_text(source / package)});
         auto outcome = parse_configuration(files);
         auto found = outcome.found;
         for (auto& problem : check_configuration(outcome.config)) found.push_back(problem);

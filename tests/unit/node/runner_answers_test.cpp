@@ -182,8 +182,7 @@ TEST_CASE("a service that is added online is awaited, and its warning leaves wit
     CHECK(lab.pass(0) == words{"run service:s", "run ready:s"});
     CHECK_THAT(lab.told(), Contains("service_not_ready"));
     lab.item.take_config(without, {}, lab.out);
-    lab.item.record_is(1);
-    lab.item.stored(1, lab.out);
+    lab.store_record();
     CHECK(lab.asked() == words{"kill ready:s", "kill service:s"});
     lab.ends("run service:s", 0);
     CHECK_THAT(lab.told(), Contains("service_warning_over"));

@@ -22,18 +22,10 @@ public:
         return asked();
     }
     words recorded() {
-        REQUIRE(item.wants_record());
-        item.record_is(++stores);
-        item.stored(stores, out);
+        store_record();
         return asked();
     }
-    words scripts() const {
-        words list;
-        for (const auto& each : *item.own().scripts)
-            list.push_back((each.pre ? "pre " : "") + each.path + (each.up ? "" : " not up"));
-        return list;
-    }
-    std::uint64_t stores = 6;
+    words scripts() const { return on_record({part_kind::pre_script, part_kind::external_script}); }
 };
 
 }  // namespace
@@ -130,7 +122,7 @@ TEST_CASE("a daemon that died while a script was being started: the next one end
     before.takes(with_scripts({}, {"/p/a"}));
     before.recorded();
     runner_lab lab(with_scripts({}, {"/p/a"}));
-    lab.item.recall({}, before.item.own());
+    lab.item.recall(before.item.recorded());
     std::vector<living_process> living{{request_id{5}, "web", "external_script /p/a"},
                                        {request_id{6}, "web", "service:probe"},
                                        {request_id{7}, "web", "service:feed"}};
@@ -141,26 +133,16 @@ TEST_CASE("a daemon that died while a script was being started: the next one end
     CHECK(lab.item.process_ended({request_id{5}, -15, false, ""}, lab.now, lab.out));
     CHECK(lab.asked() == words{"run external_script /p/a"});
     CHECK(lab.ends("run external_script /p/a", 0).empty());
-    CHECK((*lab.item.own().scripts)[0].up);
+    CHECK(lab.on_record({part_kind::external_script}) == words{"/p/a"});
 }
 
-TEST_CASE("a record of an older version says nothing about scripts: they are those of the configuration") {
-    scripts_lab before(with_scripts({}, {"/p/a"}));
-    auto own = before.item.own();
-    own.scripts.reset();
-    runner_lab lab(with_scripts({}, {"/p/a"}));
-    lab.item.recall({}, own);
-    REQUIRE(lab.item.own().scripts);
-    CHECK(lab.item.own().scripts->size() == 1);
-}
-
-TEST_CASE("a script that is taken out before it ran, and a halt while it is told to stop") {
+TEST_CASE("a script that is taken out before it ran is not told to stop") {
     scripts_lab lab;
     CHECK(lab.takes(with_scripts({}, {"/p/a"})).empty());
     CHECK(lab.takes(with_scripts({}, {})).empty());
-    CHECK(lab.recorded() == words{"run external_script /p/a stop"});
+    CHECK(lab.recorded().empty());
+    CHECK(lab.on_record({part_kind::external_script}).empty());
     lab.item.halt(lab.out);
-    auto story = lab.ends("run external_script /p/a stop", 0);
-    CHECK(lab.go_on(story).back() == "stop address");
+    CHECK(lab.go_on(lab.asked()).back() == "stop address");
     CHECK(lab.item.phase() == runner_phase::over);
 }

@@ -28,9 +28,7 @@ public:
         return asked();
     }
     words recorded() {
-        REQUIRE(item.wants_record());
-        item.record_is(++stores);
-        item.stored(stores, out);
+        store_record();
         return asked();
     }
     words answers(call_outcome outcome = call_outcome::ok, const std::string& text = "") {
@@ -43,12 +41,7 @@ public:
         item.tick(now, out);
         return asked();
     }
-    words storage() const {
-        words list;
-        for (const auto& each : *item.own().stored)
-            list.push_back((each.group ? "vg " : "") + each.name + (each.up ? "" : " not up"));
-        return list;
-    }
+    words storage() const { return on_record({part_kind::volume_group, part_kind::file_system}); }
     // What plugins are called for when it halts, everything succeeding.
     words halts() {
         item.halt(out);
@@ -69,7 +62,6 @@ public:
         }
         return list;
     }
-    std::uint64_t stores = 6;
 };
 
 }  // namespace
@@ -165,7 +157,7 @@ TEST_CASE("a halt in the middle waits for the call, and halts what it has begun"
     CHECK(lab.told().empty());
     CHECK(lab.go_on({"kill service:probe", "kill service:feed"}) ==
           words{"kill service:probe", "kill service:feed", "run halt_script", "stop disk", "stop nginx",
-                "stop address 10.77.0.100", "stop filesystem /c", "stop filesystem /b", "stop filesystem /a"});
+                "stop address 10.77.0.100", "stop filesystem /b", "stop filesystem /a"});
 }
 
 TEST_CASE("a package that has failed and waits for others gets nothing more") {
@@ -179,7 +171,7 @@ TEST_CASE("a package that has failed and waits for others gets nothing more") {
     CHECK(lab.answers(call_outcome::failed).empty());
     config.filesystems = with_storage({}, {"/a", "/b"}).filesystems;
     CHECK(lab.takes(config).empty());
-    CHECK_FALSE(lab.item.wants_record());
+    CHECK_FALSE(lab.item.take_record_wish());
 }
 
 TEST_CASE("a daemon that died in the middle: the next one goes on with what is on record") {
@@ -190,7 +182,7 @@ TEST_CASE("a daemon that died in the middle: the next one goes on with what is o
     // Its configuration may be older than the record: what is wanted comes with the log.
     auto behind = GENERATE(true, false);
     runner_lab lab(behind ? with_storage({}, {"/a"}) : with_storage({"vg01"}, {"/a", "/b"}));
-    lab.item.recall({}, before.item.own());
+    lab.item.recall(before.item.recorded());
     std::vector<living_process> living{{request_id{6}, "web", "service:probe"}, {request_id{7}, "web", "service:feed"}};
     lab.item.adopt(living, runner_phase::running, lab.out);
     lab.item.take_config(with_storage({"vg01"}, {"/a", "/b"}), {}, lab.out);
@@ -205,16 +197,6 @@ TEST_CASE("a daemon that died in the middle: the next one goes on with what is o
     auto story = lab.go_on(lab.asked());
     CHECK(std::count(story.begin(), story.end(), "stop filesystem") == 2);
     CHECK(story.back() == "stop vg");
-}
-
-TEST_CASE("a record of an older version says nothing about storage: it is that of the configuration") {
-    added_storage_lab before;
-    auto own = before.item.own();
-    own.stored.reset();
-    runner_lab lab(with_storage({}, {"/a"}));
-    lab.item.recall({}, own);
-    REQUIRE(lab.item.own().stored);
-    CHECK(lab.item.own().stored->size() == 1);
 }
 
 TEST_CASE("what is not mounted yet is not missed") {
@@ -240,18 +222,18 @@ TEST_CASE("the byte form holds storage on its way") {
     REQUIRE(back);
     back->set_config(config);
     CHECK(encode(*back) == encode(lab.item));
-    CHECK(back->own() == lab.item.own());
+    CHECK(back->recorded() == lab.item.recorded());
     REQUIRE(back->plugin_answered({lab.latest, call_outcome::ok, ""}, lab.out));
-    CHECK(back->own().stored->back().up);
+    CHECK(std::ranges::all_of(back->recorded(), &recorded_part::confirmed));
 }
 
 TEST_CASE("started partly: what it was started without does not come") {
     auto config = with_storage({}, {"/a"});
     runner_lab lab(config);
-    lab.item.take_only({package_step::address, package_step::service});
+    lab.item.take_only({part_kind::address, part_kind::service});
     lab.run();
     lab.item.take_config(with_storage({"vg01"}, {"/a", "/b"}), {}, lab.out);
     CHECK(lab.asked().empty());
-    CHECK_FALSE(lab.item.wants_record());
-    CHECK(lab.item.own().stored->empty());
+    CHECK_FALSE(lab.item.take_record_wish());
+    CHECK(lab.on_record({part_kind::volume_group, part_kind::file_system}).empty());
 }

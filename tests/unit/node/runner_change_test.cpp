@@ -16,23 +16,12 @@ public:
     }
     // The node has made the store that was wanted, and it is durable.
     words recorded() {
-        REQUIRE(item.wants_record());
-        item.record_is(7);
-        item.stored(6, out);
         REQUIRE(asked().empty());
-        item.stored(7, out);
+        store_record();
         return asked();
     }
-    words addresses() const {
-        words list;
-        for (const auto& each : item.own().addresses) list.push_back(each.address + (each.up ? "" : " not up"));
-        return list;
-    }
-    words services() const {
-        words list;
-        for (const auto& each : item.own().services) list.push_back(each.name + " " + each.command);
-        return list;
-    }
+    words addresses() const { return on_record({part_kind::address}); }
+    words services() const { return on_record({part_kind::service}); }
 };
 
 package_config with_address(const char* address = "10.77.0.101") {
@@ -60,7 +49,7 @@ TEST_CASE("another command is another service: the old one is halted in its time
     CHECK(lab.processes["run service:probe"].argv.back() == "exec /bin/other");
     CHECK(lab.item.phase() == runner_phase::running);
     CHECK(lab.told() == "package_changed: service probe halted, service probe started");
-    CHECK(lab.services() == words{"feed /bin/feed", "probe /bin/other"});
+    CHECK(lab.services() == words{"probe /bin/other", "feed /bin/feed"});
 }
 
 TEST_CASE("a service that is taken out is no failure, one that is added fails like any other") {
@@ -216,15 +205,13 @@ TEST_CASE("a configuration that comes while it halts changes nothing of what is 
 
 TEST_CASE("after a daemon restart exactly what is wanted is there") {
     // The record of the former daemon, and the configuration that it died in the middle of.
-    own_parts own;
-    own.services = {{"probe", "/bin/probe", 5'000 * ms, false}, {"old", "/bin/old", 3'000 * ms, false}};
-    own.addresses = {{"10.77.0.100", "10.77.0.0/24", true},
-                     {"10.77.0.103", "10.77.0.0/24", true},
-                     {"10.77.0.101", "10.77.0.0/24", false}};
+    std::vector<recorded_part> own{service_on_record("probe", 5'000 * ms), service_on_record("old", 3'000 * ms),
+                                   address_on_record("10.77.0.100"), address_on_record("10.77.0.103"),
+                                   address_on_record("10.77.0.101", false)};
     auto config = with_address();
     config.services[0].command = "/bin/other";
     change_lab lab(config);
-    lab.item.recall({}, own);
+    lab.item.recall(own);
     lab.processes["run service:probe"].request = request_id{11};
     lab.processes["run service:old"].request = request_id{12};
     lab.processes["run service:feed"].request = request_id{13};
@@ -255,11 +242,10 @@ TEST_CASE("after a daemon restart exactly what is wanted is there") {
 }
 
 TEST_CASE("after a daemon restart with an older configuration nothing is begun or judged by it") {
-    own_parts own;
-    own.services = {{"probe", "/bin/probe", 2'000 * ms, true}, {"new", "/bin/new", 2'000 * ms, false}};
-    own.addresses = {{"10.77.0.101", "10.77.0.0/24", true}};
+    std::vector<recorded_part> own{service_on_record("probe", 2'000 * ms, true), service_on_record("new", 2'000 * ms),
+                                   address_on_record("10.77.0.101")};
     change_lab lab;
-    lab.item.recall({}, own);
+    lab.item.recall(own);
     lab.item.adopt({}, runner_phase::running, lab.out);
     CHECK(lab.asked().empty());
     auto config = with_address();
@@ -276,10 +262,9 @@ TEST_CASE("after a daemon restart with an older configuration nothing is begun o
 }
 
 TEST_CASE("after a daemon restart in a halt what had begun is halted") {
-    own_parts own;
-    own.addresses = {{"10.77.0.103", "10.77.0.0/24", true}};
+    std::vector<recorded_part> own{address_on_record("10.77.0.103")};
     change_lab lab;
-    lab.item.recall({}, own);
+    lab.item.recall(own);
     lab.item.adopt({}, runner_phase::halting, lab.out);
     auto effects = lab.out.take();
     std::vector<call_plugin> stops;
@@ -312,7 +297,7 @@ TEST_CASE("the byte form holds a change under way") {
     REQUIRE(back);
     back->set_config(web_package());
     CHECK(encode(*back) == encode(lab.item));
-    CHECK(back->own() == lab.item.own());
+    CHECK(back->recorded() == lab.item.recorded());
     REQUIRE(back->plugin_answered({lab.open.at("stop address"), call_outcome::ok, ""}, lab.out));
-    CHECK(back->own().addresses.size() == 1);
+    CHECK(back->recorded().size() + 1 == lab.item.recorded().size());
 }

@@ -148,6 +148,30 @@ public:
         return words;
     }
 
+    // The runner waits for its record, and the disk has it now.
+    void store_record() {
+        REQUIRE(item.take_record_wish());
+        item.record_stored(out);
+    }
+
+    // What is on record of these kinds: "vg01", "10.77.0.101 not up".
+    [[nodiscard]] std::vector<std::string> on_record(std::initializer_list<part_kind> kinds) const {
+        std::vector<std::string> list;
+        for (const auto& each : item.recorded()) {
+            if (std::find(kinds.begin(), kinds.end(), each.what.kind) == kinds.end()) continue;
+            if (each.what.kind == part_kind::script_service && each.command.empty()) continue;
+            const char* before = each.what.kind == part_kind::pre_script     ? "pre "
+                                 : each.what.kind == part_kind::volume_group ? "vg "
+                                                                             : "";
+            auto command = each.what.kind == part_kind::service ? " " + each.what.detail : "";
+            list.push_back(before + each.what.name + command + (each.confirmed ? "" : " not up"));
+        }
+        return list;
+    }
+    [[nodiscard]] std::vector<std::string> begun_by_script() const {
+        return on_record({part_kind::script_address, part_kind::script_service});
+    }
+
     void cleared(const clear_package& asked) {
         CHECK(asked.package == item.config().name);
         parts.push_back(asked.part);
@@ -174,6 +198,14 @@ public:
     std::vector<std::string> logged;
     bool fail_fast = false;
 };
+
+inline recorded_part service_on_record(const char* name, duration halt_timeout, bool leaving = false) {
+    return {{part_kind::service, name, std::string("/bin/") + name}, true, leaving, halt_timeout};
+}
+
+inline recorded_part address_on_record(const char* address, bool confirmed = true) {
+    return {{part_kind::address, address, "10.77.0.0/24"}, confirmed};
+}
 
 using words = std::vector<std::string>;
 

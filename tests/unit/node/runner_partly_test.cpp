@@ -8,7 +8,7 @@ namespace {
 
 class partly_lab : public runner_lab {
 public:
-    explicit partly_lab(std::vector<package_step> steps, package_config config = web_package())
+    explicit partly_lab(std::vector<part_kind> steps, package_config config = web_package())
         : runner_lab(std::move(config)) {
         item.take_only(std::move(steps));
     }
@@ -27,35 +27,35 @@ package_config plain_scripts() {
 }  // namespace
 
 TEST_CASE("what is left out is neither started nor halted") {
-    partly_lab lab({package_step::address, package_step::resource});
+    partly_lab lab({part_kind::address, part_kind::resource});
     lab.item.start(lab.out);
     CHECK(lab.go_on(lab.asked()) == words{"start address", "start nginx", "start disk"});
     CHECK(lab.news() == words{"running"});
-    CHECK(lab.item.own().services.empty());
+    CHECK(lab.on_record({part_kind::service}).empty());
     CHECK(lab.halts() == words{"stop disk", "stop nginx", "stop address"});
     CHECK(lab.news() == words{"halted"});
 }
 
 TEST_CASE("a step in the middle may be left out") {
-    partly_lab lab({package_step::resource, package_step::external_script, package_step::service}, plain_scripts());
+    partly_lab lab({part_kind::resource, part_kind::external_script, part_kind::service}, plain_scripts());
     lab.item.start(lab.out);
     CHECK(lab.go_on(lab.asked()) ==
           words{"start nginx", "start disk", "run external_script /p/a", "run service:probe", "run service:feed"});
-    CHECK(lab.item.own().addresses.empty());
+    CHECK(lab.on_record({part_kind::address}).empty());
     CHECK(lab.halts() ==
           words{"kill service:probe", "kill service:feed", "run external_script /p/a stop", "stop disk", "stop nginx"});
 }
 
 TEST_CASE("a new configuration of others begins nothing of what was left out") {
-    partly_lab lab({package_step::address}, plain_scripts());
+    partly_lab lab({part_kind::address}, plain_scripts());
     lab.run();
     lab.item.take_config(plain_scripts(), {}, lab.out);
     CHECK(lab.asked().empty());
-    CHECK(lab.item.own().services.empty());
+    CHECK(lab.on_record({part_kind::service}).empty());
 }
 
 TEST_CASE("a step that fails undoes what had begun") {
-    partly_lab lab({package_step::address, package_step::resource});
+    partly_lab lab({part_kind::address, part_kind::resource});
     lab.item.start(lab.out);
     CHECK(lab.asked() == words{"start address"});
     CHECK(lab.answer("start address", call_outcome::ok) == words{"start nginx"});
@@ -64,10 +64,10 @@ TEST_CASE("a step that fails undoes what had begun") {
 }
 
 TEST_CASE("after a daemon restart the same steps are all there is") {
-    partly_lab before({package_step::address, package_step::resource});
+    partly_lab before({part_kind::address, part_kind::resource});
     before.run();
     partly_lab lab(before.item.taken_only());
-    lab.item.recall({}, before.item.own());
+    lab.item.recall(before.item.recorded());
     lab.item.adopt({}, runner_phase::running, lab.out);
     CHECK(lab.item.phase() == runner_phase::running);
     CHECK(lab.news().empty());

@@ -64,7 +64,7 @@ TEST_CASE("the script starts its services, and the runner watches and restarts t
     CHECK(process.argv == std::vector<std::string>{"/bin/sh", "-c", "exec /bin/one"});
     CHECK(process.service);
     CHECK(lab.ends("run service:one", -9) == words{"run service:one"});
-    CHECK(lab.item.parts().services.at("one").restarts == 1);
+    CHECK(lab.item.parts().find(part_kind::script_service, "one")->restarts == 1);
     lab.now += 10'000 * ms;
     CHECK(lab.ends("run service:one", 0) == words{"run service:one"});
     lab.now += 10'000 * ms;
@@ -77,7 +77,7 @@ TEST_CASE("the script starts its services, and the runner watches and restarts t
     CHECK(lab.ends("run halt_script", 0) == words{"kill service:two"});
     CHECK(lab.ends("run service:two", -15).empty());
     CHECK(lab.news() == words{"halted"});
-    CHECK(lab.item.parts().empty());
+    CHECK(lab.begun_by_script().empty());
 }
 
 TEST_CASE("the halt script halts its services and is told when they are gone") {
@@ -220,7 +220,7 @@ TEST_CASE("the script ends while what it asked for is being written down") {
     lab.item.script_recorded(call, 1, lab.out);
     for (const auto& word : lab.asked()) CHECK(word != "run service:one");
     CHECK(lab.told_scripts[1] == "refused: service one was halted before it began");
-    CHECK(lab.item.parts().empty());
+    CHECK(lab.begun_by_script().empty());
 }
 
 TEST_CASE("exit 3 of the halt script leaves the rest as it is, until it is halted again") {
@@ -241,9 +241,12 @@ TEST_CASE("exit 3 of the halt script leaves the rest as it is, until it is halte
 
 TEST_CASE("after a daemon restart the script's services are watched as they were asked for") {
     script_lab lab;
-    script_parts parts;
-    parts.services["one"] = {"/bin/one", 2, 1};
-    lab.item.recall(parts, {});
+    auto parts = lab.item.recorded();
+    auto& one = *std::find_if(parts.begin(), parts.end(), [](const auto& each) { return each.what.name == "one"; });
+    one.command = "/bin/one";
+    one.restart_max = 2;
+    one.restarts = 1;
+    lab.item.recall(parts);
     SECTION("living") {
         lab.item.adopt({{request_id{71}, "web", "service:one"}}, runner_phase::running, lab.out);
         CHECK(lab.asked().empty());
@@ -311,7 +314,7 @@ TEST_CASE("an address of the script is looked for on the network, added, and tak
         SECTION("if that fails, the halt has failed, and is tried again") {
             CHECK(lab.answer("stop address", call_outcome::failed).empty());
             CHECK(lab.news() == words{"running", "halt_exit_1"});
-            CHECK_FALSE(lab.item.parts().empty());
+            CHECK_FALSE(lab.begun_by_script().empty());
             lab.item.halt(lab.out);
             lab.asked();
             CHECK(lab.ends("run halt_script", 0) == words{"stop address"});
@@ -322,7 +325,7 @@ TEST_CASE("an address of the script is looked for on the network, added, and tak
     SECTION("somebody else has it") {
         CHECK(lab.answer("prepare address", call_outcome::failed, "in use by 02:00").empty());
         CHECK(lab.told() == "failed: in use by 02:00");
-        CHECK(lab.item.parts().empty());
+        CHECK(lab.begun_by_script().empty());
         CHECK(lab.ends("run run_script", 1).empty());
         CHECK(lab.news() == words{"start_exit_1"});
     }

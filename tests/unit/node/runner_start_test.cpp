@@ -317,6 +317,7 @@ TEST_CASE("an address that another station has is waited for: each node would fi
     SECTION("a halt ends the waiting") {
         CHECK(lab.answer("prepare address", call_outcome::failed, "in use").empty());
         lab.item.halt(lab.out);
-        CHECK(lab.asked() == words{"stop address"});
+        CHECK(lab.asked().empty());  // the address was never added
+        CHECK(lab.item.phase() == runner_phase::over);
     }
 }

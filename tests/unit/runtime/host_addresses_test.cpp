@@ -40,9 +40,8 @@ TEST_CASE("what a generation here has begun is its own, with a mark or without")
     web.addresses.push_back({"fd00::1", "fd00::/64", {}});
     std::map<std::string, node::runner> runners;
     runners["web"] = node::runner(web, generation{1}, "n1", {});
-    node::script_parts parts;
-    parts.addresses["10.0.0.1"] = "10.0.0.0/24";
-    runners["web"].recall(parts, std::nullopt);
+    runners["web"].recall(
+        {{{part_kind::script_address, "10.0.0.1", "10.0.0.0/24"}}, {{part_kind::address, "fd00::1", "fd00::/64"}}});
     CHECK(against_host_address(call(node::script_verb::remove_address, "10.0.0.1"), list, runners).empty());
     CHECK(against_host_address(call(node::script_verb::add_address, "fd00::1"), list, runners).empty());
 }

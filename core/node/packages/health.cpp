@@ -1,0 +1,148 @@
+#include "node/packages/health.hpp"
+
+#include <algorithm>
+
+#include "base/mutation.hpp"
+#include "cluster/service_warnings.hpp"
+#include "node/packages/exit_text.hpp"
+
+namespace mainstay::node {
+namespace {
+
+constexpr duration look_period{30'000'000};     // for addresses and storage; resources have resource_check_interval
+constexpr duration look_soon_after{1'000'000};  // a part that is gone gets a second look before anything follows
+constexpr int broken_max = 3;  // so many looks in a row may find that a resource runs and does not work
+
+}  // namespace
+
+void health::tick(situation& now, time_point at, effects& out) {
+    bool any =
+        std::any_of(now.parts.begin(), now.parts.end(), [](const auto& held) { return held.how() == run_as::plugin; });
+    if (!any || !now.runs() || now.failed) {
+        look_at_ = look_at_all_ = never;
+        return seen_.clear();
+    }
+    auto period =
+        now.config.resources.empty() ? look_period : std::min(now.config.resource_check_interval, look_period);
+    if (look_at_ == never) {
+        // An address may have gone while nobody watched.
+        bool soon = std::exchange(unwatched_, false);
+        look_at_ = at + (soon ? look_soon_after : period);
+        look_at_all_ = at + (soon ? look_soon_after : look_period);
+    }
+    if (std::exchange(look_soon_, false)) look_at_ = std::min(look_at_, at + look_soon_after);
+    if (look_at_ > at) return;
+    looked_unsteady_ = at < now.unsteady_until;
+    bool all = look_at_all_ <= at;
+    if (all) look_at_all_ = at + look_period;
+    look_at_ = std::min(at + period, look_at_all_);
+    for (const auto& held : now.parts) {
+        if (!may_look(held)) continue;
+        auto name = name_of(held.what);
+        if (all || held.what.kind == part_kind::resource || seen_[name].gone)
+            looks_[now.call(held, "status", out)] = name;
+    }
+}
+
+// A part that comes or goes just now is not asked, nor one that has not answered yet.
+bool health::may_look(const held_part& held) const {
+    if (held.how() != run_as::plugin || !held.confirmed || held.restarting || held.in_call) return false;
+    if (!held.wanted && held.changes() == while_running::may_come_and_go) return false;
+    return std::none_of(looks_.begin(), looks_.end(),
+                        [name = name_of(held.what)](const auto& look) { return look.second == name; });
+}
+
+std::optional<std::string> health::answered(situation& now, const plugin_answer& answer, bool busy, effects& out) {
+    auto name = std::move(looks_.extract(answer.request).mapped());
+    auto* held = now.parts.named(name);
+    if (held == nullptr || !may_look(*held) || !now.runs() || now.failed) return std::nullopt;
+    auto& seen = seen_[name];
+    bool gone = answer.outcome == call_outcome::not_running;
+    // Nothing fails in maintenance, so a part that is gone there needs no second look.
+    bool gone_again = gone && (seen.gone || now.maintained);
+    seen.gone = gone;
+    // Of an address or storage, `failed` means that the look itself has failed.
+    bool broken = answer.outcome == call_outcome::failed && held->what.kind == part_kind::resource;
+    seen.broken = broken ? seen.broken + 1 : 0;
+    if (gone && !gone_again) return look_soon(), std::nullopt;
+    bool dead = gone_again && !mutated(mutation::dead_server_runs);
+    if (!now.maintained && (dead || seen.broken >= broken_max)) {
+        auto what = name + (dead ? " is gone" : " runs and does not work");
+        if (restart(now, *held, what + (answer.text.empty() ? "" : ": " + answer.text), busy, out)) return std::nullopt;
+        now.hurried = now.hurried || !dead;
+        return words_of(what, answer.text);
+    }
+    // A plugin that can't tell does not fail the package. The status shows the doubt.
+    const char* doubt = gone_again ? "resource_down" : answer.outcome == call_outcome::ok ? "" : "resource_in_doubt";
+    if (std::exchange(seen.doubt, doubt) == doubt) return std::nullopt;
+    seen.doubt.empty() ? now.tell("resource_seen_again", name, name)
+                       : now.tell(doubt, name + ": " + said_by(answer), name);
+    return std::nullopt;
+}
+
+// False if the part can't be restarted, or has been restarted often enough.
+bool health::restart(situation& now, held_part& held, const std::string& why, bool busy, effects& out) {
+    if (held.what.kind != part_kind::resource) return false;
+    auto& seen = seen_[held.what.name];
+    // It may have ended because a package that it needs was restarted. That is no failure of its own.
+    bool counts = !looked_unsteady_ && !needed_repairs_;
+    if (counts && now.config.resource_restart && seen.restarts >= *now.config.resource_restart) return false;
+    if (needed_repairs_ || now.behind || busy) return look_soon(), true;
+    seen.gone = false;
+    seen.broken = 0;
+    if (counts) {
+        now.tell("resource_restarted", why + "; restart " + std::to_string(++seen.restarts), held.what.name);
+    } else {
+        now.log_frame(why + "; it is started again, which does not count: what the package needs has restarted", out);
+    }
+    held.restarting = true;
+    return true;
+}
+
+// The event counts as the first of the two looks that a failure takes. The second one follows at once.
+void health::resource_ended(situation& now, const std::string& name, time_point at) {
+    const auto* held = now.parts.named(name);
+    if (look_at_ == never || held == nullptr || !may_look(*held)) return look_soon();
+    seen_[name].gone = true;
+    look_at_ = std::min(look_at_, at);
+}
+
+void health::needed_repairs(situation& now, bool under_way, time_point at) {
+    if (std::exchange(needed_repairs_, under_way) || under_way) now.unsteady_until = at + unsteady;
+}
+
+bool health::forget(const std::string& name) {
+    auto seen = seen_.extract(name);
+    return !seen.empty() && !seen.mapped().doubt.empty();
+}
+
+void health::look_for(log_index asked) {
+    if (asked <= look_for_) return;
+    look_for_ = asked;
+    look_told_ = false;
+    look_at_ = look_at_all_ = time_point::min();
+}
+
+std::optional<log_index> health::looked_for() {
+    bool under_way = look_at_ == time_point::min() || !looks_.empty();
+    if (look_told_ || under_way) return {};
+    look_told_ = true;
+    return look_for_;
+}
+
+// The next look that finds the part well takes the former daemon's warning back.
+void health::resume(const situation& now, const cluster::state& known) {
+    for (const char* event : {"resource_in_doubt", "resource_down"})
+        for (const auto& name : cluster::parts_warned_of(known, now.config.name, event)) seen_[name].doubt = event;
+}
+
+void health::restarts_counted(const situation& now, const std::map<std::string, std::uint32_t>& counts) {
+    for (const auto& resource : now.config.resources) {
+        auto found = counts.find(cluster::restarts_of_resource + resource.name);
+        if (found == counts.end()) continue;
+        auto& known = seen_[resource.name].restarts;
+        known = std::max(known, found->second);
+    }
+}
+
+}  // namespace mainstay::node

@@ -1,0 +1,68 @@
+// While a package runs, the plugins of its parts are asked for their status now and then. A resource that is gone is
+// restarted in place as often as resource_restart allows. After that, or with any other part, the package has failed.
+#pragma once
+
+#include <map>
+
+#include "cluster/state.hpp"
+#include "node/packages/situation.hpp"
+
+namespace mainstay::node {
+
+class health {
+public:
+    void tick(situation& now, time_point at, effects& out);
+    [[nodiscard]] time_point deadline() const { return look_at_; }
+    [[nodiscard]] bool has_asked(request_id call) const { return looks_.contains(call); }
+    // Returns why the package has failed, or nothing. It may mark a resource as `restarting` instead, unless the runner
+    // is `busy` with another change.
+    [[nodiscard]] std::optional<std::string> answered(situation& now, const plugin_answer& answer, bool busy,
+                                                      effects& out);
+
+    void look_soon() { look_soon_ = true; }
+    // The plugin of this resource has seen it end.
+    void resource_ended(situation& now, const std::string& name, time_point at);
+    // A package that this one needs restarts a resource on this node. Our resources may go with it, and wait for its
+    // end.
+    void needed_repairs(situation& now, bool under_way, time_point at);
+    // The part is not looked at any more. True if a warning about it stands.
+    bool forget(const std::string& name);
+
+    // Looks at all parts at once, because that log entry asks for it.
+    void look_for(log_index asked);
+    // That entry, once, when all answers have come.
+    [[nodiscard]] std::optional<log_index> looked_for();
+
+    // After a daemon restart.
+    void adopted() { unwatched_ = true; }
+    void resume(const situation& now, const cluster::state& known);
+    void restarts_counted(const situation& now, const std::map<std::string, std::uint32_t>& counts);
+
+    MAINSTAY_FIELDS(looks_, seen_, look_at_, look_at_all_, look_soon_, unwatched_, look_for_, look_told_,
+                    looked_unsteady_, needed_repairs_)
+
+private:
+    struct seen_part {
+        bool gone = false;           // at the last look
+        std::string doubt;           // the event that was told last; empty = all is well
+        int broken = 0;              // looks in a row
+        std::uint32_t restarts = 0;  // since the package was started
+        MAINSTAY_FIELDS(gone, doubt, broken, restarts)
+    };
+
+    [[nodiscard]] bool may_look(const held_part& held) const;
+    bool restart(situation& now, held_part& held, const std::string& why, bool busy, effects& out);
+
+    std::map<request_id, std::string> looks_;  // calls of `status` under way, and their parts
+    std::map<std::string, seen_part> seen_;
+    time_point look_at_ = never;      // at resources
+    time_point look_at_all_ = never;  // at addresses and storage too
+    bool look_soon_ = false;
+    bool unwatched_ = false;  // adopted, and not looked at since
+    log_index look_for_;
+    bool look_told_ = true;
+    bool looked_unsteady_ = false;  // the last look began before situation::unsteady_until
+    bool needed_repairs_ = false;
+};
+
+}  // namespace mainstay::node

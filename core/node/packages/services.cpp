@@ -1,0 +1,369 @@
+#include "node/packages/services.hpp"
+
+#include <algorithm>
+#include <cstring>
+
+#include "base/mutation.hpp"
+#include "cluster/service_warnings.hpp"
+#include "node/packages/exit_text.hpp"
+
+namespace mainstay::node {
+namespace {
+
+// A server that hangs does not end by SIGTERM. After a failure it gets no more than this time.
+constexpr duration halt_after_failure_max{10'000'000};
+
+// A single program with plain arguments replaces the shell, so that its own exit is seen. The shell runs anything else,
+// and the whole tree ends with it.
+std::string for_shell(const std::string& command) {
+    auto plain = [](unsigned char c) { return std::isalnum(c) != 0 || std::strchr("_/.,:+@%^-=${} \t", c) != nullptr; };
+    bool simple = command.starts_with('/') && command.find('\0') == std::string::npos &&
+                  std::all_of(command.begin(), command.end(), plain);
+    return simple ? "exec " + command : command;
+}
+
+bool is_service(const held_part& held) { return held.how() == run_as::process; }
+bool by_script(const held_part& held) { return held.what.kind == part_kind::script_service; }
+
+run_process process_of(const situation& now, const std::string& name, std::uint32_t restarts, const char* label,
+                       const std::string& command, effects& out) {
+    run_process run;
+    run.request = out.new_request();
+    run.package = now.config.name;
+    run.label = label + name;
+    run.argv = {"/bin/sh", "-c", for_shell(command)};
+    run.environment = now.environment;
+    // SG 4.5: the service can see that this is a restart.
+    run.environment.emplace_back("service_restart", std::to_string(restarts));
+    run.environment.emplace_back("SERVICE_RESTART_COUNT", std::to_string(restarts));
+    run.environment.emplace_back("MAINSTAY_SERVICE", name);
+    run.log_file = now.config.script_log_file;
+    return run;
+}
+
+service_watch::terms terms_of(const situation& now, const held_part& held) {
+    return {settings_of(now, held).probes, now.config.run_script_timeout, now.phase == runner_phase::starting,
+            !now.maintained && !now.hurried && !now.failed};
+}
+
+}  // namespace
+
+const service_config& settings_of(const situation& now, const held_part& held) {
+    static const service_config defaults;
+    for (const auto& service : now.config.services)
+        if (service.name == held.what.name && service.command == held.what.detail) return service;
+    return defaults;
+}
+
+// ---- start and end -------------------------------------------------------------------------------
+
+void services::start(situation& now, const held_part& held, bool first, effects& out) {
+    const auto& name = held.what.name;
+    auto& own = all_[name];
+    if (first) {
+        own.restarts = 0;
+        own.started = time_point::min();
+        own.back_off = duration{0};
+        own.ended_early.clear();
+    }
+    auto run = process_of(now, name, own.restarts, "service:", by_script(held) ? held.command : held.what.detail, out);
+    run.service = true;
+    own.process = run.request;
+    own.watch.begin(terms_of(now, held));
+    now.log_step("service " + name + ": started" +
+                     (own.restarts > 0 ? ", restart " + std::to_string(own.restarts) : std::string()),
+                 out);
+    out.add(std::move(run));
+}
+
+duration services::time_to_end(const situation& now, const held_part& held) {
+    if (mutated(mutation::no_time_to_end)) return duration{0};
+    bool has_failed = now.hurried || !all_[held.what.name].watch.failure().empty();
+    return has_failed ? std::min(held.halt_timeout, halt_after_failure_max) : held.halt_timeout;
+}
+
+request_id services::stop(const situation& now, const held_part& held, effects& out) {
+    auto& own = all_[held.what.name];
+    own.restart_at = never;
+    if (own.process) out.add(kill_process{own.process, time_to_end(now, held)});
+    return own.process;
+}
+
+void services::forget(situation& now, const std::string& name) {
+    all_[name].watch.take_back_warning("is halted");
+    tell_watch(now, name);
+    all_.erase(name);
+}
+
+void services::halt_for_script(held_part& held, std::uint64_t admin, effects& out) {
+    auto& own = all_[held.what.name];
+    own.restart_at = never;
+    own.ended_early.clear();
+    if (!own.process) {
+        held.command.clear();
+        return out.add(admin_done{admin, admin_result::done, name_of(held.what) + " does not run"});
+    }
+    own.halters.push_back(admin);
+    if (own.halters.size() == 1) out.add(kill_process{own.process, held.halt_timeout});
+}
+
+bool services::process_ended(situation& now, const process_exited& exit, time_point at, effects& out) {
+    for (auto& held : now.parts) {
+        if (!is_service(held)) continue;
+        auto& own = all_[held.what.name];
+        if (own.process == exit.request) return ended(now, held, exit, at, out), true;
+        if (own.watch.command() != exit.request) continue;
+        act_on(now, held, own.watch.command_ended(exit, terms_of(now, held), at), at, out);
+        ask(now, at, out);
+        return true;
+    }
+    return false;
+}
+
+void services::ended(situation& now, held_part& held, const process_exited& exit, time_point at, effects& out) {
+    const auto& name = held.what.name;
+    const auto& config = settings_of(now, held);
+    auto& own = all_[name];
+    own.process = request_id{};
+    own.watch.stop(out);
+    if (!own.halters.empty()) {
+        held.command.clear();
+        for (auto admin : std::exchange(own.halters, {}))
+            out.add(admin_done{admin, admin_result::done, "service " + name + " is halted"});
+        return;
+    }
+    if (now.is_ending() || now.phase == runner_phase::over || held.leaving) return;
+    // The rest of the log may say that this generation is over, or that the service was taken out.
+    own.unjudged = now.behind;
+    if (now.behind) return;
+    // SG 4.6: any exit is a failure, even 0.
+    auto how = how_it_ended(exit);
+    if (exit.code == 0 && !exit.timed_out && !by_script(held))
+        how += ": a service has to stay in the foreground, its end is a failure";
+    if (!own.watch.failure().empty()) how = own.watch.failure();
+    now.log_step("service " + name + ": " + how, out);
+    if (now.maintained) return ended_in_maintenance(now, name, how);
+    if (at < now.unsteady_until) {
+        constexpr duration again{1'000'000};
+        now.log_step("service " + name + " is started again, which does not count: what the package needs restarts",
+                     out);
+        own.restart_at = at + again;
+        return;
+    }
+    bool healed = config.restart_heal && own.started != time_point::min() && at - own.started >= *config.restart_heal;
+    if (healed && own.watch.was_ready()) own.restarts = 0;
+    auto limit = by_script(held) ? held.restart_max : config.restart_max;
+    if (!limit || own.restarts < *limit) return restart(now, held, how, at, out);
+    if (now.phase == runner_phase::starting && by_script(held)) {
+        own.ended_early = how;
+    } else {
+        failures_.push_back({name, how, config.fail_fast});
+    }
+}
+
+// Serviceguard restarts at once. So do we, except for a service that dies young again and again: it would fill the log
+// and keep the machine busy.
+void services::restart(situation& now, held_part& held, const std::string& how, time_point at, effects& out) {
+    constexpr duration young{1'000'000};
+    constexpr duration shortest_wait{100'000};
+    constexpr duration longest_wait{5'000'000};
+    constexpr std::uint32_t often = 5;
+    constexpr duration steady_after{30'000'000};
+    auto& own = all_[held.what.name];
+    ++own.restarts;
+    if (by_script(held)) held.restarts = own.restarts;
+    now.news.push_back({.detail = how, .service = held.what.name, .restarts = own.restarts});
+    bool died_young = own.started != time_point::min() && at - own.started < young;
+    if (!died_young || own.restarts <= 1) {
+        own.back_off = duration{0};
+        own.started = at;
+        return start(now, held, false, out);
+    }
+    own.back_off = std::clamp(own.back_off * 2, shortest_wait, longest_wait);
+    own.restart_at = at + own.back_off;
+    if (own.restarts < often) return;
+    // The package is shown as running while nobody is served, so the status gets a warning.
+    auto name = name_of(held.what);
+    if (own.steady_at == never)
+        now.tell("service_unsteady", name + " ends again and again, soon after each start: " + how, name);
+    own.steady_at = own.restart_at + steady_after;
+}
+
+void services::ended_in_maintenance(situation& now, const std::string& name, const std::string& how) {
+    all_[name].watch.take_back_warning("has ended");
+    now.news.push_back({.detail = how, .service = name, .ignored = true});
+}
+
+void services::judge_early_ends(situation& now) {
+    for (const auto& held : now.parts) {
+        if (!by_script(held) || !has_ended_early(held.what.name)) continue;
+        auto how = std::exchange(all_[held.what.name].ended_early, {});
+        if (!now.maintained) return failures_.push_back({held.what.name, how, settings_of(now, held).fail_fast});
+        ended_in_maintenance(now, held.what.name, how);
+    }
+}
+
+std::optional<service_failure> services::take_failure() {
+    if (failures_.empty()) return std::nullopt;
+    auto first = std::move(failures_.front());
+    failures_.erase(failures_.begin());
+    return first;
+}
+
+void services::tick(situation& now, time_point at, effects& out) {
+    for (const auto& held : now.parts) {
+        if (!is_service(held)) continue;
+        auto& own = all_[held.what.name];
+        if (at >= own.steady_at) {
+            own.steady_at = never;
+            now.tell("step_over", name_of(held.what) + " stays up", name_of(held.what));
+        }
+        if (own.restart_at > at) continue;
+        own.restart_at = never;
+        own.started = at;
+        if (now.is_ending() || now.phase == runner_phase::over || held.leaving) continue;
+        now.maintained ? ended_in_maintenance(now, held.what.name, "was about to be restarted")
+                       : start(now, held, false, out);
+    }
+}
+
+// ---- does it answer? -----------------------------------------------------------------------------
+
+void services::ask(situation& now, time_point at, effects& out) {
+    if (now.behind || now.is_ending() || now.phase == runner_phase::over) return;
+    for (const auto& held : now.parts)
+        if (is_service(held) && failures_.empty())
+            act_on(now, held, all_[held.what.name].watch.tick(terms_of(now, held), at, out), at, out);
+}
+
+void services::act_on(situation& now, const held_part& held, service_watch::verdict verdict, time_point at,
+                      effects& out) {
+    using kind = service_watch::verdict;
+    const auto& name = held.what.name;
+    const auto& config = settings_of(now, held);
+    auto& own = all_[name];
+    if (verdict == kind::run_command) {
+        auto run = own.watch.is_awaited()
+                       ? process_of(now, name, own.restarts, "ready:", config.probes.ready_command, out)
+                       : process_of(now, name, own.restarts, "check:", config.probes.check_command, out);
+        run.timeout = config.probes.timeout;
+        own.watch.command_runs(run.request, terms_of(now, held), at);
+        out.add(std::move(run));
+    } else if (verdict == kind::does_not_end) {
+        failures_.push_back({name, own.watch.failure() + "; SIGKILL does not end it", config.fail_fast});
+    } else if (verdict != kind::nothing && now.phase == runner_phase::starting) {
+        auto how = verdict == kind::late ? cluster::report::start_timeout : cluster::report::start_exit_2;
+        failures_.push_back({name, own.watch.failure(), false, how});
+    } else if (verdict != kind::nothing) {
+        // Its end is then taken like any other end of the service.
+        auto grace = time_to_end(now, held);
+        own.watch.service_ends(at + grace, out);
+        out.add(kill_process{own.process, grace});
+    }
+    tell_watch(now, name);
+}
+
+void services::tell_watch(situation& now, const std::string& name) {
+    if (auto word = all_[name].watch.take_word())
+        now.tell(word->event, "service " + name + " " + word->text, cluster::answers_part(name));
+}
+
+void services::stop_asking(effects& out) {
+    for (auto& [name, own] : all_) own.watch.stop(out);
+}
+
+// A service that has ended in maintenance is not started again, so nobody waits for it.
+bool services::are_ready() const {
+    return std::none_of(all_.begin(), all_.end(), [](const auto& item) {
+        const auto& own = item.second;
+        return own.watch.is_awaited() || (!own.watch.was_ready() && own.restart_at != never);
+    });
+}
+
+// ---- counts of restarts --------------------------------------------------------------------------
+
+// A service that heals begins at 0 with a new daemon: nobody knows how long it has been well.
+void services::restarts_counted(const situation& now, const std::map<std::string, std::uint32_t>& counts) {
+    for (const auto& held : now.parts) {
+        auto found = counts.find(held.what.name);
+        if (held.what.kind != part_kind::service || found == counts.end() || settings_of(now, held).restart_heal)
+            continue;
+        auto& restarts = all_[held.what.name].restarts;
+        restarts = std::max(restarts, found->second);
+    }
+}
+
+void services::reset_restarts(situation& now, const std::string& named) {
+    for (auto& held : now.parts) {
+        if (!is_service(held) || (!named.empty() && held.what.name != named)) continue;
+        auto& own = all_[held.what.name];
+        own.restarts = held.restarts = 0;
+        own.back_off = duration{0};
+        if (std::exchange(own.steady_at, never) != never)
+            now.tell("step_over", name_of(held.what) + " is counted anew", name_of(held.what));
+    }
+}
+
+// ---- after a daemon restart ----------------------------------------------------------------------
+
+bool services::adopt(const situation& now, const living_process& process) {
+    for (const auto& held : now.parts) {
+        if (!is_service(held) || process.label != "service:" + held.what.name) continue;
+        all_[held.what.name].process = process.request;
+        return true;
+    }
+    return false;
+}
+
+void services::note_missing(const situation& now) {
+    for (const auto& held : now.parts) {
+        if (!is_service(held)) continue;
+        auto& own = all_[held.what.name];
+        if (by_script(held)) own.restarts = held.restarts;
+        own.unjudged = !own.process && !held.leaving && !(by_script(held) && held.command.empty());
+    }
+}
+
+void services::resume_asking(const situation& now, const cluster::state& known) {
+    for (const auto& held : now.parts)
+        if (is_service(held))
+            all_[held.what.name].watch.resume(terms_of(now, held),
+                                              cluster::service_warning(known, now.config.name, held.what.name));
+}
+
+void services::caught_up(situation& now, bool judged, time_point at, effects& out) {
+    for (auto& held : now.parts) {
+        if (!is_service(held)) continue;
+        auto& own = all_[held.what.name];
+        if (!own.process || held.leaving) own.watch.stop(out);
+        if (std::exchange(own.unjudged, false) && judged && held.wanted && failures_.empty())
+            ended(now, held, {.code = unseen_end}, at, out);
+    }
+}
+
+// ---- reading -------------------------------------------------------------------------------------
+
+bool services::runs(const std::string& name) const {
+    auto found = all_.find(name);
+    return found != all_.end() && found->second.process;
+}
+
+bool services::has_ended_early(const std::string& name) const {
+    auto found = all_.find(name);
+    return found != all_.end() && !found->second.ended_early.empty();
+}
+
+std::vector<living_process> services::living(const situation& now) const {
+    std::vector<living_process> list;
+    for (const auto& [name, own] : all_)
+        if (own.process) list.push_back({own.process, now.config.name, "service:" + name});
+    return list;
+}
+
+time_point services::deadline() const {
+    auto due = never;
+    for (const auto& [name, own] : all_) due = std::min({due, own.restart_at, own.steady_at, own.watch.deadline()});
+    return due;
+}
+
+}  // namespace mainstay::node

@@ -1,0 +1,94 @@
+// The services of a generation: they are started, asked whether they answer, restarted (SG 4.5, 4.6) and ended.
+// When one has failed for good, the runner learns it from take_failure() and decides what follows.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cluster/state.hpp"
+#include "node/packages/service_watch.hpp"
+#include "node/packages/situation.hpp"
+
+namespace mainstay::node {
+
+struct service_failure {
+    std::string name;
+    std::string how;  // follows "service NAME "
+    bool fail_fast = false;
+    std::optional<cluster::report> not_ready = {};  // it lives, but the start can't go on with it
+    MAINSTAY_FIELDS(name, how, fail_fast, not_ready)
+};
+
+class services {
+public:
+    // `first`: what was counted of an earlier process of it is forgotten.
+    void start(situation& now, const held_part& held, bool first, effects& out);
+    // Tells it to end, and returns the process to wait for. None: it does not run.
+    request_id stop(const situation& now, const held_part& held, effects& out);
+    // It is not part of the package any more.
+    void forget(situation& now, const std::string& name);
+    // cmhaltserv: `admin` is answered when the service is gone.
+    void halt_for_script(held_part& held, std::uint64_t admin, effects& out);
+
+    // True if the process was a service, or a ready or check command.
+    bool process_ended(situation& now, const process_exited& exit, time_point at, effects& out);
+    void tick(situation& now, time_point at, effects& out);
+    // Runs the ready and check commands that are due.
+    void ask(situation& now, time_point at, effects& out);
+    void stop_asking(effects& out);
+    void stop_asking(const std::string& name, effects& out) { all_[name].watch.stop(out); }
+    // The check of this service is new or changed, so it has to pass once before it counts.
+    void doubt_check(const std::string& name, effects& out) { all_[name].watch.doubt_check(out); }
+    // SG 4.5: a service that ended during a script of the start has failed when that script is over.
+    void judge_early_ends(situation& now);
+    [[nodiscard]] std::optional<service_failure> take_failure();
+
+    void restarts_counted(const situation& now, const std::map<std::string, std::uint32_t>& counts);
+    void reset_restarts(situation& now, const std::string& named);
+
+    // After a daemon restart, in this order. adopt() is true if the process is one of the services.
+    bool adopt(const situation& now, const living_process& process);
+    void note_missing(const situation& now);
+    void resume_asking(const situation& now, const cluster::state& known);
+    void caught_up(situation& now, bool judged, time_point at, effects& out);
+
+    [[nodiscard]] bool runs(const std::string& name) const;
+    [[nodiscard]] bool has_ended_early(const std::string& name) const;
+    [[nodiscard]] bool are_ready() const;
+    [[nodiscard]] std::vector<living_process> living(const situation& now) const;
+    [[nodiscard]] time_point deadline() const;
+
+    MAINSTAY_FIELDS(all_, failures_)
+
+private:
+    struct service {
+        request_id process;  // 0 = not running
+        std::uint32_t restarts = 0;
+        time_point started = time_point::min();
+        time_point restart_at = never;  // a service that dies young waits before its restart
+        duration back_off{0};
+        std::string ended_early;             // how, while a script of the start was under way
+        std::vector<std::uint64_t> halters;  // cmhaltserv: these are answered when it is gone
+        bool unjudged = false;               // it has ended while the log was behind
+        time_point steady_at = never;        // the warning that it dies again and again is taken back then
+        service_watch watch;
+        MAINSTAY_FIELDS(process, restarts, started, restart_at, back_off, ended_early, halters, unjudged, steady_at,
+                        watch)
+    };
+
+    void ended(situation& now, held_part& held, const process_exited& exit, time_point at, effects& out);
+    void restart(situation& now, held_part& held, const std::string& how, time_point at, effects& out);
+    void act_on(situation& now, const held_part& held, service_watch::verdict verdict, time_point at, effects& out);
+    void ended_in_maintenance(situation& now, const std::string& name, const std::string& how);
+    void tell_watch(situation& now, const std::string& name);
+    [[nodiscard]] duration time_to_end(const situation& now, const held_part& held);
+
+    std::map<std::string, service> all_;  // by name
+    std::vector<service_failure> failures_;
+};
+
+// The settings of a service. One that the configuration has no more gets the defaults.
+[[nodiscard]] const service_config& settings_of(const situation& now, const held_part& held);
+
+}  // namespace mainstay::node

@@ -1,0 +1,79 @@
+#include "node/packages/situation.hpp"
+
+#include "base/mutation.hpp"
+
+namespace mainstay::node {
+namespace {
+
+// For calls without a limit: longer than any fsck.
+constexpr duration no_timeout{std::int64_t{7} * 24 * 3600 * 1'000'000};
+
+duration limit_of(const situation& now, part_kind kind, std::string_view verb) {
+    if (verb == "status") return look_patience;
+    bool online = now.phase == runner_phase::running;
+    if (kind == part_kind::script_address || (kind == part_kind::address && online)) return address_timeout;
+    const auto& configured = verb == "stop" ? now.config.halt_script_timeout : now.config.run_script_timeout;
+    if (configured && !now.maintained) return *configured;
+    return kind == part_kind::address || mutated(mutation::slow_start_fails) ? address_timeout : no_timeout;
+}
+
+}  // namespace
+
+void situation::tell(std::string event, std::string detail, std::string about_part) {
+    news.push_back({.event = std::move(event), .detail = std::move(detail), .part = std::move(about_part)});
+}
+
+void situation::log_frame(const std::string& text, effects& out) const {
+    out.add(write_log{config.name, config.script_log_file,
+                      "######## Node \"" + own_node + "\": " + text + ", generation " +
+                          std::to_string(generation.value) + " ########"});
+}
+
+void situation::log_step(const std::string& text, effects& out) const {
+    if (config.log_level > 0) out.add(write_log{config.name, config.script_log_file, text});
+}
+
+request_id situation::call(const held_part& held, std::string_view verb, effects& out) const {
+    const auto& what = held.what;
+    auto arguments = environment;
+    // The configuration may not have this address, so the call says what it is.
+    if (what.kind == part_kind::script_address ||
+        (what.kind == part_kind::address && (!held.wanted || !held.confirmed))) {
+        arguments.emplace_back("address", what.name);
+        arguments.emplace_back("subnet", what.detail);
+    }
+    auto request = out.new_request();
+    out.add(call_plugin{request, config.name + "/" + name_of(what), std::string(verb), std::move(arguments),
+                        limit_of(*this, what.kind, verb)});
+    return request;
+}
+
+const std::string& situation::path_of(const part& script, bool start) const {
+    if (script.kind != part_kind::control_script) return script.name;
+    return start ? config.run_script : config.halt_script;
+}
+
+request_id situation::run_script(const part& script, bool start, effects& out) const {
+    auto request = out.new_request();
+    run_process run;
+    run.request = request;
+    run.package = config.name;
+    run.label = label_of(script, start);
+    run.argv = {path_of(script, start), start ? "start" : "stop"};
+    run.environment = environment;
+    run.log_file = config.script_log_file;
+    if (!maintained) run.timeout = start ? config.run_script_timeout : config.halt_script_timeout;
+    out.add(std::move(run));
+    return request;
+}
+
+std::string label_of(const part& script, bool start) {
+    if (script.kind == part_kind::control_script) return start ? "run_script" : "halt_script";
+    return name_of(script) + (start ? "" : " stop");
+}
+
+std::string said_by(const plugin_answer& answer) {
+    return answer.text.empty() ? to_string(answer.outcome) : answer.text;
+}
+
+}  // namespace mainstay::node

@@ -1,0 +1,89 @@
+// What the runner of a generation shares with its helpers (services, script_requests, health): the package, its parts,
+// how it stands, and the ways to say something.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/commands.hpp"
+#include "node/effects.hpp"
+#include "node/packages/part_list.hpp"
+
+namespace mainstay::node {
+
+// The time limit for one call about an address.
+inline constexpr duration address_timeout{120'000'000};
+// The time limit for one `status` of a part. It may wait for a script, or for a server that is gone.
+inline constexpr duration look_patience{30'000'000};
+// After a restart in a package that this one needs, its own services may die for so long without that being counted.
+inline constexpr duration unsteady{30'000'000};
+
+// What a runner has to tell the cluster: a report, an event, or the end of a service.
+struct runner_news {
+    std::optional<cluster::report> report = {};
+    std::string event = {};
+    std::string detail = {};
+    std::string service = {};  // with `restarts`: this service was started again
+    std::uint32_t restarts = 0;
+    bool fail_fast = false;  // the node has to be reset (service_fail_fast_enabled, node_fail_fast_enabled)
+    bool ignored = false;    // in maintenance: this service has ended, and nothing follows
+    std::string part = {};   // the part that the event is about
+    MAINSTAY_FIELDS(report, event, detail, service, restarts, fail_fast, ignored, part)
+};
+
+enum class runner_phase : std::uint8_t { starting, running, undoing, halting, over, count_ };
+[[nodiscard]] constexpr const char* to_string(runner_phase value) {
+    switch (value) {
+        case runner_phase::starting:
+            return "starting";
+        case runner_phase::running:
+            return "running";
+        case runner_phase::undoing:
+            return "undoing";
+        case runner_phase::halting:
+            return "halting";
+        default:
+            return "over";
+    }
+}
+
+struct situation {
+    package_config config;  // the newest one that was taken; it is not saved, the owner puts it back
+    mainstay::generation generation;
+    std::string own_node;
+    string_pairs environment;
+    part_list parts;
+    runner_phase phase = runner_phase::over;
+    bool halt_asked = false;
+    bool failed = false;      // while it ran; it may wait for the leader's word to halt
+    bool hurried = false;     // something hangs or has died, so services get little time to end
+    bool maintained = false;  // SG 7.2: what ends or takes too long is no failure
+    bool behind = false;      // after a daemon restart: the log is not applied as far as before, so nothing is judged
+    time_point unsteady_until = time_point::min();
+    std::vector<runner_news> news;
+
+    [[nodiscard]] bool runs() const { return phase == runner_phase::running && !halt_asked; }
+    [[nodiscard]] bool is_ending() const { return phase == runner_phase::undoing || phase == runner_phase::halting; }
+
+    void tell(std::string event, std::string detail, std::string about_part = {});
+    // The log of the package (SG 3.12). A frame is always written, a step from log_level 1 on.
+    void log_frame(const std::string& text, effects& out) const;
+    void log_step(const std::string& text, effects& out) const;
+
+    // Calls the plugin of a part: start, stop, status or prepare.
+    request_id call(const held_part& held, std::string_view verb, effects& out) const;
+    request_id run_script(const part& script, bool start, effects& out) const;
+    // Empty if the package has no run_script, or no halt_script.
+    [[nodiscard]] const std::string& path_of(const part& script, bool start) const;
+
+    MAINSTAY_FIELDS(generation, own_node, environment, parts, phase, halt_asked, failed, hurried, maintained, behind,
+                    unsteady_until, news)
+};
+
+// The name by which the guard knows the process of a script.
+[[nodiscard]] std::string label_of(const part& script, bool start);
+// The plugin's own words, or else the outcome.
+[[nodiscard]] std::string said_by(const plugin_answer& answer);
+
+}  // namespace mainstay::node
