@@ -24,7 +24,7 @@ struct code_help {
 };
 constexpr std::array exit_codes{code_help{0, "done"},
                                 code_help{1, "refused, failed, or a configuration with errors"},
-                                code_help{2, "the command line makes no sense"},
+                                code_help{2, "the command line is not valid"},
                                 code_help{3, "no mainstayd on this node"},
                                 code_help{4, "no leader: no quorum, or no cluster yet"},
                                 code_help{5, "the outcome is unknown: see hactl history"},

@@ -27,13 +27,13 @@ constexpr thing_to_happen things_to_happen[] = {
     {"fail-node", "NODE", "simulate that this node fails"},
     {"return-node", "NODE", "simulate that this node boots and joins"},
     {"halt-node", "NODE", "simulate hactl node halt"},
-    {"fail-package", "PACKAGE", "simulate that a service of this package ends for good"},
+    {"fail-package", "PACKAGE", "simulate that a service of this package fails and has no restarts left"},
     {"fail-link", "NODE[:LINK]", "simulate that all heartbeat links of this node fail, or one"},
     {"script", "PACKAGE:END",
-     "simulate how its next script ends: run-exit-1, run-exit-2, run-timeout, halt-exit-1 ..."},
+     "simulate how the next script of a package ends: run-exit-1, run-exit-2, run-timeout, halt-exit-1 ..."},
     {"fail-subnet", "NODE:SUBNET", "simulate that this node loses a monitored subnet"},
     {"resource", "NODE:NAME=VALUE", "simulate that a generic resource is set on this node"},
-    {"on-battery", "SOURCE", "simulate that this power source loses its mains"},
+    {"on-battery", "SOURCE", "simulate that this power source loses mains power"},
     {"move", "PACKAGE:NODE", "simulate hactl package move"},
     {"apply", "FILE...", "simulate hactl cluster apply"},
 };
@@ -49,59 +49,67 @@ void describe_partial_starts(invocation& out, po::options_description& all) {
         "package start: in maintenance, stop after this step (address, sg/package_ip)");
     add("without", several(&out.without)->value_name("NAME"),
         "package start: in maintenance, leave this step out | cluster key: leave this node out");
-    add("partial", po::bool_switch(&out.partial), "package halt: halt what was started partly");
+    add("partial", po::bool_switch(&out.partial), "package halt: halt a package that was started partly");
 }
 
 void describe_new_nodes(invocation& out, po::options_description& all) {
     auto add = all.add_options();
     add("bmc", po::value(&out.bmc)->value_name("ADDRESS"),
-        "the address of the machine's BMC (IPMI), which switches it off when it is lost");
-    add("bmc-user", po::value(&out.bmc_user)->value_name("USER"), "the user on the BMCs of all nodes");
+        "use the BMC (IPMI) at this address to switch the machine off when it is lost");
+    add("bmc-user", po::value(&out.bmc_user)->value_name("USER"), "log in to the BMCs of all nodes as this user");
     add("bmc-password-file", po::value(&out.bmc_password_file)->value_name("FILE"),
-        "a file with the password of that user");
+        "read the password of the BMC user from this file");
     add("fence", po::value(&out.fence)->value_name("COMMAND"),
-        "instead of a BMC: a command that switches a node. %n becomes its name, %a becomes off, on or status");
+        "switch the power of a node with this command instead of a BMC; %n becomes the node's name, %a becomes off, on "
+        "or status");
     add("token", po::value(&out.token)->value_name("TOKEN"),
-        "the one that hactl cluster invite shows; - reads it from standard input");
+        "use this token from hactl cluster invite; - reads it from standard input");
 }
 
 po::options_description describe(invocation& out, raw_values& raw) {
     po::options_description all;
     auto add = all.add_options();
     add("socket", po::value(&out.socket)->value_name("PATH"),
-        "administration socket of mainstayd (or MAINSTAY_SOCKET)");
+        "talk to mainstayd through this administration socket (or set MAINSTAY_SOCKET)");
     add("json", po::bool_switch(&out.json), "print JSON; see /usr/share/doc/mainstay/docs/reference/admin-api.md");
-    add("node", po::value(&out.node)->value_name("NODE"), "the node to act on or to show");
+    add("node", po::value(&out.node)->value_name("NODE"), "name the node that the command is about");
     add("package", po::value(&out.package)->value_name("PACKAGE"), "show only this package");
-    add("reason", po::value(&out.reason)->value_name("TEXT"), "say why; hactl status shows it");
+    add("reason", po::value(&out.reason)->value_name("TEXT"), "record this reason; hactl status shows it");
     add("until", po::value(&out.until)->value_name("TIME"),
-        "when maintenance or a pin ends by itself: 18:30, '2030-12-01 18:30', 2h");
-    add("on", po::value(&out.on)->value_name("NODE"), "explain: only what stands for or against this node");
-    add("at", po::value(&out.at)->value_name("TIME"), "explain: as it was then: 18:30, '2025-12-01 18:30', 2h (ago)");
+        "end the maintenance or the pin at this time: 18:30, '2030-12-01 18:30', 2h");
+    add("on", po::value(&out.on)->value_name("NODE"), "explain: show only the reasons for or against this node");
+    add("at", po::value(&out.at)->value_name("TIME"),
+        "explain: show the reasons at this past time: 18:30, '2025-12-01 18:30', 2h (ago)");
     add("limit", po::value(&out.limit)->value_name("COUNT"), "show at most this many entries (50)");
     add("file", po::value(&out.file)->value_name("FILE"),
-        "key: the file to write (/etc/mainstay/key) | arbitrator: its key (/etc/mainstay/arbitrator.key)");
+        "key: write the key to this file (/etc/mainstay/key) | arbitrator: read the arbitrator's key from this file "
+        "(/etc/mainstay/arbitrator.key)");
     add("force", po::bool_switch(&out.force),
         "arbitrator: go on although the disk looks used | cluster: go on although the fencing device does not answer"
         " | node: go on although the cluster loses its quorum");
     add("port", po::value(&out.port)->value_name("PORT"),
-        "arbitrator: its UDP port (5406) | cluster: the TCP port of the invitation (405)");
-    add("wait", po::value(&raw.wait)->value_name("TIME"), "how long to wait for a leader (30s)");
-    add("offline", po::bool_switch(&out.offline), "check without asking mainstayd");
+        "arbitrator: ask the arbitrator at this UDP port (5406) | cluster: use this TCP port for the invitation (405)");
+    add("wait", po::value(&raw.wait)->value_name("TIME"),
+        "give up if no leader accepts the request within this time (30s)");
+    add("offline", po::bool_switch(&out.offline), "check the files without asking mainstayd");
     add("certify-down", po::value(&out.certify_down)->value_name("NODES"),
         "go on without these nodes (node2,node3); you guarantee that they are off");
     add("remove", po::value(&out.remove)->value_name("NAMES"),
-        "remove these packages and nodes (web,node3), which are in no file; all = every such package");
-    add("abandon", po::bool_switch(&out.abandon), "certify more than half of the voters; their stores are wiped first");
+        "remove these packages and nodes, which are in no file (web,node3); all removes every such package");
+    add("abandon", po::bool_switch(&out.abandon),
+        "allow --certify-down for more than half of the voters; wipe their stores before they start again");
     add("state-dir", po::value(&out.state_dir)->value_name("DIR"),
-        "where mainstayd keeps its store (/var/lib/mainstay)");
-    add("all-nodes", po::bool_switch(&out.all_nodes), "also on each node where it has failed or was disabled");
-    add("yes", po::bool_switch(&out.yes), "do not ask");
-    add("write", po::bool_switch(&out.write), "cluster get: make the files in /etc/mainstay what is in force");
-    add("exit-code", po::bool_switch(&out.tell_change), "end with 7 if something was changed, and with 0 if not");
+        "look for the store of mainstayd in this directory (/var/lib/mainstay)");
+    add("all-nodes", po::bool_switch(&out.all_nodes),
+        "enable the package also on each node where it has failed or was disabled");
+    add("yes", po::bool_switch(&out.yes), "do not ask for confirmation");
+    add("write", po::bool_switch(&out.write),
+        "cluster get: write the configuration in force into the files in /etc/mainstay");
+    add("exit-code", po::bool_switch(&out.tell_change), "exit with 7 if something was changed, and with 0 if not");
     add("check", po::bool_switch(&out.check),
-        "one line for Nagios or Icinga, with their exit codes: 0 ok, 1 warning, 2 critical, 3 unknown");
-    add("plugin-dir", po::value(&out.plugin_dir)->value_name("DIR"), "plugins for a check without mainstayd");
+        "print one line for Nagios or Icinga, and use their exit codes: 0 ok, 1 warning, 2 critical, 3 unknown");
+    add("plugin-dir", po::value(&out.plugin_dir)->value_name("DIR"),
+        "load plugins from this directory for a check without mainstayd");
     add("plan", po::bool_switch(&out.plan), "show what would happen, and change nothing");
     add("plan-id", po::value(&out.plan_id)->value_name("ID"),
         "act only if nothing has changed since --plan printed this id");

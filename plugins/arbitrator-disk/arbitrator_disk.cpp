@@ -69,14 +69,14 @@ public:
                    .type = sdk::type::path,
                    .scope = sdk::scope::either,
                    .required = true,
-                   .help = "the shared device or file, made with hactl arbitrator format; a name that stays the same, "
-                           "below /dev/disk/by-id for example"},
+                   .help = "the shared device or file, prepared with hactl arbitrator format; use a name that never "
+                           "changes, for example below /dev/disk/by-id"},
         sdk::param{.name = "io_timeout",
                    .type = sdk::type::duration,
                    .fallback = "1500ms",
                    .minimum = 50,
                    .maximum = 300'000,
-                   .help = "a question that takes longer has no answer; below the arbitrator_timeout of the cluster"}};
+                   .help = "time limit for one request to the disk; must be shorter than arbitrator_timeout"}};
 
     explicit disk_arbitrator(const sdk::setup& setup)
         : timeout_(setup.params.duration("io_timeout")), desk_(std::make_shared<desk>()) {

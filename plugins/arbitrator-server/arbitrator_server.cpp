@@ -14,35 +14,35 @@ namespace arb = mainstay::arbitrator;
 class server_arbitrator {
 public:
     static constexpr sdk::about about{"arbitrator-server", "1.0", "a mainstay-arbitrator decides between two halves"};
-    static constexpr auto parameters = std::array{
-        sdk::param{.name = "host",
-                   .scope = sdk::scope::either,
-                   .required = true,
-                   .help = "name or address of the machine; several of the same machine with a blank between, all of "
-                           "which are asked"},
-        sdk::param{.name = "port",
-                   .type = sdk::type::integer,
-                   .fallback = "5406",
-                   .minimum = 1,
-                   .maximum = 65535,
-                   .help = "its UDP port"},
-        sdk::param{.name = "key",
-                   .type = sdk::type::path,
-                   .scope = sdk::scope::either,
-                   .fallback = "/etc/mainstay/arbitrator.key",
-                   .help = "key file, the same as there in /etc/mainstay-arbitrator"},
-        sdk::param{.name = "resend",
-                   .type = sdk::type::duration,
-                   .fallback = "200ms",
-                   .minimum = 10,
-                   .maximum = 60'000,
-                   .help = "a question without an answer is sent again after this"},
-        sdk::param{.name = "timeout",
-                   .type = sdk::type::duration,
-                   .fallback = "1500ms",
-                   .minimum = 50,
-                   .maximum = 300'000,
-                   .help = "then there is no answer; below the arbitrator_timeout of the cluster"}};
+    static constexpr auto parameters =
+        std::array{sdk::param{.name = "host",
+                              .scope = sdk::scope::either,
+                              .required = true,
+                              .help = "name or address of the arbitrator's machine; if it has several, separate them "
+                                      "with blanks: all are asked"},
+                   sdk::param{.name = "port",
+                              .type = sdk::type::integer,
+                              .fallback = "5406",
+                              .minimum = 1,
+                              .maximum = 65535,
+                              .help = "UDP port of the arbitrator"},
+                   sdk::param{.name = "key",
+                              .type = sdk::type::path,
+                              .scope = sdk::scope::either,
+                              .fallback = "/etc/mainstay/arbitrator.key",
+                              .help = "key file; the arbitrator must have the same key in /etc/mainstay-arbitrator"},
+                   sdk::param{.name = "resend",
+                              .type = sdk::type::duration,
+                              .fallback = "200ms",
+                              .minimum = 10,
+                              .maximum = 60'000,
+                              .help = "how long to wait for an answer before a request is sent again"},
+                   sdk::param{.name = "timeout",
+                              .type = sdk::type::duration,
+                              .fallback = "1500ms",
+                              .minimum = 50,
+                              .maximum = 300'000,
+                              .help = "time limit for one request; must be shorter than arbitrator_timeout"}};
 
     explicit server_arbitrator(const sdk::setup& setup) : timeout_(setup.params.duration("timeout")) {
         const auto* own = setup.find(setup.own_node);

@@ -12,7 +12,7 @@ inline constexpr sdk::param stonith_timeout{
     .fallback = "15s",
     .minimum = 100,
     .maximum = 3'600'000,
-    .help = "time for one action with its read-back; below the stonith_timeout of the cluster"};
+    .help = "time limit for one action, including the check of the power state; must be shorter than stonith_timeout"};
 
 // `help` says what the device has to be without for this to be allowed.
 constexpr sdk::param stonith_assume_off_after(std::string_view help) {

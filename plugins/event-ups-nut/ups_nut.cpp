@@ -44,8 +44,8 @@ public:
                    .minimum = 1,
                    .maximum = 65535,
                    .help = "upsd's TCP port"},
-        sdk::param{.name = "username", .help = "a user of upsd; reading needs none"},
-        sdk::param{.name = "password", .secret = true, .help = "that user's password"},
+        sdk::param{.name = "username", .help = "user name for upsd; not needed to read the state"},
+        sdk::param{.name = "password", .secret = true, .help = "password of that user"},
         sdk::param{.name = "poll",
                    .type = sdk::type::duration,
                    .fallback = "2s",
@@ -57,7 +57,7 @@ public:
                    .fallback = "10s",
                    .minimum = 0,
                    .maximum = 3'600'000,
-                   .help = "so long without fresh data the UPS counts as unreachable"}};
+                   .help = "the UPS counts as unreachable after this time without fresh data"}};
 
     explicit ups_watch(const sdk::setup& setup)
         : params_(setup.params),

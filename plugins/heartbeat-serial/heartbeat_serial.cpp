@@ -39,7 +39,7 @@ public:
                    .type = sdk::type::path,
                    .scope = sdk::scope::either,
                    .required = true,
-                   .help = "the serial port, /dev/ttyS1 for example; for each node, or one for both"},
+                   .help = "the serial port, for example /dev/ttyS1; give one for each node, or one for both"},
         sdk::param{.name = "baud",
                    .type = sdk::type::choice,
                    .unit = "bit/s",
@@ -51,7 +51,8 @@ public:
                    .unit = "bytes",
                    .minimum = 96,
                    .maximum = serial::datagram_limit,
-                   .help = "largest datagram; default: what the line carries in a quarter of a second, at least 192"}};
+                   .help = "size of the largest datagram; heartbeats wait while it is being sent. Default: what the "
+                           "line carries in a quarter of a second, at least 192"}};
 
     explicit serial_link(const sdk::setup& setup) : host_(setup.host) {
         if (setup.nodes.size() != 2)

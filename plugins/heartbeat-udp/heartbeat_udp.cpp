@@ -40,10 +40,10 @@ public:
                    .fallback = "405",
                    .minimum = 1,
                    .maximum = 65535,
-                   .help = "UDP port, the same on all nodes; another one for each link that shares an address"},
+                   .help = "UDP port, the same on all nodes; links that share an address need different ports"},
         sdk::param{.name = "interface",
                    .scope = sdk::scope::either,
-                   .help = "send and receive through this interface only; default: as the routes say"},
+                   .help = "send and receive through this interface only; by default the routing table decides"},
         sdk::param{.name = "dscp",
                    .type = sdk::type::integer,
                    .fallback = "48",
@@ -56,12 +56,12 @@ public:
                    .fallback = "1400",
                    .minimum = 512,
                    .maximum = 65000,
-                   .help = "largest datagram; what fits the network without fragments"},
-        sdk::param{
-            .name = "direct_cable",
-            .type = sdk::type::boolean,
-            .fallback = "no",
-            .help = "the two nodes are joined by a cable without a switch: lost carrier may be the peer's death"}};
+                   .help = "size of the largest datagram; it must fit the network without fragmentation"},
+        sdk::param{.name = "direct_cable",
+                   .type = sdk::type::boolean,
+                   .fallback = "no",
+                   .help = "yes if a cable without a switch joins the two nodes; a lost carrier is then no local "
+                           "fault, because the peer may have died"}};
 
     explicit udp_link(const sdk::setup& setup) : params_(setup.params), host_(setup.host), own_(setup.own_index) {
         if (setup.find(setup.own_node) == nullptr)

@@ -18,30 +18,30 @@ namespace kit = mainstay::kit;
 class exec_notifier {
 public:
     static constexpr sdk::about about{"notify-exec", "1.0", "runs a command for each event"};
-    static constexpr auto parameters = std::array{
-        sdk::param{.name = "command",
-                   .type = sdk::type::command,
-                   .required = true,
-                   .help = "command line; the event is in MAINSTAY_EVENT, MAINSTAY_EVENT_<FIELD> and, as JSON, on "
-                           "standard input"},
-        sdk::param{.name = "timeout",
-                   .type = sdk::type::duration,
-                   .fallback = "30s",
-                   .minimum = 100,
-                   .maximum = 3'600'000,
-                   .help = "time for one try; a command that takes longer is killed"},
-        sdk::param{.name = "retries",
-                   .type = sdk::type::integer,
-                   .fallback = "2",
-                   .minimum = 0,
-                   .maximum = 100,
-                   .help = "further tries after a failed one"},
-        sdk::param{.name = "retry_wait",
-                   .type = sdk::type::duration,
-                   .fallback = "5s",
-                   .minimum = 0,
-                   .maximum = 3'600'000,
-                   .help = "time between two tries"}};
+    static constexpr auto parameters =
+        std::array{sdk::param{.name = "command",
+                              .type = sdk::type::command,
+                              .required = true,
+                              .help = "the command to run; it gets the event in MAINSTAY_EVENT, in "
+                                      "MAINSTAY_EVENT_<FIELD>, and as JSON on standard input"},
+                   sdk::param{.name = "timeout",
+                              .type = sdk::type::duration,
+                              .fallback = "30s",
+                              .minimum = 100,
+                              .maximum = 3'600'000,
+                              .help = "time limit for one try; a command that takes longer is killed"},
+                   sdk::param{.name = "retries",
+                              .type = sdk::type::integer,
+                              .fallback = "2",
+                              .minimum = 0,
+                              .maximum = 100,
+                              .help = "how often to retry a failed notification"},
+                   sdk::param{.name = "retry_wait",
+                              .type = sdk::type::duration,
+                              .fallback = "5s",
+                              .minimum = 0,
+                              .maximum = 3'600'000,
+                              .help = "time between two tries"}};
 
     explicit exec_notifier(const sdk::setup& setup) : params_(setup.params) {}
 

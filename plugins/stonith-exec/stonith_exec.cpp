@@ -42,11 +42,12 @@ public:
                    .type = sdk::type::command,
                    .scope = sdk::scope::either,
                    .help = "command that reads the power state back, instead of `command`; exit code 0 = on, 2 = off"},
-        sdk::param{
-            .name = "plug", .scope = sdk::scope::node, .help = "what the device calls the node; default: its name"},
+        sdk::param{.name = "plug",
+                   .scope = sdk::scope::node,
+                   .help = "the name of the node on the device; default: the node's own name"},
         kit::stonith_timeout,
         kit::stonith_assume_off_after(
-            "only without a status command: so long after `off` the node counts as off; a weak proof")};
+            "assume that the node is off this long after `off`; only without a status command. This is a weak proof")};
 
     explicit exec_device(const sdk::setup& setup) : setup_(setup) {
         for (const auto& node : setup_.nodes) {

@@ -64,18 +64,18 @@ public:
                    .scope = sdk::scope::either,
                    .minimum = 1,
                    .maximum = 17,
-                   .help = "IPMI cipher suite; without it 17 is tried, then 3"},
+                   .help = "IPMI cipher suite; by default 17 is tried, then 3"},
         sdk::param{.name = "privilege",
                    .type = sdk::type::choice,
                    .scope = sdk::scope::either,
                    .fallback = "operator",
                    .choices = "operator|administrator",
-                   .help = "level of the session"},
+                   .help = "privilege level of the IPMI session"},
         sdk::param{.name = "check_guid",
                    .type = sdk::type::boolean,
                    .scope = sdk::scope::either,
                    .fallback = "yes",
-                   .help = "refuse a BMC whose GUID is not that of the first login"},
+                   .help = "refuse a BMC whose GUID has changed since the first login"},
         kit::stonith_timeout};
 
     explicit ipmi_device(const sdk::setup& setup) {

@@ -40,8 +40,8 @@ public:
                    .type = sdk::type::path,
                    .scope = sdk::scope::either,
                    .required = true,
-                   .help = "the serial port that the strip hangs on; for each node, as seen from the machine that "
-                           "switches, or one for all"},
+                   .help = "the serial port that the strip is connected to, on the machine that switches; give one for "
+                           "each node, or one for all"},
         sdk::param{.name = "baud",
                    .type = sdk::type::integer,
                    .unit = "bit/s",
@@ -73,21 +73,26 @@ public:
                    .help = "flow control"},
         sdk::param{.name = "outlet",
                    .scope = sdk::scope::node,
-                   .help = "what the strip calls the node's outlet; %o in strings and patterns"},
+                   .help = "the name of the node's outlet on the strip; it replaces %o in strings and patterns"},
         sdk::param{.name = "wake_string",
                    .scope = sdk::scope::either,
-                   .help = "sent before every other string, to wake the strip's command mode"},
+                   .help = "string that wakes the strip's command mode; it is sent before every other string"},
         sdk::param{.name = "off_string",
                    .scope = sdk::scope::either,
                    .required = true,
-                   .help = "switches the node off; \\r \\n \\t \\\\ \\x41 are bytes, %o the outlet"},
-        sdk::param{.name = "on_string", .scope = sdk::scope::either, .required = true, .help = "switches the node on"},
+                   .help = "string that switches the node off; \\r \\n \\t \\\\ \\x41 are bytes, %o is the outlet"},
+        sdk::param{.name = "on_string",
+                   .scope = sdk::scope::either,
+                   .required = true,
+                   .help = "string that switches the node on"},
         sdk::param{.name = "status_string",
                    .scope = sdk::scope::either,
-                   .help = "asks for the outlet's state; without it `off` is never confirmed"},
-        sdk::param{.name = "expect",
-                   .scope = sdk::scope::either,
-                   .help = "regular expression: the strip's answer to off and on; default: none is waited for"},
+                   .help = "string that asks for the outlet's state; without it, `off` is never confirmed"},
+        sdk::param{
+            .name = "expect",
+            .scope = sdk::scope::either,
+            .help =
+                "regular expression for the strip's answer to off and on; by default the plugin waits for no answer"},
         sdk::param{.name = "status_off",
                    .scope = sdk::scope::either,
                    .help = "regular expression: the answer to the status string that means off"},
@@ -100,10 +105,10 @@ public:
                    .fallback = "2s",
                    .minimum = 10,
                    .maximum = 600'000,
-                   .help = "how long one answer may take"},
+                   .help = "time limit for one answer of the strip"},
         kit::stonith_timeout,
         kit::stonith_assume_off_after(
-            "only without a status string: so long after `off` the node counts as off; a weak proof")};
+            "assume that the node is off this long after `off`; only without a status string. This is a weak proof")};
 
     explicit serial_strip(const sdk::setup& setup) : setup_(setup) {
         const auto& params = setup.params;

@@ -37,33 +37,38 @@ class filesystem {
 public:
     static constexpr sdk::about about{"filesystem", "1.0", "a file system that moves with its package"};
     static constexpr auto parameters = std::array{
-        sdk::param{.name = "device", .required = true, .help = "fs_name: what is mounted; for nfs the exported path"},
-        sdk::param{.name = "server", .help = "fs_server: of an nfs file system"},
-        sdk::param{.name = "directory", .type = sdk::type::path, .required = true, .help = "fs_directory: where"},
-        sdk::param{.name = "type", .required = true, .help = "fs_type: ext4, xfs, nfs, tmpfs, ..."},
+        sdk::param{
+            .name = "device", .required = true, .help = "fs_name: the device to mount; for nfs, the exported path"},
+        sdk::param{.name = "server", .help = "fs_server: the server of an nfs file system"},
+        sdk::param{
+            .name = "directory", .type = sdk::type::path, .required = true, .help = "fs_directory: the mount point"},
+        sdk::param{.name = "type",
+                   .required = true,
+                   .help = "fs_type: the type of the file system, such as ext4, xfs, nfs or tmpfs"},
         sdk::param{.name = "mount_options", .help = "fs_mount_opt: options for mount, such as -o noatime"},
         sdk::param{.name = "umount_options", .help = "fs_umount_opt: options for umount"},
-        sdk::param{.name = "fsck_options", .help = "fs_fsck_opt: options for fsck, beside -a"},
+        sdk::param{.name = "fsck_options", .help = "fs_fsck_opt: options for fsck, in addition to -a"},
         sdk::param{.name = "mount_retries",
                    .type = sdk::type::integer,
                    .fallback = "0",
                    .minimum = 0,
                    .maximum = 1000,
-                   .help = "fs_mount_retry_count: how often a busy mount point is cleared and tried again"},
-        sdk::param{.name = "umount_retries",
-                   .type = sdk::type::integer,
-                   .fallback = "1",
-                   .minimum = 1,
-                   .maximum = 1000,
-                   .help = "fs_umount_retry_count: how often whoever keeps it busy is ended and umount tried again"},
-        sdk::param{.name = "timeout",
-                   .type = sdk::type::duration,
-                   .fallback = "600s",
-                   .minimum = 100,
-                   .maximum = 604'800'000,
-                   .help = "time for one mount or umount; then it is killed and has failed: a server that does not "
-                           "answer must not keep a package from its other nodes. An fsck is bounded by "
-                           "run_script_timeout alone"}};
+                   .help = "fs_mount_retry_count: how often to clear a busy mount point and retry the mount"},
+        sdk::param{
+            .name = "umount_retries",
+            .type = sdk::type::integer,
+            .fallback = "1",
+            .minimum = 1,
+            .maximum = 1000,
+            .help = "fs_umount_retry_count: how often to end the processes that use the file system and retry umount"},
+        sdk::param{
+            .name = "timeout",
+            .type = sdk::type::duration,
+            .fallback = "600s",
+            .minimum = 100,
+            .maximum = 604'800'000,
+            .help = "time limit for one mount or umount; then the command is killed and has failed, so that a silent "
+                    "server does not keep the package from its other nodes. Only run_script_timeout limits an fsck"}};
 
     explicit filesystem(const sdk::setup& setup)
         : params_(setup.params), host_(setup.host), directory_(params_.text("directory")), type_(params_.text("type")) {

@@ -37,27 +37,33 @@ public:
     static constexpr sdk::about about{"lvm", "1.0", "a volume group that moves with its package"};
     static constexpr auto parameters = std::array{
         sdk::param{.name = "group", .required = true, .help = "vg: name of the volume group"},
-        sdk::param{
-            .name = "cluster", .required = true, .help = "name of the cluster, for the tag that says whose it is"},
+        sdk::param{.name = "cluster",
+                   .required = true,
+                   .help = "name of the cluster; it is part of the tag that names the owner of the group"},
         sdk::param{.name = "activation",
                    .fallback = "vgchange -a y",
-                   .help = "vgchange_cmd: how it is activated; the name of the group comes after it"},
-        sdk::param{.name = "deactivation_retries",
-                   .type = sdk::type::integer,
-                   .fallback = "0",
-                   .minimum = 0,
-                   .maximum = 100,
-                   .help = "deactivation_retry_count: how often a group in use is tried again, a second apart"},
-        sdk::param{.name = "kill_openers",
-                   .type = sdk::type::boolean,
-                   .fallback = "no",
-                   .help = "kill_processes_accessing_raw_devices: before each of these, end who has a volume open"},
-        sdk::param{.name = "timeout",
-                   .type = sdk::type::duration,
-                   .fallback = "100s",
-                   .minimum = 100,
-                   .maximum = 110'000,
-                   .help = "time for a whole start or stop; then the tool at work is killed and it has failed"}};
+                   .help = "vgchange_cmd: the command that activates the group; the group's name is appended"},
+        sdk::param{
+            .name = "deactivation_retries",
+            .type = sdk::type::integer,
+            .fallback = "0",
+            .minimum = 0,
+            .maximum = 100,
+            .help = "deactivation_retry_count: how often to retry deactivating a group that is in use, once a second"},
+        sdk::param{
+            .name = "kill_openers",
+            .type = sdk::type::boolean,
+            .fallback = "no",
+            .help =
+                "kill_processes_accessing_raw_devices: before each retry, end the processes that have a volume open"},
+        sdk::param{
+            .name = "timeout",
+            .type = sdk::type::duration,
+            .fallback = "100s",
+            .minimum = 100,
+            .maximum = 110'000,
+            .help =
+                "time limit for a whole start or stop; then the running LVM tool is killed and the action has failed"}};
 
     explicit volume_group(const sdk::setup& setup)
         : params_(setup.params),

@@ -25,33 +25,34 @@ public:
     static constexpr sdk::about about{"relocatable-ip", "1.0", "an IPv4 or IPv6 address that moves with its package"};
     static constexpr auto parameters = std::array{
         sdk::param{.name = "address", .type = sdk::type::address, .required = true, .help = "the IPv4 or IPv6 address"},
-        sdk::param{
-            .name = "subnet",
-            .type = sdk::type::subnet,
-            .required = true,
-            .help = "its subnet: gives the prefix length, and the interface, which is the one with an address in it"},
+        sdk::param{.name = "subnet",
+                   .type = sdk::type::subnet,
+                   .required = true,
+                   .help = "subnet of the address; it gives the prefix length, and selects the interface that has "
+                           "another address in this subnet"},
         sdk::param{.name = "interface",
                    .scope = sdk::scope::either,
                    .help = "interface to use, instead of looking for one by the subnet"},
         sdk::param{.name = "gateway",
                    .type = sdk::type::address,
-                   .help = "while the address is here, a default route goes over this router"},
-        sdk::param{
-            .name = "route_metric",
-            .type = sdk::type::integer,
-            .minimum = 1,
-            .maximum = 4294967295,
-            .help = "metric of the default route; smaller wins. Of several packages here each has the next free one"},
+                   .help = "router for a default route that exists while this node has the address"},
+        sdk::param{.name = "route_metric",
+                   .type = sdk::type::integer,
+                   .minimum = 1,
+                   .maximum = 4294967295,
+                   .help = "metric of the default route; the smaller one wins. If several packages run on one node, "
+                           "each takes the next free metric"},
         sdk::param{.name = "route_source",
                    .type = sdk::type::boolean,
                    .fallback = "yes",
-                   .help = "the default route sends with this address as source"},
-        sdk::param{.name = "probe_time",
-                   .type = sdk::type::duration,
-                   .fallback = "30ms",
-                   .minimum = 10,
-                   .maximum = 10'000,
-                   .help = "how long the conflict probe listens; a start waits for a probe under way"}};
+                   .help = "use this address as the source address of the default route"},
+        sdk::param{
+            .name = "probe_time",
+            .type = sdk::type::duration,
+            .fallback = "30ms",
+            .minimum = 10,
+            .maximum = 10'000,
+            .help = "how long to check whether another machine uses the address; a start waits for a running check"}};
 
     explicit relocatable_address(const sdk::setup& setup) : params_(setup.params), host_(setup.host) {
         auto own = setup.find(setup.own_node);

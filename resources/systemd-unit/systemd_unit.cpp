@@ -29,19 +29,21 @@ public:
     static constexpr auto parameters = std::array{
         sdk::param{.name = "unit",
                    .required = true,
-                   .help = "its name, nginx or nginx.service; the node must not start it at boot: systemctl disable"},
+                   .help = "name of the unit, such as nginx or nginx.service; the node must not start it at boot "
+                           "(systemctl disable)"},
         sdk::param{.name = "start_timeout",
                    .type = sdk::type::duration,
                    .fallback = "0s",
                    .minimum = 0,
                    .maximum = 86'400'000,
-                   .help = "time for the start, beside that of the unit. 0 = no limit of its own"},
+                   .help = "time limit for the start, in addition to the unit's own limit; 0 = only the unit's limit"},
         sdk::param{.name = "stop_timeout",
                    .type = sdk::type::duration,
                    .fallback = "0s",
                    .minimum = 0,
                    .maximum = 86'400'000,
-                   .help = "time for the stop, beside that of the unit (TimeoutStopSec). 0 = no limit of its own"}};
+                   .help = "time limit for the stop, in addition to the unit's own limit (TimeoutStopSec); 0 = only "
+                           "the unit's limit"}};
 
     explicit unit_resource(const sdk::setup& setup)
         : params_(setup.params), host_(setup.host), unit_(params_.text("unit")) {
