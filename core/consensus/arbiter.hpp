@@ -1,6 +1,5 @@
-// R4(a): what an arbitrator remembers of one cluster and what it answers. Pure: the owner stores the
-// record durably before it passes an answer on. The arbitrators on a disk and on a server, and the
-// simulator's, are all this.
+// The memory of an arbitrator for one cluster, and its answers (R4a). The code is pure: the caller must store the
+// record durably before it sends an answer. The disk arbitrator, the server and the simulator all use this code.
 #pragma once
 
 #include <cstdint>
@@ -12,10 +11,10 @@
 
 namespace mainstay::consensus {
 
-// One half of the voter set (version, set_term) asks to stand in for its majority.
+// One half of the voter set (version, set_term) asks for the right to act as the majority.
 struct tie_request {
     cluster_id cluster;
-    store_id store;  // the arbitrator's, as the voter set names it
+    store_id store;  // the arbitrator's store, as the voter set names it
     std::uint64_t version = 0;
     mainstay::term set_term;  // of the voter set's entry
     std::vector<node_id> half;
@@ -30,44 +29,44 @@ struct arbiter_grant {
     MAINSTAY_FIELDS(version, set_term, half)
 };
 
-// All that has to survive. Grants are ascending by version, none below the floor.
+// The data that must survive a restart. Grants are sorted by version, and none is below the floor.
 struct arbiter_record {
-    // More open versions than a cluster ever has: a leader tells each one that it commits.
+    // A cluster never has this many open versions, because a leader reports each version that it commits.
     static constexpr std::size_t grants_max = 8;
     static constexpr std::size_t half_max = 16;
 
     cluster_id cluster;
-    store_id store;           // random, made with the record; another one = the grants were lost
-    std::uint64_t floor = 0;  // the highest version told: nothing below it is ever granted again
+    store_id store;           // random, made with the record; a different id means that the grants were lost
+    std::uint64_t floor = 0;  // the highest version that a leader has reported; no lower version is granted again
     std::vector<arbiter_grant> grants;
     auto operator<=>(const arbiter_record&) const = default;
     MAINSTAY_FIELDS(cluster, store, floor, grants)
 };
 
-// False for what no arbiter would have written: bytes from a disk are looked at before they are used.
+// Returns false for a record that no arbiter would write. Use it to check a record that was read from a disk.
 [[nodiscard]] bool is_sound(const arbiter_record& record);
 
 struct tie_answer {
     bool granted = false;
-    bool changed = false;  // store the record before this answer leaves
-    std::string reason;    // of a refusal
+    bool changed = false;  // store the record before you send this answer
+    std::string reason;    // why the request was refused
     MAINSTAY_FIELDS(granted, changed, reason)
 };
 
-// The first half that asks for a version gets it, now and whenever it asks again; every other half of
-// that version is refused, and so is everything below the floor or meant for another store.
+// The first half that asks for a version gets the grant, also when it asks again. Every other half is refused for that
+// version. A request below the floor or for another store is refused too.
 [[nodiscard]] tie_answer grant(arbiter_record& record, const tie_request& request);
 
 struct tie_told {
-    store_id store;  // the arbitrator's own, whatever was asked
+    store_id store;  // the arbitrator's own store, even if the request named another
     std::uint64_t floor = 0;
-    bool granted = false;  // it holds a grant of exactly this version: a leader renews the set
-    bool changed = false;  // store the record before this answer leaves
+    bool granted = false;  // a grant of exactly this version exists, so the leader must renew the voter set
+    bool changed = false;  // store the record before you send this answer
     auto operator<=>(const tie_told&) const = default;
     MAINSTAY_FIELDS(store, floor, granted, changed)
 };
 
-// A leader has committed this version. With another store than the record's nothing is noted.
+// Notes that a leader has committed this version. If `store` is not the record's store, nothing is noted.
 [[nodiscard]] tie_told told(arbiter_record& record, std::uint64_t version, store_id store);
 
 }  // namespace mainstay::consensus

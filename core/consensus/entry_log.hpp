@@ -20,27 +20,27 @@ public:
     [[nodiscard]] log_index before() const { return before_; }
     [[nodiscard]] log_index last() const { return log_index{before_.value + entries_.size()}; }
     [[nodiscard]] mainstay::term last_term() const { return entries_.empty() ? before_term_ : entries_.back().term; }
-    // An entry that is kept: before() < index <= last().
+    // The entry must be in memory: before() < index <= last().
     [[nodiscard]] const entry& at(log_index index) const;
     [[nodiscard]] bool holds(log_index index) const { return index > before_ && index <= last(); }
-    // Nothing for what is no longer, or not yet, known. The term of index 0 is the empty one.
+    // Returns nothing if the entry was dropped or does not exist yet. Index 0 has the empty term.
     [[nodiscard]] std::optional<mainstay::term> term_at(log_index index) const;
     [[nodiscard]] const consensus::snapshot& snapshot() const { return snapshot_; }
-    // Those that are kept, from before() + 1.
+    // The entries in memory, starting at before() + 1.
     [[nodiscard]] const std::vector<entry>& entries() const { return entries_; }
 
-    // base (the newest set at or below `commit`) and every later one, oldest first.
+    // Returns the base set (the newest set at or below `commit`) and every later set, oldest first.
     [[nodiscard]] std::vector<active_set> active(log_index commit) const;
-    // The newest life of a node in the whole log, committed or not (R4b).
+    // Returns the newest life of a node in the whole log, committed or not. A proof of death must name it (R4b).
     [[nodiscard]] boot_id newest_boot(node_id node) const;
-    // The same for every node, up to an index.
+    // Returns the newest life of every node, up to an index.
     [[nodiscard]] std::map<node_id, boot_id> boots_until(log_index index) const;
 
     void truncate(log_index keep);
     void append(std::span<const entry> added);
-    // Takes a snapshot of what is here; entries up to `before` are dropped.
+    // Stores a snapshot of this log, and drops the entries up to `before`.
     void compact(consensus::snapshot taken, log_index before);
-    // Takes another node's: entries above it stay only when the entry at its index is the same.
+    // Stores another node's snapshot. Later entries stay only if our entry at its index matches the snapshot.
     void install(consensus::snapshot taken);
 
     MAINSTAY_FIELDS(snapshot_, before_, before_term_, entries_, sets_)

@@ -1,13 +1,12 @@
-// One node's part in the replicated log: Raft with pre-vote, check-quorum, snapshots, learners, leadership
-// transfer, and the rules R1 to R8 of docs/design/quorum.md. Sans-IO: everything comes in as an argument,
-// everything owed to the outside leaves through take_*(). Not thread-safe; one owner.
+// One node's part in the replicated log: Raft with pre-vote, check-quorum, snapshots, learners, leadership transfer,
+// and the rules R1 to R8 of docs/design/quorum.md. The class does no input or output: all input comes as arguments, and
+// the owner collects all output with take_*(). It has one owner and is not thread-safe.
 //
-// Ordering rules for the owner:
-//  - writes are stored (synced) in the order taken; stored(n) tells that the first n are durable;
-//  - messages are released here only when the writes they depend on are durable, so the owner may
-//    send whatever it is given at once;
-//  - beats are the owner's: it tells beat_heard() for each, and asks stable_term() for its own;
-//  - before each turn it tells whether this node is settled (set_settled).
+// The owner must keep these rules:
+//  - Store and sync the writes in the order taken. Call stored(n) when the first n writes are durable.
+//  - Send each message at once. This class holds a message back until the writes it depends on are durable.
+//  - Send and receive the beats. Call beat_heard() for each beat received; put stable_term() into each beat sent.
+//  - Before each turn, call set_settled() to say whether this node is settled.
 #pragma once
 
 #include <algorithm>
@@ -29,31 +28,32 @@ namespace mainstay::consensus {
 // All durations > 0. See architecture.md section 4.
 struct timing {
     duration member_timeout;  // T
-    duration rank_step;       // each next node in line waits so much longer before it stands
+    duration rank_step;       // each node in line waits this much longer than the one before it stands for election
     duration resend;          // an unanswered append or vote request is repeated after this
-    duration tie_patience;    // so long a voter leaves a tie to a candidate before it in line
+    duration tie_patience;    // how long a voter leaves a tie to a candidate that is before it in line
     MAINSTAY_FIELDS(member_timeout, rank_step, resend, tie_patience)
 };
 
 // What a beat says about consensus.
 struct beat_view {
-    mainstay::term term;  // the sender's, durable
+    mainstay::term term;  // the sender's durable term
     bool leader = false;
     log_index commit;
-    time_point echo;      // our own send time of the newest beat the sender had heard from
-                          // our present incarnation; time_point::min() = none
-    store_id store;       // the sender's; 0 = unknown: counts for nothing
-    bool parted = false;  // R5: its history is another one, and so its commit says nothing of ours
+    // Our own send time of the newest beat that the sender has heard from our present incarnation. time_point::min() =
+    // none.
+    time_point echo;
+    store_id store;       // the sender's store; 0 = unknown, and the beat does not count
+    bool parted = false;  // the sender has another history, so its commit says nothing about our log (R5)
 };
 
 enum class role : std::uint8_t { follower, pre_candidate, candidate, leader, count_ };
 [[nodiscard]] const char* to_string(role value);
 
-// A leader's snapshot on its way into this log.
+// A snapshot that this node is receiving from the leader.
 struct incoming_snapshot {
     consensus::snapshot about;
     std::uint64_t total = 0;
-    std::uint64_t write = 0;  // > 0: accepted, and durable with this write
+    std::uint64_t write = 0;  // > 0: the snapshot is accepted, and is durable when this write is stored
     node_id from;
     time_point sent;
     MAINSTAY_FIELDS(about, total, write, from, sent)
@@ -66,22 +66,22 @@ public:
     raft(voter self, const durable_state& durable, const timing& times, std::uint64_t seed, time_point now);
 
     void set_timing(const timing& times) { times_ = times; }
-    // For people: when a voter set was written. Nothing is decided by it.
+    // The wall time only shows people when a voter set was written. No decision depends on it.
     void set_wall_time(wall_time now) { wall_ = now; }
-    // R3: does the committed state hold our present life?
+    // A node is settled when the committed state contains its present life. Only such nodes can win a tie (R3).
     void set_settled(bool settled) { settled_ = settled; }
-    // R5: a node that met a history it does not know neither votes nor stands.
+    // A node that has met an unknown history neither votes nor stands for election (R5).
     void set_mute(bool mute) { mute_ = mute; }
-    // Reached by a serial cable alone: they get little at a time, and the same again until they have it.
+    // These nodes are reached only by a serial cable. They get small messages, repeated unchanged until they arrive.
     void set_narrow(std::vector<node_id> nodes) { narrow_ = std::move(nodes); }
     static constexpr std::size_t narrow_bytes_max = 600;
-    // The owner can't read the log any more (D2): it votes, and neither stands nor leads.
+    // The owner can no longer read the log (D2). The node still votes, but neither stands for election nor leads.
     void set_barred(bool barred, time_point now);
-    // A first log for an empty store: the founding entries of a new cluster. Committed as such.
+    // Fills an empty store with the founding entries of a new cluster. They count as committed.
     void adopt(std::vector<entry> log, time_point now);
-    // Nobody leads yet, and nobody has to be waited for: whoever founded the cluster stands first.
+    // The founder of a cluster stands for election at once, because there is no leader to wait for.
     void stand_at_once(time_point now) { stand_at_ = now; }
-    // An empty store that a leader may fill: the node is a learner until a voter set names it.
+    // Lets a leader fill this empty store. The node is a learner until a voter set names it.
     void join() { joined_ = true; }
 
     void receive(node_id from, const message& incoming, time_point now);
@@ -89,31 +89,31 @@ public:
     void tick(time_point now);
     // The first `count` writes ever taken are durable.
     void stored(std::uint64_t count, time_point now);
-    // The owner was late itself: it may not judge others by their silence before `until`.
+    // The owner was late itself, so before `until` the silence of other nodes proves nothing.
     void hold_judgement(time_point until);
 
-    // Appends if this node leads and may (R2, R3); the index, or nothing.
+    // Appends an entry if this node leads and is allowed to append (R2, R3). Returns its index, or nothing.
     std::optional<log_index> propose(entry_body body, time_point now);
-    // R8: who besides the voters gets the log. Only a leader uses it.
+    // Learners get the log but do not vote (R8). Only a leader uses this list.
     void set_learners(std::vector<node_id> learners, time_point now);
-    // Asks one of these voters that holds the whole log to stand; repeated until somebody else leads.
+    // Asks one of these voters that has the whole log to stand for election. Repeats that until another node leads.
     void transfer(const std::vector<node_id>& to, time_point now);
-    // R7: our leader says that we have less than we had acknowledged. The owner gives the store another name.
+    // The leader says that we lack entries that we had acknowledged. The owner must give the store a new id (R7).
     [[nodiscard]] bool lost_end() const { return lost_end_; }
-    // Gives up leadership at once (a leader that can't do its work).
+    // Gives up leadership at once. Call it when the leader can't do its work.
     void step_down(time_point now);
 
     // ---- tie-breaks (R3 to R5) ----
-    // What a candidate lacks, oldest set first; empty = nothing that a tie-break would mend.
+    // The tie-breaks that this candidate needs, oldest set first. Empty if no tie-break would help.
     [[nodiscard]] const std::vector<tie_wanted>& ties_wanted() const { return wanted_; }
     void granted(const tie_grant& grant, time_point now);
-    // A confirmed power-off, asked for by this life of this node.
+    // Reports a confirmed power-off that this node asked for in its present life.
     void proven(const death_proof& proof, time_point now);
-    // The life that was reported off has been heard since: that proof breaks no later tie.
+    // A node that was reported off has been heard since, in the same life. That proof must break no later tie.
     void refuted(node_id node);
-    // An administrator's word; until a voter set is committed or this life ends.
+    // An administrator certifies that nodes are off. This holds until a voter set is committed or our life ends.
     void certify(const certificate& paper, time_point now);
-    // What was promised holds no longer: it was told that nothing came of it, or others lead.
+    // Drops the certificate, because the administrator was told that it had no effect, or another node leads.
     void withdraw_certificate() { means_.certificate.reset(); }
     [[nodiscard]] const std::optional<consensus::certificate>& certified() const { return means_.certificate; }
 
@@ -121,11 +121,11 @@ public:
     // `data` is the owner's state after `index`, which is committed; the last `keep` entries stay.
     void compact(log_index index, bytes data, std::uint64_t keep);
     [[nodiscard]] const consensus::snapshot& snapshot() const { return log_.snapshot(); }
-    // A leader's snapshot that is whole and waits for the owner's word: whether it can read the data.
+    // Returns a snapshot that has fully arrived from the leader. The owner must then say whether it can read the data.
     [[nodiscard]] const consensus::snapshot* offered_snapshot() const;
     void accept_snapshot(bool readable);
 
-    // Whatever is stored from here on, the log on disk says no less of what is committed than it does here.
+    // Writes the commit mark now, so that it is on disk before anything that is stored later.
     void keep_commit();
     [[nodiscard]] std::vector<write> take_writes();
     [[nodiscard]] std::vector<outgoing> take_messages();
@@ -135,35 +135,35 @@ public:
     [[nodiscard]] mainstay::term stable_term() const { return stable_term_; }
     [[nodiscard]] consensus::role current_role() const { return role_; }
     [[nodiscard]] bool leads() const { return role_ == role::leader; }
-    // R3: elected by a tie-break, its one voter set not yet committed.
+    // This node was elected by a tie-break, and may append only one voter set until that is committed (R3).
     [[nodiscard]] bool limited() const { return role_ == role::leader && limited_; }
-    // Who leads in our term, as far as we know.
+    // The leader of our term, as far as we know.
     [[nodiscard]] node_id leader() const { return leader_; }
     [[nodiscard]] time_point leader_heard() const { return leader_heard_; }
     [[nodiscard]] time_point elected_at() const { return elected_at_; }
-    // Leads, and has committed an entry of its own term: may decide on packages ("Packages").
+    // This node leads and has committed an entry of its own term, so it may decide on packages ("Packages").
     [[nodiscard]] bool may_decide() const;
-    // R6: the newest moment (our send time) at which a quorum was surely with us.
+    // The latest moment, by our own send times, at which a quorum certainly followed us (R6).
     [[nodiscard]] time_point quorum_contact(time_point now) const;
-    // Never true of a limited leader: it acknowledges no lease.
+    // Always false for a limited leader, because it must not acknowledge leases.
     [[nodiscard]] bool quorate(time_point now) const;
     [[nodiscard]] time_point contact(node_id node) const;
-    // Leader only: this follower, with this store, holds everything committed and answers within T.
+    // Leader only: this follower, with this store, has all committed entries and answers within T.
     [[nodiscard]] bool caught_up(const voter& member, time_point now) const;
-    // Leader only: a newer voter set may be proposed now (R2).
+    // Leader only: a new voter set may be proposed now, because no other change is under way (R2).
     [[nodiscard]] bool may_change_voters() const { return may_decide() && active_.size() == 1; }
 
     [[nodiscard]] log_index commit() const { return commit_; }
     [[nodiscard]] log_index last_index() const { return log_.last(); }
     [[nodiscard]] const entry_log& log() const { return log_; }
     [[nodiscard]] const entry& at(log_index index) const { return log_.at(index); }
-    // base and every later set, oldest first. Empty only without a log.
+    // The base set and every later set, oldest first. Empty only if there is no log.
     [[nodiscard]] const std::vector<active_set>& active() const { return active_; }
-    [[nodiscard]] bool is_voter(node_id node) const;  // of any active set, whatever its store
-    // A tie-break could matter: "Two voters" of quorum.md. Every active set has at most two members,
-    // `node` among them.
+    [[nodiscard]] bool is_voter(node_id node) const;  // in any active set, with any store
+    // True if every active set has at most two members, and `node` is one of them. A tie-break can then matter: see
+    // "Two voters" in quorum.md.
     [[nodiscard]] bool of_two_at_most(node_id node) const;
-    // Nothing must happen before this moment, except by new input.
+    // Without new input, there is nothing to do before this moment.
     [[nodiscard]] time_point deadline() const;
 
 private:
@@ -176,21 +176,21 @@ private:
         log_index next{1};
         log_index match;
         time_point sent = time_point::min();
-        std::uint32_t tries = 0;                     // repetitions since it last got further
-        log_index snapshot;                          // being sent; 0 = none
+        std::uint32_t tries = 0;                     // repetitions since the node last made progress
+        log_index snapshot;                          // index of the snapshot being sent; 0 = none
         std::uint64_t offset = 0;                    // of the piece that was sent last
-        log_index large;                             // an entry that takes long to get there, ...
-        time_point large_first = time_point::min();  // ... which was sent first then
-        log_index large_from;                        // ... behind others, from this one on
-        log_index large_commit;                      // ... with that commit index
-        std::uint64_t large_offset = ~0ULL;          // the same of a snapshot
-        time_point large_until = time_point::min();  // ... which it is given until then
-        time_point match_since = time_point::min();  // it is known to have stored that much
-        log_index had;                               // R7: ... and has less now; 0 = no
+        log_index large;                             // last entry of a request that takes long to arrive
+        time_point large_first = time_point::min();  // when that request was first sent
+        log_index large_from;                        // first entry of that request
+        log_index large_commit;                      // commit index in that request
+        std::uint64_t large_offset = ~0ULL;          // offset of a snapshot piece that takes long to arrive
+        time_point large_until = time_point::min();  // the request is not repeated before this time
+        time_point match_since = time_point::min();  // when the node last confirmed `match`
+        log_index had;                               // the node had acknowledged this index and lost it (R7); 0 = no
         MAINSTAY_FIELDS(store, next, match, sent, tries, snapshot, offset, large, large_first, large_from, large_commit,
                         large_offset, large_until, match_since, had)
     };
-    struct touch {  // R6: our send time of the newest beat that was answered in our term
+    struct touch {  // our send time of the newest beat that was answered in our term (R6)
         store_id store;
         time_point when = time_point::min();
         MAINSTAY_FIELDS(store, when)
@@ -264,8 +264,8 @@ private:
     mainstay::term stable_term_;
     log_index commit_;
     log_index stored_commit_;  // commit as of the last write taken
-    log_index stable_commit_;  // durable commit mark; base is never newer than this
-    log_index wanted_commit_;  // known committed, waiting for the mark of a voter set
+    log_index stable_commit_;  // durable commit mark; the base set is never newer than this
+    log_index wanted_commit_;  // known to be committed, but waits until the mark of a voter set is durable
     entry_log log_;
     log_index stable_index_;  // our own log is durable up to here
     std::vector<active_set> active_;
@@ -280,20 +280,20 @@ private:
     time_point resend_at_ = never;
     std::uint32_t failed_tries_ = 0;
     mainstay::term standing_for_;  // the term asked for, as (pre-)candidate
-    bool transferred_ = false;     // standing because the leader asked for it
+    bool transferred_ = false;     // this node stands for election because the leader asked it to
     ballots votes_;
     tie_means means_;
     std::vector<tie_wanted> wanted_;
     node_id yielding_to_;
     time_point yielding_since_ = time_point::min();
     bool limited_ = false;
-    std::vector<voter> limited_voters_;  // R3: all of them have to store the one entry
-    log_index limited_index_;            // that entry
+    std::vector<voter> limited_voters_;  // all of them must store the limited leader's one entry (R3)
+    log_index limited_index_;            // index of that entry
     std::vector<node_id> learners_;
     time_point transfer_again_ = time_point::min();
     std::map<node_id, progress> progress_;
     std::map<node_id, touch> contact_;
-    log_index verified_;  // our log equals the leader's of term_ up to here
+    log_index verified_;  // up to here, our log equals the log of the leader of term_
 
     struct pending_write {
         mainstay::term term;
@@ -302,7 +302,7 @@ private:
         MAINSTAY_FIELDS(term, last, commit)
     };
     struct held_message {
-        std::uint64_t after = 0;  // released when so many writes are durable
+        std::uint64_t after = 0;  // the message is released when this many writes are durable
         outgoing body;
         MAINSTAY_FIELDS(after, body)
     };

@@ -1,4 +1,4 @@
-// R3 to R5: what a candidate's votes amount to in one active set, and what may break a tie.
+// Weighs a candidate's votes in one active set, and says what may break a tie (R3 to R5).
 #pragma once
 
 #include <functional>
@@ -18,7 +18,7 @@ struct ballot {
 };
 using ballots = std::map<node_id, ballot>;
 
-// R4(a): what an arbitrator granted, to exactly this half of exactly this set.
+// An arbitrator's grant. It is valid only for this half of this voter set (R4a).
 struct tie_grant {
     std::uint64_t version = 0;
     mainstay::term set_term;
@@ -27,23 +27,23 @@ struct tie_grant {
     MAINSTAY_FIELDS(version, set_term, half)
 };
 
-// R4(b): a proof that this candidate obtained in its present life. Good only for a term that began
-// after it: later than `obtained_in`.
+// A proof of death that this candidate obtained in its present life (R4b). It is valid only for a term that began after
+// the proof, that is, a term later than `obtained_in`.
 struct tie_proof {
     death_proof proof;
     mainstay::term obtained_in;
     MAINSTAY_FIELDS(proof, obtained_in)
 };
 
-// All that a candidate holds besides its votes. In memory only.
+// The grants, proofs and certificate that a candidate holds besides its votes. They are kept in memory only.
 struct tie_means {
     std::vector<tie_grant> grants;
-    std::vector<tie_proof> proofs;  // the newest of each node
+    std::vector<tie_proof> proofs;  // the newest proof for each node
     std::optional<consensus::certificate> certificate;
     MAINSTAY_FIELDS(grants, proofs, certificate)
 };
 
-// Exactly half of a set stands behind the candidate, all of them settled: only a tie-break is missing.
+// Exactly half of a set votes for the candidate, and all of these voters are settled. Only a tie-break is missing.
 struct tie_wanted {
     std::uint64_t version = 0;
     mainstay::term set_term;
@@ -59,7 +59,7 @@ enum class weight : std::uint8_t {
     lost,       // less than needed
     tie,        // exactly half, and nothing to break the tie with
     broken,     // exactly half with a tie-break
-    certified,  // all that are not certified down
+    certified,  // the votes of all voters that are not certified down
     majority,
     count_
 };
@@ -70,7 +70,7 @@ struct weighed {
     std::optional<death_proof> used{};  // with weight::broken, kind proof
 };
 
-// `standing` is the term stood for; `newest_boot` the newest life of a node in the candidate's log.
+// `standing` is the term of the election. `newest_boot` returns the newest life of a node in the candidate's log.
 [[nodiscard]] weighed weigh(const active_set& active, const ballots& votes, const tie_means& means,
                             const mainstay::term& standing, const std::function<boot_id(node_id)>& newest_boot);
 

@@ -1,5 +1,5 @@
-// The words of the replicated log: voters, voter sets, entries, what is stored and what is sent.
-// Consensus knows nothing of packages: everything else is an opaque payload to it.
+// The types of the replicated log: voters, voter sets, entries, stored state and messages.
+// Consensus knows nothing about packages; it treats all other data as an opaque payload.
 #pragma once
 
 #include <cstdint>
@@ -23,13 +23,13 @@ struct voter {
     MAINSTAY_FIELDS(node, store)
 };
 
-// R4: one kind of tie-break per cluster, part of the entry. Sets of odd size need none.
+// A cluster has one kind of tie-break, which is stored in the voter set's entry (R4). Sets of odd size need none.
 enum class tie_break : std::uint8_t { none, arbitrator, proof, count_ };
 [[nodiscard]] constexpr const char* to_string(tie_break kind) {
     return kind == tie_break::arbitrator ? "arbitrator" : kind == tie_break::proof ? "proof" : "none";
 }
 
-// R4(b): a power-off that was read back, aimed at the life that was known when it was asked for.
+// A power-off that the device has confirmed (R4b). `boot` is the node's life that was known at the time of the request.
 struct death_proof {
     node_id node;
     boot_id boot;
@@ -42,8 +42,8 @@ struct death_proof {
 // R5: nodes that an administrator has certified to be off, to stay off, and to hold nothing newer.
 struct certificate {
     std::vector<node_id> nodes;
-    std::string by;           // who, as the log names people
-    bool abandon = false;     // more than half: their stores are wiped before they start again
+    std::string by;           // the administrator, named as in the log
+    bool abandon = false;     // more than half of the voters; their stores must be wiped before they start again
     std::uint64_t lineage{};  // random name of the history that begins here; 0 = no certificate
     auto operator<=>(const certificate&) const = default;
     [[nodiscard]] bool names(node_id node) const {
@@ -54,14 +54,14 @@ struct certificate {
     MAINSTAY_FIELDS(nodes, by, abandon, lineage)
 };
 
-// Its name is (version, term of its entry).
+// A voter set is identified by its version and the term of its entry.
 struct voter_set {
     static constexpr const char* name_ = "voter_set";
     std::uint64_t version = 0;
     std::vector<voter> voters;  // ascending by node
     tie_break kind = tie_break::none;
-    store_id arbitrator;               // R4(a): whose grants count for this set
-    std::optional<death_proof> proof;  // what broke the tie, good for the packages of its node as well
+    store_id arbitrator;               // only grants from this arbitrator's store count for this set (R4a)
+    std::optional<death_proof> proof;  // the proof that broke the tie; it also counts for that node's packages
     std::optional<certificate> certified;
     wall_time when;
     auto operator<=>(const voter_set&) const = default;
@@ -82,7 +82,7 @@ struct voter_set {
     }
 };
 
-// A voter set with its place in the log; (version, term) is its name, `index` 0 = none.
+// A voter set with its place in the log. (version, term) identifies it; `index` 0 = none.
 struct active_set {
     voter_set set;
     mainstay::term term;
@@ -97,10 +97,11 @@ struct boot_entry {
     node_id node;
     boot_id boot;
     store_id store;
-    std::uint32_t feature_level = 1;  // highest the node's software can read (D2)
-    duration watchdog{0};             // W: what the armed watchdog says, 0 = none ("Packages")
+    std::uint32_t feature_level = 1;  // the highest level that the node's software can read (D2)
+    duration watchdog{0};             // W: the timeout of the armed watchdog; 0 = none ("Packages")
     wall_time when;
-    std::uint64_t kernel = 0;  // random name of the machine's life; proves that a lost store's machine went down
+    // Random id of this boot of the machine. If a store is lost, a new id proves that the machine was down.
+    std::uint64_t kernel = 0;
     auto operator<=>(const boot_entry&) const = default;
     MAINSTAY_FIELDS(node, boot, store, feature_level, watchdog, when, kernel)
 };
@@ -121,8 +122,8 @@ struct entry {
     MAINSTAY_FIELDS(term, body)
 };
 
-// What the log came to up to `index`: the base set and the newest life of each node for consensus, the
-// owner's state as it wrote it. index 0 = no snapshot.
+// The result of the log up to `index`. Consensus needs the base set and the newest life of each node; `data` is the
+// owner's state. index 0 = no snapshot.
 struct snapshot {
     log_index index;
     mainstay::term term;
@@ -133,7 +134,7 @@ struct snapshot {
     MAINSTAY_FIELDS(index, term, base, boots, data)
 };
 
-// What one node knows to be durable. The store returns it at start; writes change it in order.
+// The state that one node knows to be durable. The store returns it at start; writes change it in order.
 struct durable_state {
     mainstay::term term;  // R1: highest term seen; stored before any message of that term
     log_index commit;     // a lower bound of what is committed; exact for voter sets (R2, U3)
@@ -153,8 +154,8 @@ struct write {
     log_index commit;
     log_index keep;  // entries above it are dropped before `append` is added
     std::vector<entry> append;
-    std::optional<consensus::snapshot> snapshot;  // replaces the former one ...
-    log_index before;                             // ... and the entries up to here are dropped; 0 = none
+    std::optional<consensus::snapshot> snapshot;  // replaces the former snapshot
+    log_index before;                             // with a snapshot: drop the entries up to here; 0 = none
     mainstay::term before_term;
     [[nodiscard]] bool operator==(const write&) const = default;
     MAINSTAY_FIELDS(term, commit, keep, append, snapshot, before, before_term)
@@ -167,7 +168,7 @@ void apply_write(durable_state& state, const write& change);
 struct vote_request {
     static constexpr const char* name_ = "vote_request";
     mainstay::term term;
-    bool pre = false;  // pre-vote: would you? Changes nothing at the receiver
+    bool pre = false;  // a pre-vote only asks whether the receiver would vote; it changes nothing there
     log_index last_index;
     mainstay::term last_term;
     time_point sent;        // the candidate's clock, echoed in the answer (R6)
@@ -178,12 +179,12 @@ struct vote_request {
 struct vote_answer {
     static constexpr const char* name_ = "vote_answer";
     mainstay::term term;      // the term asked for
-    mainstay::term own_term;  // the voter's own, so that a stale candidate learns it
+    mainstay::term own_term;  // the voter's own term, so that a stale candidate learns it
     bool pre = false;
     bool granted = false;
     time_point sent;
     store_id store;        // R7: a voter is (node, store)
-    bool settled = false;  // R3, as of this vote
+    bool settled = false;  // the voter's present life is in its committed state (R3)
     MAINSTAY_FIELDS(term, own_term, pre, granted, sent, store, settled)
 };
 
@@ -202,7 +203,7 @@ struct append_answer {
     static constexpr const char* name_ = "append_answer";
     mainstay::term term;  // the follower's own term
     bool ok = false;
-    log_index match;  // ok: stored up to here; else: try again from here
+    log_index match;  // if ok: the log is stored up to here; else: try again from here
     time_point sent;
     store_id store;
     MAINSTAY_FIELDS(term, ok, match, sent, store)
@@ -238,8 +239,8 @@ struct stand_now {
     MAINSTAY_FIELDS(term)
 };
 
-// R7: the store that acknowledged entries up to `had` has less now. It is that voter no more, and has to take another
-// name before it is fed again.
+// A store had acknowledged the entries up to `had`, and now has fewer. It no longer counts as that voter, and must take
+// a new id before it gets entries again (R7).
 struct store_went_back {
     static constexpr const char* name_ = "store_went_back";
     mainstay::term term;

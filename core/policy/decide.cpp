@@ -1,4 +1,4 @@
-// What the leader writes next: node states, fences, package starts and halts, power.
+// Decides what the leader writes next: node states, fences, package starts and halts, power.
 #include "policy/decide.hpp"
 #include "base/mutation.hpp"
 #include "model/timing.hpp"
@@ -25,7 +25,7 @@ public:
 
     outcome run() {
         for (const auto& [id, node] : state_.nodes) watch(id, node);
-        // D5: nothing that rests on a broken proof is started in the same breath.
+        // A proof has turned out wrong. Decide nothing else now, because a start might rely on that proof (D5).
         if (proof_broken_) return std::move(out_);
         if (auto back = take_links_back(state_, seen_, out_.look_again)) add(std::move(*back));
         power();
@@ -84,9 +84,9 @@ private:
         });
     }
 
-    // D5: a lost node is fenced when a package waits for the proof, and one that is written down as lost just now in
-    // the same breath: a round trip and a sync less until its packages run again. A node that a majority hears is
-    // not shot; a request that failed is made again after its back-off.
+    // A lost node is fenced when a package waits for the proof (D5). A node that is declared lost just now is fenced in
+    // the same decision, which saves a round trip and a sync before its packages run again. A node that a majority
+    // hears is not fenced. A failed request is repeated after its back-off.
     void fence(node_id id, const cluster::node_state& node) {
         bool asked = !node.fence_asked_by.empty() && node.status != node_status::fenced;
         if (!asked) {
@@ -94,7 +94,7 @@ private:
             if (!lost || !proof_is_awaited(id, node) || left_alone(id)) return;
             if (state_.config.cluster.fencing == cluster_config::fencing_mode::none || seen_.cut_off) return;
             if (is_set(seen_.heard_by_majority, id) || is_set(seen_.heard_again, id)) return;
-            // No device could be asked, and none is needed: its watchdog is the proof.
+            // The node has no fencing device and needs none, because its watchdog is the proof.
             if (node.watchdog.count() > 0 && fence_levels(state_.config.cluster, node.name).empty()) return;
         }
         auto open = state_.fences.find(id);
@@ -124,12 +124,12 @@ private:
         });
     }
 
-    // SG 7.4: neither its silence nor its lease says anything about what runs there.
+    // For a detached node, neither silence nor an expired lease says anything about its packages (SG 7.4).
     [[nodiscard]] bool left_alone(node_id id) const {
         return state_.is_detached(id) && !mutated(mutation::detached_by_lease);
     }
 
-    // fence_limit: when much is shot in a short time, something else is wrong.
+    // fence_limit: many fences in a short time mean that something else is wrong.
     bool storm_allows() {
         auto limit = state_.config.cluster.fence_limit;
         if (limit == 0) return true;
@@ -158,8 +158,8 @@ private:
                !state_.too_old(request.executor);
     }
 
-    // The leader itself first; after each failed try the next living node, so that a device that
-    // one node can't reach is asked from another.
+    // The leader tries first. After each failed try the next living node takes over, because it may reach a device that
+    // the others can't.
     [[nodiscard]] node_id choose_executor(node_id target) const {
         std::vector<node_id> able;
         if (seen_.self != target && state_.nodes.contains(seen_.self)) able.push_back(seen_.self);
@@ -199,8 +199,7 @@ private:
         used_now_ = nullptr;
     }
 
-    // A package that is to run and can run nowhere is an alarm, once it has been so for a while: whoever is called by a
-    // notifier has to hear of it.
+    // Raises an alarm when a package should run but has had no node for a while, so that a notifier calls somebody.
     void tell_stranded(const subject& item) {
         auto alarm = item.name() + " package_down";
         bool missed = item.wanted && !item.held && !item.now->maintained && !cluster::is_away(state_, item.name());
@@ -223,7 +222,7 @@ private:
              {"lost", stranded && unproven ? state_.node_name(item.now->owner) : std::string()}}});
     }
 
-    // Who has to halt, and who has to because of that, and so on.
+    // Finds the packages that must halt, then those that must halt because of them, and so on.
     void find_leaving(plan& made) {
         bool more = true;
         while (more) {
@@ -240,7 +239,7 @@ private:
         }
     }
 
-    // --until has passed. What can't leave maintenance stays in it, and an alarm says why.
+    // Ends maintenance when --until has passed. If the package can't leave maintenance, an alarm says why.
     void end_maintenance(const subject& item) {
         auto left = duration{item.now->maintained->until->us - seen_.wall.us};
         if (left.count() > 0) return at(seen_.now + left);
@@ -276,7 +275,8 @@ private:
                             "whether it did");
         bool watched = owner->second.watchdog.count() > 0;
         if (!watched && state_.config.cluster.fencing != cluster_config::fencing_mode::none) return;
-        // What its own halt could not end no lease ends: its node may have left with it.
+        // If the halt of a package failed, an expired lease proves nothing: the node may have left with the package
+        // still active. Wait for a reboot or a fence.
         if (!watched && item.phase == package_phase::halt_failed) return;
         auto due = when(seen_.lost_for_sure, item.owner, never);
         if (due > seen_.now) return at(due);
@@ -295,12 +295,12 @@ private:
         add(told);
     }
 
-    // failover_limit: what fails again and again is left down until it has been seen to, or time has passed. That is on
-    // record before anything is planned, so that nothing gives way to what does not start.
+    // failover_limit: a package that fails again and again stays down until an administrator acts or time has passed.
+    // The alarm is logged before any planning, so that no package makes room for one that will not start.
     bool brake() {
         bool changes = false;
         for (const auto& config : state_.config.packages) {
-            if (config.failover_limit == 0) continue;  // most have none: they are not even looked up
+            if (config.failover_limit == 0) continue;  // most packages have no limit, so skip the lookup
             auto item = state_.packages.find(config.name);
             if (item == state_.packages.end() || !wanted(state_, item->second)) continue;
             auto until = state_.failover_waits_until(config, item->second);
@@ -320,11 +320,11 @@ private:
         return changes;
     }
 
-    // Planned there, and everything around it is as the plan wants it already.
+    // Starts the package on its planned node, once the packages around it are as the plan wants them.
     void start(const subject& item) {
         if (!item.where) return end_vain_wish(item);
         if (is_set(seen_.silent, item.where) || seen_.deaf.contains(item.where)) return;
-        // Nodes tell right after they joined: the first to tell is not the first of the list.
+        // Nodes report their subnets right after they join. Wait, or the fastest node would win instead of the best.
         if (item.waits_for && !is_set(seen_.silent, item.waits_for)) return;
         if (seen_.now < seen_.founders_come_until) return at(seen_.founders_come_until);
         // D5: a device may say "off" of a machine that lives.
@@ -364,8 +364,8 @@ private:
         return true;
     }
 
-    // It was asked for, tried, and has failed wherever it may run. It does not start by itself weeks later, when one of
-    // these nodes has booted.
+    // Drops the request for a package that has failed to start on all its nodes. Otherwise the package would start by
+    // itself weeks later, when one of these nodes boots.
     void end_vain_wish(const subject& item) {
         bool wish = item.now->target || item.now->target_any;
         if (wish && item.now->proof == cluster::proof_kind::start_failed)
@@ -400,7 +400,7 @@ private:
         for (const auto& link : item.of->needs)
             if (!plan_->met_now(link, now.owner) && !met_until_proof(link, now.owner))
                 return "needs " + link.package + what_of(link, now.owner);
-        // It makes room for a package of a lost node only when that may start.
+        // This package makes room for a package of a lost node only when that one may start.
         if (!moves || stays_until_proof(item)) return {};
         return item.where ? moving(item) : plan_->reason(item);
     }
@@ -417,12 +417,12 @@ private:
         return "goes to " + state_.node_name(item.where) + ": " + plan_->reason(item);
     }
 
-    // Nothing that happens to others moves it.
+    // The package moves for a reason of its own, not because of other packages.
     static bool by_itself(const subject& item) {
         return item.why == subject::choice::back_to_first || item.why == subject::choice::asked_for;
     }
 
-    // Why what was needed there is not there any more.
+    // Says why the needed package is no longer there.
     [[nodiscard]] std::string what_of(const need& link, node_id node) const {
         for (auto target : link.targets) {
             const auto& other = plan_->all()[target];
@@ -443,15 +443,15 @@ private:
         return before_proof_->find(item.name())->where == item.now->owner;
     }
 
-    // SG 5.9: what needs it halts first, for at most successor_halt_timeout. A halt that failed, or a
-    // dependent on a lost node, is not waited for.
+    // The packages that need this one halt first; wait at most successor_halt_timeout for them (SG 5.9). Don't wait for
+    // a dependent whose halt has failed or whose node is lost.
     bool waits_for_dependents(const subject& item) {
         bool waits = false;
         for (auto index : item.of->dependents) {
             const auto& other = plan_->all()[index];
             if (!other.now->active() || other.now->phase == package_phase::halt_failed) continue;
             if (!plan_->alive(other.now->owner)) continue;
-            if (state_.is_detached(other.now->owner)) continue;  // SG 7.4: it does not halt
+            if (state_.is_detached(other.now->owner)) continue;  // a detached package does not halt (SG 7.4)
             const auto& needs = other.of->needs;
             bool relies = std::any_of(needs.begin(), needs.end(), [&](const need& link) {
                 return link.package == item.config->name &&
@@ -471,8 +471,8 @@ private:
         return waits;
     }
 
-    // When it was to leave: as far as that is on record, else since the first of those that need `dependent`, and those
-    // that need them, has been halting.
+    // Returns since when the package has had to leave. If the log does not say, use the earliest time at which
+    // `dependent`, or a package that needs it directly or indirectly, began to halt.
     [[nodiscard]] std::optional<wall_time> leaves_since(const subject& item, const subject& dependent) const {
         auto owner = state_.nodes.find(item.now->owner);
         if (item.now->failing) return item.now->phase_by.when;
@@ -491,8 +491,8 @@ private:
         return first;
     }
 
-    // on_battery_after: the nodes fed by a source that has been on battery so long (or whose battery is low) give their
-    // packages away; mains, or a boot of the machine, takes it back.
+    // on_battery_after: if a source has been on battery that long, or its battery is low, the nodes that it feeds give
+    // their packages away. That ends when mains power returns or the machine boots.
     void power() {
         for (const auto& config : state_.config.cluster.nodes) {
             auto id = state_.find_node(config.name);
@@ -538,7 +538,7 @@ private:
     const cluster::state& state_;
     const view& seen_;
     const plan* plan_ = nullptr;
-    std::optional<plan> before_proof_;            // made when it is asked for
+    std::optional<plan> before_proof_;            // made on first use
     std::map<std::string, std::string> leaving_;  // reasons, by name
     load* used_now_ = nullptr;
     outcome out_;

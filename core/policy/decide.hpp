@@ -1,6 +1,6 @@
-// Where should each package run, and why. Pure: the replicated state and what the leader sees in;
-// decisions to be logged, and the reasons for everything, out. Only a leader that has committed an
-// entry of its own term and has applied its whole log may act on the result ("Packages").
+// Decides where each package should run, and why. The code is pure: it takes the replicated state and the leader's
+// view, and returns decisions for the log with their reasons. A leader may act on the result only after it has
+// committed an entry of its own term and has applied its whole log ("Packages").
 #pragma once
 
 #include <map>
@@ -20,27 +20,30 @@ struct view {
     time_point now;
     wall_time wall;
     node_id self;
-    std::map<node_id, bool> silent;  // up in the log, not heard for T by us nor by a majority
-    // Heard, and hears nobody: what is decided never gets there. Its packages end with its lease, and it is not shot.
+    std::map<node_id, bool> silent;  // up in the log, but neither we nor a majority have heard the node for T
+    // These nodes are heard but hear nobody, so decisions never reach them. They are not fenced: their packages end
+    // with their lease.
     std::set<node_id> deaf;
-    std::map<node_id, bool> heard_again;  // lost in the log, but heard, and hears: the same life
-    // When its lease has surely passed (and its watchdog, if it has one armed): quorum.md, proof (3).
+    std::map<node_id, bool> heard_again;  // lost in the log, but the same life is heard again and hears others
+    // When the node's lease, and its watchdog if one is armed, have certainly run out: proof (3) in quorum.md.
     std::map<node_id, time_point> lost_for_sure;
-    std::map<node_id, bool> heard_dead;  // fenced in the log, and its life that was proven dead is heard
-    // Fenced in the log, and its proven life was heard until just now: it counts as dead when this has passed.
-    // Or up in the log, and not heard since a device has switched it off: nothing starts there until then.
+    std::map<node_id, bool> heard_dead;  // fenced in the log, but the life that was proven dead is heard
+    // For a node that is fenced in the log but was heard until just now: it counts as dead only after this time.
+    // For a node that is up in the log but silent since a device switched it off: nothing starts there before this
+    // time.
     std::map<node_id, time_point> dead_after;
-    std::map<node_id, time_point> fence_again;  // not before: back-off after a failed fence
+    std::map<node_id, time_point> fence_again;  // back-off after a failed fence: no new try before this time
     std::map<node_id, std::uint32_t> fence_tries;
-    std::map<node_id, bool> heard_by_majority;  // never shot (invariant 5)
-    bool cut_off = false;                       // D5: all own links are down for a local reason: nobody is shot
+    std::map<node_id, bool> heard_by_majority;  // these nodes are never fenced (invariant 5)
+    bool cut_off = false;                       // all our links are down for a local reason, so we fence no node (D5)
 
-    // Who founded the cluster with this node comes in at once: a package that starts before finds this node alone.
+    // No package starts before this time. The other founders of the cluster are about to join, and an earlier start
+    // would find only this node.
     time_point founders_come_until = time_point::min();
-    time_point links_changed = never;  // when the leader took up links that are still replacing others
-    std::set<node_id> unreached;       // by the heartbeat links that are new, from the leader
+    time_point links_changed = never;  // when the leader began to use new links that are still replacing old ones
+    std::set<node_id> unreached;       // nodes that the leader does not reach over the new heartbeat links
 
-    // Everything but the time is as it was in `other`.
+    // True if the two views differ only in the time.
     [[nodiscard]] bool same_but_later(const view& other) const;
 };
 
@@ -51,11 +54,11 @@ using cluster::decided_by;
 
 struct outcome {
     std::vector<decision> decisions;
-    time_point look_again = never;  // something becomes due by time alone
+    time_point look_again = never;  // decide again at this time, even if nothing else changes
 };
 
 [[nodiscard]] outcome decide(const cluster::state& state, const view& seen);
-// The same answer, in less time when the planner has looked at a former state of the cluster.
+// Gives the same answer, but faster if the planner has seen an earlier state of the cluster.
 [[nodiscard]] outcome decide(planner& with, const cluster::state& state, const view& seen);
 
 // ---- reasons ---------------------------------------------------------------------------------
@@ -66,7 +69,7 @@ struct outcome {
 // `pinned to n2 by alice@n1 (new disks)`
 [[nodiscard]] std::string pin_text(const cluster::state& state, const cluster::pin& item);
 
-// What stands against a node. `others`: what other packages are or need.
+// The reason why a node can't take a package. `others`: the place or the needs of other packages.
 enum class obstacle {
     none,
     unconfigured,
@@ -88,12 +91,12 @@ struct verdict {
     bool eligible = false;
     std::string reason;  // "first of its node list that can run it", "switching disabled by alice (...)"
     obstacle what = obstacle::unconfigured;
-    // Not eligible, but only because it may not start there: it may stay. What it lacks there its node reports.
+    // The package may not start on the node, but may stay there. If it lacks something there, the node reports that.
     bool flag_only = false;
-    // It has not said yet what its subnets are like; it will at once.
+    // The node has not reported the state of its subnets yet, but will do so in a moment.
     bool untold = false;
 };
-// May the package be started on the node now as far as the node is concerned, and why (not).
+// Says whether the package may start on the node now, and why. Only the node is considered, not other packages.
 [[nodiscard]] verdict judge(const cluster::state& state, const std::string& package, node_id node);
 [[nodiscard]] verdict judge(const cluster::state& state, const package_config& config,
                             const cluster::package_state& item, node_id node);
@@ -102,10 +105,10 @@ struct choice {
     node_id node;  // 0 = none
     std::string reason;
 };
-// Where it would be started now, with all other packages where they should be.
+// Returns the node where the package would start now, if all other packages were where they should be.
 [[nodiscard]] choice choose(const cluster::state& state, const std::string& package);
 
-// Where it would go if its present node were lost; 0 = nowhere.
+// Returns the node where the package would go if its present node were lost; 0 = nowhere.
 [[nodiscard]] node_id next_node(const cluster::state& state, const std::string& package);
 
 }  // namespace mainstay::policy

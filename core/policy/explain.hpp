@@ -1,4 +1,5 @@
-// Why a package is where it is and where else it could be: what `hactl explain` tells, and status in short.
+// Explains why a package is where it is, and where else it could run. `hactl explain` shows all of it, status a
+// summary.
 #pragma once
 
 #include <optional>
@@ -17,8 +18,8 @@ struct candidate {
     std::string node;
     verdict_type verdict = verdict_type::cannot;
     std::string text;                // the rule or the fact
-    std::optional<wall_time> since;  // when that became so, where it is on record
-    std::string remedy;              // the command that would change it; empty = none would
+    std::optional<wall_time> since;  // since when that is true, if the log says so
+    std::string remedy;              // the command that would change the verdict; empty = there is none
     // "next: in the cluster, switching on"
     [[nodiscard]] std::string line() const;
 };
@@ -26,15 +27,15 @@ struct candidate {
 struct explanation {
     std::string headline;
     std::optional<cluster::pin> pinned;
-    std::vector<candidate> nodes;  // in the order of its list
+    std::vector<candidate> nodes;  // in the order of the package's node list
 };
 [[nodiscard]] explanation explain(const cluster::state& state, const std::string& package,
                                   std::optional<wall_time> now = {}, bool past = false);
-// The first line of it alone, by a plan of that state made before: for many packages at once. The package is
-// configured. `past`: this is what a node knew while it heard a leader.
+// Returns only the first line of the explanation. It uses an existing plan of `state`, so it is fast for many packages.
+// The package must be configured. `past`: the state is what a node knew when it last heard a leader.
 [[nodiscard]] std::string headline(const cluster::state& state, const plan& made, const std::string& package,
                                    bool past = false);
-// Its service is stopped there, or the machine is off: nobody in the cluster knows which.
+// The node is detached and silent. The cluster can't know whether Mainstay is stopped there or the machine is off.
 [[nodiscard]] bool is_silent_detached(const cluster::state& state, node_id node);
 
 }  // namespace mainstay::policy

@@ -1,5 +1,5 @@
-// Inside of foresee(): one forecast being made. forecast.cpp has the loop and the results, forecast_nodes.cpp what
-// nodes, devices and voters do, forecast_faults.cpp what befalls them. Not for other folders.
+// The internals of foresee(); other folders must not use them. forecast.cpp has the loop and the results,
+// forecast_nodes.cpp the actions of nodes, devices and voters, and forecast_faults.cpp the faults.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +24,7 @@ public:
     result<forecast> run(const std::vector<happening>& happenings);
 
 private:
-    // Something that will have ended at a time that is known as far as `when` says.
+    // An action or a timer that is under way. It ends at `when`, which may have unknown parts.
     struct pending {
         enum class kind { node_silent, lease_over, start_done, halt_done, start_timeout, fence_done };
         kind what = kind::node_silent;
@@ -36,12 +36,12 @@ private:
     };
 
     // ---- forecast.cpp: time, the log, the results ----
-    // Empty, or why it can't happen.
+    // Returns why the happening is not possible, or an empty string.
     std::string begin(const happening& item);
     void replace_services(const std::vector<package_config>& former);
     std::string settle();
     bool decide();
-    // The next of what is under way, or of what becomes due by time alone; false when there is nothing.
+    // Advances to the next pending item or timer. Returns false if there is none.
     bool go_on();
     cluster::applied say(cluster::command_body body, const std::string& actor);
     cluster::applied write(consensus::entry_body body);
@@ -54,48 +54,48 @@ private:
     void schedule(pending item);
     void conclude();
 
-    // ---- forecast_nodes.cpp: what the others do ----
+    // ---- forecast_nodes.cpp: the actions of nodes, devices and voters ----
     void nodes_act();
     bool report_lacks();
     void attach();
     void work(const std::string& name, const cluster::package_state& item);
     void fences();
     void fence_ends(const pending& item);
-    // The devices that switch a node off, as far as is known which of them work from there.
+    // Returns the devices that would switch `target` off, judged by which of them are known to work from `from`.
     [[nodiscard]] std::vector<const stonith_device*> working_level(node_id target, node_id from) const;
     void happens(const pending& item);
     void work_ends(const pending& item);
     void ends(const std::string& package, cluster::report as_it_should);
     void silent(node_id node);
-    // R4: the voters that are left go on, or exactly half of them with a tie-break, or nobody does.
+    // Checks whether the remaining voters can go on: as a majority, or as exactly half with a tie-break (R4).
     void recount();
     bool break_tie(const std::vector<consensus::voter>& here);
-    // R7, R8: the set that survives most, by the very code of consensus.
+    // Chooses the voter set that survives the most losses, with the real code of consensus (R7, R8).
     void tend_voters();
     [[nodiscard]] bool tie_works(consensus::tie_break kind) const;
     void no_quorum(std::size_t here);
     void lead(node_id node);
     void set_lost_for_sure(node_id node, time_point acknowledged);
 
-    // ---- forecast_faults.cpp: what befalls them ----
+    // ---- forecast_faults.cpp: the faults ----
     std::string fail(node_id node);
     std::string come_back(node_id node);
     std::string fail(const std::string& package);
     std::string end_script(const script_ends& item);
     std::string fail_link(const link_fails& item);
-    // The monitored subnets that the node had over the links that are gone there.
+    // Returns the monitored subnets that the node has lost together with its links.
     [[nodiscard]] std::set<std::string> subnets_gone(node_id node) const;
-    // Clients lose their packages at once. Time goes on to the moment in which the node reports it.
+    // Clients lose these packages at once. Time then advances to the moment when the node reports the loss.
     void lose_subnets(node_id node, const std::set<std::string>& subnets);
     void die(node_id node, const std::string& resets_because = {});
-    // It goes on, and nobody hears it.
+    // The node keeps running, but no other node hears it.
     void cut_off(node_id node);
-    // When its links are gone: it, or the others.
+    // Returns the nodes that lose when this node's links fail: the node itself, or the others.
     [[nodiscard]] std::vector<node_id> losers(node_id node) const;
 
     [[nodiscard]] bool alive(node_id node) const;
     [[nodiscard]] bool serves(const cluster::package_state& item) const;
-    // Its node is: it is on record there, and serves nobody.
+    // The package's node is lost. The log still has the package there, but it serves no client.
     [[nodiscard]] bool is_lost(const cluster::package_state& item) const;
     void says(const std::string& name, cluster::report what, std::string detail);
 
@@ -105,15 +105,15 @@ private:
     planner planner_;
     timings times_;
     consensus::voter_set voters_;
-    std::set<node_id> dead_;     // whatever the log says yet
-    std::set<node_id> cut_off_;  // of the dead, those that go on until they are fenced, or their lease ends
+    std::set<node_id> dead_;     // even if the log does not say so yet
+    std::set<node_id> cut_off_;  // nodes in dead_ that keep running until they are fenced or their lease ends
     std::map<node_id, std::set<std::string>> links_gone_;
     std::set<std::pair<node_id, std::string>> subnets_lost_;
     std::map<std::pair<std::string, bool>, cluster::report> script_ends_;  // by instance, and whether it is a start
     bool stopped_ = false;
 
-    time_point origin_;  // of the happening
-    span at_;            // since then
+    time_point origin_;  // when the present happening began
+    span at_;            // time since origin_
     time_point look_again_ = never;
     std::map<std::pair<time_point, std::uint64_t>, pending> queue_;
     std::uint64_t queued_ = 0;

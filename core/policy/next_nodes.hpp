@@ -1,4 +1,4 @@
-// Where packages would go if their present nodes were lost: planned as it will be then.
+// Finds where packages would go if their present nodes were lost, by making the plan for that case.
 #pragma once
 
 #include <map>
@@ -12,12 +12,12 @@ namespace mainstay::policy {
 
 class next_nodes {
 public:
-    // Both outlive it. A plan is made for each node that is asked about, once. Without a time nobody's failover_limit
-    // is looked at.
+    // `state` and `made` must outlive this object. It makes one plan for each node that it is asked about. Without
+    // `now`, failover_limit is ignored.
     next_nodes(const cluster::state& state, const plan& made, std::optional<wall_time> now = {})
         : state_(state), made_(made), now_(now) {}
 
-    // Of what is down: where it would be started now. 0 = nowhere.
+    // For a package that is down, returns the node where it would start now. 0 = nowhere.
     [[nodiscard]] node_id of(const std::string& package);
 
 private:
@@ -27,8 +27,8 @@ private:
     std::map<node_id, plan> without_;
 };
 
-// An administrator sends a package to a node: its failback_policy would take it back at once, or another package would
-// stay down for it. The refusal, with what helps; else empty.
+// Checks a command that sends a package to a node. Returns a refusal with advice if failback_policy would take the
+// package back at once, or if another package would stay down because of it. Otherwise returns an empty string.
 [[nodiscard]] std::string against_sending(const cluster::state& state, const cluster::command_body& asked);
 
 }  // namespace mainstay::policy

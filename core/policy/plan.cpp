@@ -12,8 +12,9 @@ using cluster::node_status;
 using cluster::package_phase;
 using place = dependency_config::place;
 
-// For one package on one node, with all that it takes along: with nothing against it a handful is enough. A need that
-// can't be met must not cost the leader its time on every node of every list: what goes beyond that is limited for all.
+// These limits bound the search for one package on one node, with all that it takes along. Normally a few tries are
+// enough. A need that can't be met must not cost the leader much time on every node, so all searches share the extra
+// tries.
 constexpr std::size_t tries_each = 256;
 constexpr std::size_t more_tries_each = 4096;
 constexpr std::size_t more_tries_all = 65536;
@@ -26,7 +27,7 @@ bool wanted(const cluster::state& state, const cluster::package_state& item) {
 
 std::string why_leave(const cluster::state& state, const cluster::package_state& item) {
     auto owner = state.nodes.find(item.owner);
-    // SG 7.4: left alone, but for who asks for it there.
+    // A package on a detached node is left alone, unless a command halts it (SG 7.4).
     if (state.is_detached(item.owner))
         return item.stop_asked_by.empty() ? std::string() : "package halt by " + item.stop_asked_by;
     if (state.halted) return "cluster halt by " + state.halted_by.actor;
@@ -43,7 +44,7 @@ plan planner::look(const cluster::state& state) {
     if (now) return {state, layout_, *now};
     layout_ = std::make_shared<const layout>(state);
     now = layout_->read(state);
-    MAINSTAY_ASSERT(now.has_value());  // a layout is that of the state it was made of
+    MAINSTAY_ASSERT(now.has_value());  // a layout always fits the state that it was made from
     return {state, layout_, *now};
 }
 
@@ -65,7 +66,7 @@ plan::plan(const cluster::state& state, std::shared_ptr<const layout> of, const 
         if (!state.pins.empty() && !item.of->everywhere) item.pinned = state.find_pin(item.name());
         if (!item.now->active()) continue;
         any_unproven_ = any_unproven_ || unproven(item);
-        // why_leave() looks at nothing else, and mostly there is nothing.
+        // why_leave() looks only at these facts, and usually none of them holds.
         const auto& owner = hosts_[layout_->slot(item.now->owner)];
         bool troubled = !owner.open || state.halted || !item.now->stop_asked_by.empty() || item.now->failing;
         item.goes = troubled && !why_leave(state, *item.now).empty();
@@ -120,7 +121,7 @@ load plan::used_now() const {
     return used;
 }
 
-// As judge() does; the last slot stays closed.
+// Uses the same rules as judge(). The last slot stays closed.
 void plan::look_at_nodes() {
     hosts_.resize(layout_->slots());
     for (const auto& [id, node] : state_->nodes) {
@@ -142,13 +143,13 @@ void plan::place(bool leave_out_unproven) {
     trial_.at.assign(all_.size(), node_id{});
     for (auto& item : hosts_) item.packages = 0;
     for (const auto& item : all_) hosts_[layout_->slot(item.here)].packages += 1;
-    // A halt that failed holds what it holds; nothing is planned for it.
+    // A package whose halt failed keeps its node and its resources. Nothing is planned for it.
     for (std::size_t i = 0; i < all_.size(); ++i) {
         if (all_[i].now->phase != package_phase::halt_failed) continue;
         all_[i].why = subject::choice::halt_failed;
         put(i, all_[i].now->owner);
     }
-    // SG 7.2, 7.4: in maintenance or detached it stays where it is, whatever else there is.
+    // A package in maintenance or on a detached node stays where it is, whatever others need (SG 7.2, 7.4).
     for (std::size_t i = 0; i < all_.size(); ++i) {
         bool detached = state_->is_detached(all_[i].here);
         if (all_[i].settled || !(detached || all_[i].now->maintained) || !all_[i].may_stay()) continue;
@@ -166,8 +167,8 @@ void plan::place(bool leave_out_unproven) {
     }
 }
 
-// SG 5.10: what runs is never halted for an equal that is down. One that moves may need something that is down: so
-// those come first that can stay as they are.
+// A running package is never halted for an equal one that is down (SG 5.10). A package that moves may need one that is
+// down, so the packages that can stay are settled first.
 void plan::settle_equals(std::span<const std::size_t> equals) {
     ++round_;
     for (auto i : equals) static_cast<void>(at_rest(i));
@@ -175,19 +176,19 @@ void plan::settle_equals(std::span<const std::size_t> equals) {
         if (rests_[i].found) settle(i);
     for (auto i : equals)
         if (all_[i].here && !drained(all_[i].here)) settle(i);
-    // What leaves a battery keeps the place that it left for: another one would halt for it in vain.
+    // A package that leaves a node on battery keeps its new place. Otherwise another one would halt for it in vain.
     for (auto i : equals)
         if (all_[i].here || on_its_way(all_[i])) settle(i);
     for (auto i : equals) settle(i);
 }
 
-// Its node is on battery, and it is not there any more.
+// The package is halting or down because its node is on battery.
 bool plan::on_its_way(const subject& item) const {
     bool halts = item.now->phase == package_phase::halting || item.now->phase == package_phase::down;
     return halts && item.wanted && !item.now->failed && drained(item.now->owner);
 }
 
-// Something that runs beside it, and needs it there, could follow to no node on mains.
+// True if a package that needs this one on the same node could not follow it to any node on mains.
 bool plan::would_strand(std::size_t index) const {
     const auto& item = all_[index];
     return std::any_of(item.of->dependents.begin(), item.of->dependents.end(), [&](std::size_t other) {
@@ -224,7 +225,7 @@ bool plan::at_rest(std::size_t index) {
     return true;
 }
 
-// By what is settled, or will stay where it runs.
+// True if a package that is settled, or that will stay where it runs, meets the need.
 bool plan::served(const need& item, node_id node) const {
     return std::any_of(item.targets.begin(), item.targets.end(), [&](std::size_t target) {
         const auto& other = all_[target];
@@ -281,7 +282,7 @@ void plan::settle(std::size_t index) {
     put(index, node_id{});
 }
 
-// Its wishes, one after the other.
+// Tries the nodes that the package prefers, one after the other.
 bool plan::settle_somewhere(std::size_t index) {
     using enum subject::choice;
     const auto& item = all_[index];
@@ -290,15 +291,15 @@ bool plan::settle_somewhere(std::size_t index) {
     if (item.held) return false;
     if (attempt(index, now.target, asked_for)) return true;
     bool back = may_fail_back(index);
-    // It goes to mains if it can, and stays where it is rather than going from one battery to another.
+    // The package moves to a node on mains if it can. It does not move from one battery to another.
     bool drains = drained(item.here) && !would_strand(index);
-    // What halts anyway is started anew as from down. Its place then must not be given away until that is so.
+    // A package that must halt anyway is placed as if it were down, so that its new place is not given away meanwhile.
     if (item.may_stay() && now.avoid != item.here && !drains && !uprooted(index)) {
         if (back && attempt(index, item.of->list.front(), back_to_first)) return true;
         if (attempt(index, item.here, runs_there)) return true;
     }
     if (back && attempt(index, item.of->list.front(), first_again)) return true;
-    // Asked for on one node and otherwise switched off: nobody asked for it anywhere else.
+    // If switching is off and the command named a node, try no other node.
     bool anywhere = now.switching || now.target_any || now.avoid;
     std::vector<node_id> sorted;
     for (auto node : by_policy(index, sorted)) {
@@ -368,7 +369,7 @@ std::uint32_t plan::current_site(const subject& item) const {
     if (auto last = layout_->site(item.now->owner)) return last;
     std::uint32_t on_battery = 0;
     for (auto node : item.of->list) {
-        // One that is about to say what its subnets are like is waited for.
+        // A node that is about to report its subnets counts too; the package waits for it.
         bool may =
             node_takes(item, node) || (item.of->conditions && judge(*state_, *item.config, *item.now, node).untold);
         if (may && !weak(node)) return layout_->site(node);
@@ -382,7 +383,8 @@ bool plan::strays(const subject& item, node_id node) const {
     return node != item.now->target && (item.pinned == nullptr || item.pinned->node != node);
 }
 
-// SG 5.5 and 5.7: to the first node of its list, unless that halts something as important that needs it.
+// A package fails back to the first node of its list, unless that would halt a dependent that is at least as important
+// (SG 5.5, 5.7).
 bool plan::may_fail_back(std::size_t index) const {
     const auto& item = all_[index];
     if (!item.of->fails_back || !item.now->switching || item.of->list.empty() || weak(item.of->list.front()))
@@ -423,7 +425,7 @@ bool plan::refuse(std::size_t index, node_id node, refusal::kind what, std::size
 }
 
 bool plan::fits(std::size_t index, node_id node) {
-    // What stood against it last is what is told.
+    // If no tries are left, the last refusal is reported.
     if (tries_left_ == 0) return false;
     --tries_left_;
     const auto& item = all_[index];
@@ -431,7 +433,7 @@ bool plan::fits(std::size_t index, node_id node) {
     bool stays = item.may_stay() && item.here == node;
     if (!stays && !item.wanted) return refuse(index, node, refusal::kind::switching);
     if (!stays && item.held) return refuse(index, node, refusal::kind::limited);
-    // What is down is started where it is to be when all is proven, or not at all.
+    // A package that is down starts only on the node that it will have once the lost nodes are proven dead.
     bool elsewhere = leave_out_unproven_ && !item.now->active() && item.only_at != node;
     if (elsewhere) return refuse(index, node, refusal::kind::not_listed);
     if (std::find(list.begin(), list.end(), node) == list.end()) return refuse(index, node, refusal::kind::not_listed);
@@ -444,14 +446,14 @@ bool plan::fits(std::size_t index, node_id node) {
 bool plan::node_takes(const subject& item, node_id node) const {
     if (node == lost_) return false;
     bool stays = item.may_stay() && item.here == node;
-    // What judge() could find is only looked for where there may be something.
+    // judge() is slow, so call it only if it could find an obstacle.
     bool flags = !item.now->node_off.empty() || item.of->conditions || item.pinned != nullptr;
     if (hosts_[layout_->slot(node)].open && !item.now->maintained && (stays || !flags)) return true;
     auto found = judge(*state_, *item.config, *item.now, node);
     return found.eligible || (found.flag_only && stays);  // a flag says where it may start, not where it may stay
 }
 
-// Every way is tried, so that one that is needed anywhere takes no room from one that is needed here.
+// Tries all combinations, so that a package needed on any node takes no room from one that is needed on this node.
 bool plan::needs_hold() {
     for (auto k = trial_.order.size(); k-- > 0;) {
         auto index = trial_.order[k];
@@ -474,13 +476,13 @@ bool plan::needs_hold() {
 bool plan::take_along(std::size_t index, std::size_t which, node_id node) {
     const auto& item = all_[index].of->needs[which];
     bool tried = false;
-    auto targets = item.targets;  // what runs serves as well as what does not
+    auto targets = item.targets;  // running targets are tried first
     std::stable_partition(targets.begin(), targets.end(), [this](auto target) { return bool(all_[target].here); });
     for (auto target : targets) {
         if (all_[target].settled || trial_.at[target]) continue;
         std::vector<node_id> sorted;
         auto nodes = item.location == place::same_node ? std::vector<node_id>{node} : by_policy(target, sorted);
-        // Where it runs it serves as well as anywhere: being needed is no reason to move.
+        // Try its present node first, because being needed is no reason to move.
         auto present = all_[target].here;
         if (item.location != place::same_node && present) nodes.insert(nodes.begin(), present);
         for (auto other : nodes) {
@@ -494,7 +496,7 @@ bool plan::take_along(std::size_t index, std::size_t which, node_id node) {
             tried = true;
         }
     }
-    if (tried) return false;  // as the last of them said
+    if (tried) return false;  // refusal_ is that of the last try
     refuse(index, node, refusal::kind::unmet, which);
     for (auto target : item.targets)
         if (auto at = place_of(target)) refusal_.placed = at;
@@ -506,7 +508,7 @@ bool plan::excluded(std::size_t index, node_id node) {
     for (std::size_t i = 0; i < excludes.size(); ++i) {
         for (auto target : excludes[i].targets) {
             auto where = place_of(target);
-            // As long as nothing proves the contrary it runs there.
+            // Until its node is proven dead, the package counts as running there.
             if (leave_out_unproven_ && unproven(all_[target])) where = all_[target].now->owner;
             if (!where || (excludes[i].location == place::same_node && where != node)) continue;
             refuse(index, node, refusal::kind::excluded, i);

@@ -1,12 +1,12 @@
-// Where each package should be, all packages considered together (SG 5.4 to 5.10), with the reasons.
-// A pure function of the replicated state. What only depends on the configuration comes from a layout, which may have
-// been made before; whether it was makes no difference to the answer. Reasons are kept as numbers and put into words
-// for whoever asks (plan_text.cpp).
+// Plans where each package should run, with all packages considered together (SG 5.4 to 5.10), and keeps the reasons. A
+// plan is a pure function of the replicated state. The facts that depend only on the configuration come from a layout;
+// a reused layout gives the same answer as a new one. Reasons are kept as numbers, and plan_text.cpp puts them into
+// words on request.
 //
-// Packages are settled one after another, the most important first; among equals those that can stay as they are before
-// those that have to move, and these before those that are down; what is depended on before what depends on it. Each
-// takes the first node of its wish list on which it can be with all that has been settled before it. A less important
-// package that it needs is taken along (SG 5.7, case B); a more important one decides.
+// Packages are settled one after another, the most important first. Among equals, the order is: packages that can stay,
+// packages that must move, packages that are down. A package is settled after the packages that it needs. Each package
+// takes the first node of its wish list where it fits with all packages settled before it. If it needs a less important
+// package, it takes that one along (SG 5.7, case B). If it needs a more important package, it must follow that one.
 #pragma once
 
 #include <cstdint>
@@ -21,22 +21,22 @@
 
 namespace mainstay::policy {
 
-// What stood against a node that was tried.
+// The reason why a package could not go to a node that was tried.
 struct refusal {
     enum class kind : std::uint8_t { switching, limited, not_listed, site, node, excluded, no_room, disturbs, unmet };
-    node_id node;  // that was tried
+    node_id node;  // the node that was tried
     kind what = kind::switching;
-    // It stands against this one, on that node: the package itself, or one that it would have taken along.
+    // The unit that was refused, and on which node. It is the package itself, or one that it would have taken along.
     std::size_t subject = 0;
     node_id at;
-    node_id placed;           // unmet: where what it needs is to be
-    std::size_t which = 0;    // of its exclusions, of the capacities, or of its needs
-    std::uint64_t taken = 0;  // no_room: by others
-    // The needs by which it comes to that: of which unit and which of its needs, the innermost first.
+    node_id placed;           // for unmet: the node planned for the needed package
+    std::size_t which = 0;    // position in the unit's exclusions, in the capacities, or in the unit's needs
+    std::uint64_t taken = 0;  // for no_room: the amount that other packages use
+    // The chain of needs that leads to `subject`, as pairs (unit, position of its need), the innermost first.
     std::vector<std::pair<std::size_t, std::size_t>> through;
 };
 
-// A unit as it stands, and where it is to be.
+// A unit with its present state and its planned place.
 struct subject {
     enum class choice : std::uint8_t {
         none,
@@ -58,72 +58,72 @@ struct subject {
     const unit* of = nullptr;
     const package_config* config = nullptr;
     const cluster::package_state* now = nullptr;
-    const cluster::pin* pinned = nullptr;  // to that node, if it is
-    std::uint32_t site = 0;  // of layout::site(): where it is at home now, if its policy asks for that; else 0
+    const cluster::pin* pinned = nullptr;  // null if the package is not pinned
+    std::uint32_t site = 0;  // its home site, as layout::site() counts; 0 if its policy does not use sites
     node_id where;           // the answer; 0 = nowhere
-    // A better node that has not said yet what its subnets are like; it will at once.
+    // A better node that has not reported the state of its subnets yet, but will do so in a moment.
     node_id waits_for;
-    node_id only_at;      // without_unproven(): where it is to be when all is proven
-    node_id here;         // it runs or starts on this node, which is in the cluster; or 0
-    bool wanted = false;  // it is to run if it can
-    bool held = false;    // its failover_limit is used up: it is left down, and nothing gives way to it
-    bool goes = false;    // active, and something apart from other packages stands against its staying
+    node_id only_at;      // for without_unproven(): its node once all lost nodes are proven dead
+    node_id here;         // the node where it runs or starts, if that node is in the cluster; else 0
+    bool wanted = false;  // it should run if it can
+    bool held = false;    // its failover_limit is used up: it stays down, and no package makes room for it
+    bool goes = false;    // it is active and must leave its node, for a reason other than other packages
     bool settled = false;
-    bool leaving = false;  // has to halt where it runs: see decide()
+    bool leaving = false;  // it must halt where it runs; see decide()
     choice why = choice::none;
-    std::size_t taken_by = 0;       // why taken_along
+    std::size_t taken_by = 0;       // for taken_along: the unit that took it along
     std::size_t first_refused = 0;  // see plan::refused()
     std::size_t refused = 0;
 
     [[nodiscard]] const std::string& name() const { return of->name; }
-    // Nothing but other packages stands against its staying where it is.
+    // True if only other packages could force this one to leave its node.
     [[nodiscard]] bool may_stay() const { return here && !goes; }
 };
 
 class plan {
 public:
     explicit plan(const cluster::state& state);
-    // As long as nothing proves that the lost nodes are dead: what they run is planned nowhere.
+    // Returns the plan for the time until the lost nodes are proven dead. Their packages get no place in it.
     [[nodiscard]] plan without_unproven() const;
-    // As it will be when the node is proven dead.
+    // Returns the plan for the time after this node is proven dead.
     [[nodiscard]] plan without(node_id lost) const;
     [[nodiscard]] bool any_unproven() const { return any_unproven_; }
 
     [[nodiscard]] const std::vector<subject>& all() const { return all_; }
     [[nodiscard]] const subject* find(const std::string& name) const;
-    // Nodes tried before, and what stood against each.
+    // Returns the nodes that were tried first, each with the reason why it was refused.
     [[nodiscard]] std::span<const refusal> refused(const subject& item) const {
         return std::span(refused_).subspan(item.first_refused, item.refused);
     }
-    // Why there, or why nowhere.
+    // Says why the package is planned on its node, or on no node.
     [[nodiscard]] std::string reason(const subject& item) const;
     [[nodiscard]] std::string text_of(const refusal& item) const;
-    // What needs it finds it gone from now on.
+    // From now on, packages that need this one treat it as gone.
     void mark_leaving(std::size_t index) { all_[index].leaving = true; }
     // The node is in the cluster.
     [[nodiscard]] bool alive(node_id node) const { return hosts_[layout_->slot(node)].up; }
-    // Runs now, on a node that is in the cluster, and is to stay there.
+    // The package runs now on a node that is in the cluster, and is planned to stay there.
     [[nodiscard]] bool stays(const subject& item) const;
-    // The need is met now by something that stays, for a dependent on `node`; `without` counts as gone.
+    // A package that stays meets this need now, for a dependent on `node`. The package `without` counts as gone.
     [[nodiscard]] bool met_now(const need& item, node_id node, const subject* without = nullptr) const;
-    // Something that may not be beside it is still active; its name, or empty.
+    // Returns the name of a package that is still active and excludes `item` from the node, or an empty string.
     [[nodiscard]] std::string in_the_way_now(const subject& item, node_id node) const;
-    // What all that is active weighs, where it is.
+    // Returns the load that the active packages put on their present nodes.
     [[nodiscard]] load used_now() const;
 
 private:
     friend class planner;
-    // `now` as layout::read() of that state returns it.
+    // `now` must come from layout::read() of the same state.
     plan(const cluster::state& state, std::shared_ptr<const layout> of, const package_states& now);
 
     struct host {
         bool up = false;       // in the cluster
-        bool open = false;     // nothing about the node itself stands against a start
-        bool battery = false;  // mains first, battery rather than nowhere
-        bool drained = false;  // ... and what runs here goes to mains where it can
+        bool open = false;     // the state of the node itself allows a start
+        bool battery = false;  // on battery: used only if no node on mains can take the package
+        bool drained = false;  // on battery for too long: its packages move to nodes on mains if they can
         std::size_t packages = 0;
     };
-    // Where some would be, if the node that is being tried were taken: as on a stack.
+    // The tentative places of units while one node is being tried. They are added and taken back as on a stack.
     struct trial {
         std::vector<node_id> at;  // by unit; 0 = not tried
         std::vector<std::size_t> order;
@@ -136,31 +136,32 @@ private:
     void place(bool leave_out_unproven);
     void settle_equals(std::span<const std::size_t> equals);
     [[nodiscard]] bool unproven(const subject& item) const { return item.now->active() && !alive(item.now->owner); }
-    // It stays where it is if it is let alone, and so does what it needs; asked before its rank is settled.
+    // The package and all that it needs can stay where they run. Ask before packages of its rank are settled.
     [[nodiscard]] bool at_rest(std::size_t index);
     [[nodiscard]] bool served(const need& item, node_id node) const;
-    // All that serve one of its needs now go elsewhere: it halts for that, wherever it is to be afterwards.
+    // All packages that now meet one of its needs will move. So this package must halt, wherever it runs afterwards.
     [[nodiscard]] bool uprooted(std::size_t index) const;
     void settle(std::size_t index);
     [[nodiscard]] bool settle_somewhere(std::size_t index);
-    // Takes the node if it can be there.
+    // Settles the package on the node if it fits there.
     bool attempt(std::size_t index, node_id node, subject::choice why);
     void put(std::size_t index, node_id node);
-    // Its node list in the order in which policy tries it; `sorted` is for when that is another one.
+    // Returns the package's nodes in the order in which its policy tries them. `sorted` holds a reordered list.
     [[nodiscard]] const std::vector<node_id>& by_policy(std::size_t index, std::vector<node_id>& sorted) const;
-    // SG: where it was last started; nowhere yet: the site of the first node of its list that can run it.
+    // As in SG, this is the site of the package's last start. Before the first start, it is the site of the first node
+    // of its list that can run it.
     [[nodiscard]] std::uint32_t current_site(const subject& item) const;
-    // At another site than its own, where nobody has asked for it.
+    // The node is outside the package's home site, and no command or pin has asked for that node.
     [[nodiscard]] bool strays(const subject& item, node_id node) const;
     [[nodiscard]] bool may_fail_back(std::size_t index) const;
     [[nodiscard]] std::size_t packages_on(node_id node, std::size_t except) const;
-    // It can be on the node with what is settled and what is tried; else refusal_ says what stands against it.
+    // True if the package fits on the node with all settled and tentative places. Otherwise refusal_ says why not.
     [[nodiscard]] bool fits(std::size_t index, node_id node);
     [[nodiscard]] bool node_takes(const subject& item, node_id node) const;
     [[nodiscard]] bool needs_hold();
     [[nodiscard]] bool take_along(std::size_t index, std::size_t which, node_id node);
     [[nodiscard]] bool excluded(std::size_t index, node_id node);
-    // SG 5.2: by command and without a node it goes only where it is in nobody's way.
+    // A package that is started by a command without a node goes only where it disturbs no other package (SG 5.2).
     [[nodiscard]] bool would_disturb(std::size_t index, node_id node);
     [[nodiscard]] bool has_room(std::size_t index, node_id node);
     bool refuse(std::size_t index, node_id node, refusal::kind what, std::size_t which = 0);
@@ -180,26 +181,26 @@ private:
     std::shared_ptr<const layout> layout_;
     std::vector<subject> all_;
     std::vector<host> hosts_;  // by slot
-    load used_;                // by what is settled
+    load used_;                // by the settled units
     trial trial_;
-    std::vector<refusal> refused_;  // of one after the other
+    std::vector<refusal> refused_;  // the refusals of each unit stand together
     struct rest {
-        std::uint32_t asked = 0;  // in which round
+        std::uint32_t asked = 0;  // the round in which at_rest() was asked
         bool found = false;
     };
     std::vector<rest> rests_;  // by unit
     std::uint32_t round_ = 0;
-    node_id lost_;  // without()
+    node_id lost_;  // the node given to without()
     bool any_unproven_ = false;
     bool leave_out_unproven_ = false;
-    std::size_t tries_left_ = 0;  // of the search under way: each more need multiplies it
-    std::size_t more_tries_ = 0;  // for all searches of the plan, beyond the few that each has
+    std::size_t tries_left_ = 0;  // for the running search, which grows with each further need
+    std::size_t more_tries_ = 0;  // extra tries that all searches of the plan share, beyond their own few
     bool any_battery_ = false;
     refusal refusal_;
 };
 
-// Makes one plan after the other, of states that mostly differ in little: what only depends on the configuration is
-// made once. The plan is the same as of a new planner.
+// Makes plans for a series of similar states. It builds the layout only when that has changed. The plans are the same
+// as those of a new planner.
 class planner {
 public:
     [[nodiscard]] plan look(const cluster::state& state);
@@ -208,9 +209,9 @@ private:
     std::shared_ptr<const layout> layout_;
 };
 
-// True when the package is to run if it can: switched on, or asked for.
+// True if the package should run if it can: its switching is on, or a command has asked for it.
 [[nodiscard]] bool wanted(const cluster::state& state, const cluster::package_state& item);
-// What stands against the package staying on its node, apart from other packages; empty = nothing.
+// Returns why the package must leave its node, apart from other packages, or an empty string if it may stay.
 [[nodiscard]] std::string why_leave(const cluster::state& state, const cluster::package_state& item);
 
 }  // namespace mainstay::policy

@@ -1,5 +1,6 @@
-// Which single faults the cluster survives as it stands now: its packages go on, or start elsewhere with a proof, and
-// a leader with a quorum is left. Pure; what one node knows in, the answer for people out. Nothing is decided by it.
+// Finds which single faults the cluster survives now. It survives a fault if its packages keep running or start
+// elsewhere with a proof, and a leader with a quorum is left. The code is pure and uses what one node knows. The answer
+// is for people; no decision depends on it.
 #pragma once
 
 #include <map>
@@ -15,16 +16,17 @@ namespace mainstay::policy {
 struct standing {
     node_id self;
     wall_time at;
-    std::set<node_id> present;                            // heard now, and itself
+    std::set<node_id> present;                            // this node, and the nodes that it hears now
     std::set<node_id> voters;                             // of the newest set
-    std::set<node_id> without_store;                      // ... whose store is not the one that has the vote (R7)
+    std::set<node_id> without_store;                      // voters that no longer have the store that votes (R7)
     cluster_config::tie tie = cluster_config::tie::none;  // never automatic
-    std::string arbitrator;            // whose store the newest set names (R4a); empty = not known here
-    bool no_arbitrator_named = false;  // ... it names none yet: none has answered since that set was made
-    // Fencing devices that this node has not seen to work, and when it has seen the others.
+    std::string arbitrator;  // the arbitrator whose store the newest set names (R4a); empty = not known here
+    // The newest set names no arbitrator, because none has answered since it was made.
+    bool no_arbitrator_named = false;
+    // The fencing devices that this node has never seen working, and the times when it saw the others working.
     std::set<std::string> devices_unseen;
     std::map<std::string, wall_time> devices_seen;
-    // Of each link that it is on: whom it hears there, and itself unless its own end is faulty.
+    // For each link of this node: the nodes that it hears there, and itself unless its own end is faulty.
     std::map<std::string, std::set<node_id>> heard_on;
 };
 
@@ -32,15 +34,15 @@ struct fault {
     enum class kind { node, link, network_switch, stonith, arbitrator, power };
     kind what = kind::node;
     std::string name;
-    std::string why;  // it is not survived; empty = it is
+    std::string why;  // why the cluster does not survive the fault; empty = it survives
 };
 [[nodiscard]] const char* to_string(fault::kind what);
 
-// Of what is there now: a node that is off already is not asked about. A device that must work at the next fault
-// counts as not survived where nothing stands in for it.
+// Lists the faults that can happen now; a node that is off already is left out. If a device is needed at the next fault
+// and nothing can replace it, its own failure counts as not survived.
 [[nodiscard]] std::vector<fault> single_faults(const cluster::state& state, const standing& now);
 
-// What would not be survived any more if `wanted` were applied, and why; as sentences for administrators.
+// Returns sentences for administrators: which faults the cluster would no longer survive with `wanted`, and why.
 [[nodiscard]] std::vector<std::string> protection_lost(const cluster::state& state, const standing& now,
                                                        const configuration& wanted);
 

@@ -1,4 +1,5 @@
-// D15: when a change of the heartbeat links is taken back, because some node does not reach another by the new ones.
+// Decides when to undo a change of the heartbeat links because some nodes can't reach each other over the new ones
+// (D15).
 #pragma once
 
 #include <optional>
@@ -7,7 +8,7 @@
 
 namespace mainstay::policy {
 
-// Nothing as long as there is time, or nothing to take back; `look_again`: when that may be otherwise.
+// Returns nothing if there is still time, or no change to undo. `look_again` is set to when the answer may change.
 [[nodiscard]] std::optional<cluster::links_back> take_links_back(const cluster::state& state, const view& seen,
                                                                  time_point& look_again);
 
