@@ -1,4 +1,4 @@
-// So many at once, and then one each so often: how those who say much are slowed down.
+// A rate limit for sources that say too much: it allows a burst of `at_once` items, then one item per `each`.
 #pragma once
 
 #include <algorithm>
@@ -13,18 +13,18 @@ struct rate {
     duration each;
 };
 
-// Of one speaker.
+// The state of the rate limit for one source.
 struct allowance {
-    time_point used_until = time_point::min();  // what was taken is made up for by then
+    time_point used_until = time_point::min();  // the allowance is full again at this time
 
-    // Whether one more is allowed, which is taken then.
+    // Takes one item from the allowance. Returns false if none is left.
     [[nodiscard]] bool take(rate limit, time_point now) {
         auto from = std::max(used_until, now);
         if (from - now > limit.each * (limit.at_once - 1)) return false;
         used_until = from + limit.each;
         return true;
     }
-    // When one is allowed again, after a refusal.
+    // After a refusal, returns when the next item is allowed.
     [[nodiscard]] time_point again(rate limit) const { return used_until - limit.each * (limit.at_once - 1); }
 
     MAINSTAY_FIELDS(used_until)

@@ -1,5 +1,5 @@
-// MAINSTAY_ASSERT: an invariant of our own code. It stays on in production builds: a node that
-// has lost its own logic must stop, its peers handle a dead node anyway. Never used for input.
+// MAINSTAY_ASSERT checks an invariant of our own code; never use it for input. It stays on in production builds: a node
+// whose logic is broken must stop, and its peers can handle a dead node.
 #pragma once
 
 namespace mainstay {

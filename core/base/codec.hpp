@@ -3,7 +3,7 @@
 //     MAINSTAY_FIELDS(node, boot, reason)
 // Integers are varints (zigzag when signed), containers carry their count, variants their index:
 // both lists are append-only, and new alternatives are written only at a raised feature level (D2).
-// Decoding never throws and never allocates more than the bytes at hand can justify.
+// Decoding never throws, and never allocates more memory than the size of the input justifies.
 #pragma once
 
 #include <algorithm>
@@ -28,7 +28,7 @@
 
 namespace mainstay {
 
-// Raw bytes. std::string is the cheapest owner of them that everything else understands.
+// Raw bytes. std::string is the cheapest container for them that all other code accepts.
 using bytes = std::string;
 
 namespace codec {
@@ -43,7 +43,7 @@ concept structure = requires(T& value, probe visit) {
     std::remove_const_t<T>::fields(value, visit);
 };
 
-// Longer than 36,000 years is no time, and sums and differences of what is shorter fit into 64 bits.
+// No valid time is longer than 36,000 years. Sums and differences of shorter times fit into 64 bits.
 inline constexpr std::int64_t longest_span = std::int64_t{1} << 60U;
 
 class writer {
@@ -86,7 +86,7 @@ private:
     void put_other(const duration& value) { put_span(value.count()); }
     void put_other(const time_point& value) { put(static_cast<std::int64_t>(value.time_since_epoch().count())); }
     void put_other(const wall_time& value) { put_span(value.us); }
-    // What the reader would refuse must never stand in a log.
+    // Clamp the value, because a log must never contain a time that the reader would refuse.
     void put_span(std::int64_t value) { put(std::clamp(value, -longest_span, longest_span)); }
     void put_other(const std::string& value) {
         varint(value.size());
@@ -129,7 +129,7 @@ class reader {
 public:
     explicit reader(std::string_view in) : in_(in) {}
 
-    // False once anything was short, too large or not one of the known alternatives.
+    // Becomes false when the input is too short, a value is too large, or an alternative is unknown.
     [[nodiscard]] bool ok() const { return ok_; }
     [[nodiscard]] bool at_end() const { return in_.empty(); }
     [[nodiscard]] std::string_view rest() const { return in_; }
@@ -275,7 +275,7 @@ private:
         if (value < -longest_span || value > longest_span) broken();
         return value;
     }
-    // Every element takes at least one byte, so a count above the rest is a lie.
+    // Every element takes at least one byte, so a count above the number of remaining bytes is invalid.
     std::uint64_t bounded_count() {
         auto count = varint();
         return count > in_.size() ? broken() : count;

@@ -1,4 +1,4 @@
-// Which files a command line for /bin/sh runs with the rights of its caller, as far as the line itself shows that.
+// Finds the files that a /bin/sh command line runs with the caller's rights, as far as the line itself shows them.
 #pragma once
 
 #include <string>
@@ -8,14 +8,14 @@ namespace mainstay {
 
 // All paths are absolute.
 struct files_run {
-    std::string program;  // of the first command, behind `exec`, `env`, `nice` and the like; or empty
-    std::string script;   // if that program is a shell or another interpreter; or empty
+    std::string program;  // of the first command, after `exec`, `env`, `nice` and the like; or empty
+    std::string script;   // set if that program is a shell or another interpreter
     // Programs and scripts of the other commands, and the places that code is loaded from (PATH=, /opt/app/$NAME).
     std::vector<std::string> more;
     std::vector<std::string> names;  // of programs that are looked up in PATH
 };
 
-// The arguments of any other program are its own affair. So what `runuser` starts is not named.
+// The arguments of other programs are not examined. So a program that `runuser` starts is not listed.
 [[nodiscard]] files_run files_run_by(const std::string& command);
 
 }  // namespace mainstay

@@ -15,7 +15,7 @@ struct tagged {
     explicit operator bool() const { return value != Rep{}; }
 };
 
-// R1: 32 bits, given when a node is added, never reused, never renumbered. 0 = nobody.
+// A node gets its id when it is added. The id never changes and is never reused (R1). 0 = no node.
 using node_id = tagged<struct node_id_tag, std::uint32_t>;
 // Position in the replicated log; the first entry is 1, 0 = before everything.
 using log_index = tagged<struct log_index_tag, std::uint64_t>;
@@ -25,7 +25,7 @@ using generation = tagged<struct generation_tag, std::uint64_t>;
 using store_id = tagged<struct store_id_tag, std::uint64_t>;
 // Random name of a cluster, made when it is formed.
 using cluster_id = tagged<struct cluster_id_tag, std::uint64_t>;
-// Names one request from core to edge; the answer carries it back.
+// Identifies one request from the core to the runtime; the answer carries the same id.
 using request_id = tagged<struct request_id_tag, std::uint64_t>;
 
 // "Two lives" (quorum.md): the machine's life ends with power or reboot, the daemon's with its
@@ -38,7 +38,7 @@ struct boot_id {
     MAINSTAY_FIELDS(machine, incarnation)
 };
 
-// R1: a term is (round, candidate); two candidates can never share one.
+// A term is (round, candidate), so two candidates can never share one (R1).
 struct term {
     std::uint64_t round = 0;
     node_id node;

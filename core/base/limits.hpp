@@ -1,5 +1,5 @@
-// How much of anything there may be. Every limit has its reason, and is asked before something goes into the log: what
-// is over one is refused whole, in words.
+// All limits on sizes and counts, each with its reason. They are checked before anything goes into the log. A request
+// that exceeds a limit is refused as a whole, with a message.
 #pragma once
 
 #include <cstddef>
@@ -10,16 +10,16 @@
 
 namespace mainstay::limits {
 
-// A hand-written cluster of 300 packages stays below 200 KiB; more is a wrong file.
+// A hand-written cluster of 300 packages stays below 200 KiB, so a larger file is the wrong file.
 inline constexpr std::size_t file_bytes = 1U << 20U;
 inline constexpr std::size_t files = 1024;
 // Longest useful line: a service command with a few paths.
 inline constexpr std::size_t line_bytes = 4096;
-// After this many problems a report stops helping; the rest is counted.
+// A longer list of problems does not help; further problems are only counted.
 inline constexpr std::size_t problems = 200;
 
 inline constexpr std::size_t name_chars = 39;  // as in Serviceguard
-// quorum.md R8: more voters cost more than they bring; the rest are learners.
+// More voters cost more than they gain, so all other nodes are learners (quorum.md, R8).
 inline constexpr std::size_t voters = 7;
 inline constexpr std::size_t nodes = 64;
 inline constexpr std::size_t packages = 300;           // as in Serviceguard
@@ -33,50 +33,51 @@ inline constexpr std::size_t interfaces_per_node = 30;  // as in Serviceguard
 inline constexpr std::size_t links = 8;                 // every beat goes out on each of them
 inline constexpr std::size_t plugin_instances = 64;     // per kind
 inline constexpr std::size_t params_per_instance = 64;
-// The values of a package's pev_ variables: each of its processes gets them, and Linux takes 2 MiB at most.
+// The values of a package's pev_ variables. Each of its processes gets them, and Linux allows at most 2 MiB.
 inline constexpr std::size_t variables_bytes = 256U << 10U;
 
-// Below this, gaps that a hypervisor makes (35-42 ms measured) look like deaths.
+// Below this, the pauses that a hypervisor causes (35-42 ms measured) look like the death of a node.
 inline constexpr duration member_timeout_min{40'000};
 inline constexpr duration member_timeout_max{300'000'000};  // as in Serviceguard
 inline constexpr duration heartbeat_interval_min{1'000};
-// Fewer than this many beats per member_timeout, and one lost datagram is half a death.
+// With fewer beats per member_timeout, very few lost datagrams make a node look dead.
 inline constexpr int beats_per_timeout_min = 4;
 inline constexpr duration probe_interval_min{1'000'000};  // of a fencing device
-// The guard feeds it every quarter of this; pauses of a loaded machine must not look like a dead guard.
+// The guard feeds the watchdog four times per timeout. Pauses of a loaded machine must not look like a dead guard.
 inline constexpr duration watchdog_timeout_min{2'000'000};
-// Longer, and a package that waits for it is better started by hand.
+// With a longer timeout, it is faster to start a waiting package by hand.
 inline constexpr duration watchdog_timeout_max{300'000'000};
 inline constexpr duration script_timeout_max{4'294'000'000};  // as in Serviceguard
 
-// ---- what is asked for and written down ----
+// ---- sizes of requests and of the log ----
 
-// One entry of the log: the largest configuration, the numbers of its nodes and the plan that it was shown in.
+// One entry of the log. It must hold the largest configuration, the ids of its nodes, and the plan that was shown.
 inline constexpr std::size_t entry_bytes = file_bytes + (64U << 10U);
-// Entries since the last snapshot, all together: a daemon that starts reads them before it says a word.
+// All entries since the last snapshot. A starting daemon must read them before it sends anything.
 inline constexpr std::size_t log_bytes = 3U << 20U;
-// ... and of those before it, which are kept for nodes that are a little behind.
+// The entries before the snapshot that are kept for nodes that are a little behind.
 inline constexpr std::size_t log_bytes_kept = 2U << 20U;
-// Room on the disk for all of that, one entry more and the snapshot itself; and as much for the database's journal. The
-// store has it from its start: others may fill the disk later.
+// Disk space for both kinds of entries, one more entry and the snapshot; the database's journal gets the same again.
+// The store reserves the space when it starts, because others may fill the disk later.
 inline constexpr std::size_t store_bytes = 10U << 20U;
 static_assert(log_bytes + log_bytes_kept + entry_bytes + 3 * file_bytes < store_bytes);
-// What one node sends another in pieces: an entry with what goes along, or a part of a snapshot.
+// The largest message between nodes; it is sent in pieces. It holds an entry with its header, or part of a snapshot.
 inline constexpr std::size_t message_bytes = 4U << 20U;
 static_assert(entry_bytes + (512U << 10U) < message_bytes, "what may be written down can be sent");
-// Every other command: a few names and a reason.
+// Any command other than a configuration. It holds a few names and a reason.
 inline constexpr std::size_t command_bytes = 16U << 10U;
-// A text from a script or a plugin, as it is kept for history. More is for its log.
+// History keeps this much of a text from a script or a plugin. Longer texts belong in their log files.
 inline constexpr std::size_t said_bytes = 1024;
-// A request to the administration API: a configuration with its comments. It is read between two heartbeats.
+// One request to the administration API, such as a configuration with its comments. It is parsed between two
+// heartbeats.
 inline constexpr std::size_t request_bytes = 2U << 20U;
-// ... and as many values, of which each costs more to read than its bytes do.
+// The number of values in one request. Parsing a value costs more than its bytes suggest.
 inline constexpr std::size_t request_values = 20'000;
 inline constexpr std::size_t connections = 200;  // to the administration socket
 
-// ---- how often ----
+// ---- rates ----
 
-// Events of one plugin instance: each is an entry on every disk, and one of the few thousand that history keeps.
+// Events of one plugin instance. Each event is written to every disk, and history keeps only a few thousand.
 inline constexpr rate events{20, duration{500'000}};
 // Lines of one plugin instance in the daemon's log.
 inline constexpr rate log_lines{200, duration{100'000}};

@@ -1,11 +1,11 @@
-// Deliberate breakages, for one purpose: to show that the simulator finds them. In every shipped build
-// mutated() is the constant false and nothing of this reaches a binary; the separately built simulator
-// (mainstay-sim-mutations) chooses one per run. A site is one line.
+// Deliberate breakages. They have one purpose: to show that the simulator finds them. In every shipped build, mutated()
+// is the constant false, so none of them is in the binary. A separate build of the simulator (mainstay-sim-mutations)
+// chooses one per run. Each breakage takes one line of code.
 #pragma once
 
 namespace mainstay {
 
-// The rule or habit that each one leaves out. See docs/design/quorum.md for the rules.
+// Each comment says what the mutation does wrong. See docs/design/quorum.md for the rules.
 #define MAINSTAY_MUTATIONS(X)                                                                \
     X(newest_set_alone)          /* R2: quorum by the newest voter set only */               \
     X(skip_durable_vote)         /* a vote leaves before its term is on the disk */          \
@@ -24,7 +24,7 @@ namespace mainstay {
     X(arbitrator_forgets_floor)  /* R4a: it grants versions below the one it was told */     \
     X(arbitrator_forgets_grant)  /* R4a: it grants to both halves */                         \
     X(lost_store_votes)          /* R7: a node with a new store counts as the old voter */   \
-    X(lease_wait_too_short)      /* proof (3): waits half the time */                        \
+    X(lease_wait_too_short)      /* proof (3): waits a third of the time */                  \
     X(lease_names_no_entry)      /* an acknowledgement names no package entry (C7) */        \
     X(start_under_old_lease)     /* a start needs no fresh acknowledgement */                \
     X(run_past_lease)            /* the lease's end is ignored */                            \
@@ -36,24 +36,24 @@ namespace mainstay {
     X(decide_on_old_state)       /* a leader decides while entries are on their way */       \
     X(apply_uncommitted)         /* entries are applied before they are committed */         \
     X(unknown_fence_is_off)      /* an unknown answer of a device is taken for off */        \
-    X(failed_fence_is_off)       /* so is a failure */                                       \
+    X(failed_fence_is_off)       /* a failed fence is taken for off */                       \
     X(reboot_of_daemon_is_proof) /* a restarted daemon proves that its packages ended */     \
-    X(fence_what_majority_hears) /* D5: nobody else is asked, or relays */                   \
-    X(half_of_a_moment)          /* who has just met again shoots all others at once */      \
-    X(fence_while_cut_off)       /* D5: whose own links are all down fences all the same */  \
+    X(fence_what_majority_hears) /* D5: no other node is asked, and none relays */           \
+    X(half_of_a_moment)          /* a node that just met others fences all the rest */       \
+    X(fence_while_cut_off)       /* D5: a node with all its links down still fences */       \
     X(count_submission_twice)    /* a repeated submission counts again */                    \
     X(snapshot_without_last)     /* a snapshot lacks its last entry */                       \
     X(start_elsewhere_at_once)   /* a lost node's packages start without proof */            \
     X(plan_with_old_links)       /* the planner does not see that maintenance has begun */   \
     X(detached_by_lease)         /* proof (3) counts for a detached node */                  \
-    X(leave_without_a_word)      /* an idle node's stop is not written down */               \
+    X(leave_without_a_word)      /* an idle node's stop is not logged */                     \
     X(replace_links_at_once)     /* D15: new heartbeat links are used without the old */     \
-    X(voter_with_less)           /* R7: who has less than it acknowledged stays a voter */   \
+    X(voter_with_less)           /* R7: a voter that lost entries stays a voter */           \
     X(events_without_end)        /* a plugin instance posts as much as it likes */           \
     X(events_hold_up)            /* a decision waits for events that can't change it */      \
-    X(believe_stop)              /* a plugin is taken at its word that it has stopped */     \
+    X(believe_stop)              /* a plugin's stop is believed without a check */           \
     X(dead_server_runs)          /* a dead plugin resource fails nothing */                  \
-    X(slow_start_fails)          /* a start without a limit has one all the same */          \
+    X(slow_start_fails)          /* a start without a time limit still gets one */           \
     X(no_time_to_end)            /* services are killed at once */
 
 enum class mutation : unsigned char {
@@ -65,7 +65,7 @@ enum class mutation : unsigned char {
 };
 
 #ifdef MAINSTAY_MUTATED
-// Of the calling thread.
+// The chosen mutation applies to the calling thread only.
 [[nodiscard]] bool mutated(mutation what);
 void mutate(mutation what);
 [[nodiscard]] const char* to_string(mutation what);

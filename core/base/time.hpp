@@ -22,7 +22,8 @@ using time_point = core_clock::time_point;
 // "No time": a deadline that never comes.
 inline constexpr time_point never = time_point::max();
 
-// Wall-clock time, for history and people only: microseconds since 1970. Never decides anything.
+// Wall-clock time in microseconds since 1970. It is for history, and for time limits that must outlast a change of
+// leader.
 struct wall_time {
     std::int64_t us = 0;
     auto operator<=>(const wall_time&) const = default;

@@ -1,4 +1,4 @@
-// The name of a unit as systemctl reads it.
+// Completes the name of a systemd unit as systemctl does.
 #pragma once
 
 #include <string>

@@ -1,7 +1,7 @@
-// A mark that a process can't lose. The one in its environment is gone when a program writes over it, as PostgreSQL's
-// children do to show their state there, or begins with a clean one (su -). Limits are inherited whatever a process
-// does to its session, its parent and its environment, and Linux has not looked at the one for file locks
-// (RLIMIT_LOCKS) since 2.4.25: its value says whose process it is.
+// A brand is a mark that a process can't lose. The mark in the environment is lost when a program overwrites it (as
+// PostgreSQL's children do, to show their state) or starts with a clean environment (su -). But resource limits are
+// inherited, whatever a process does to its session, parent or environment. Linux has ignored the limit for file locks
+// (RLIMIT_LOCKS) since 2.4.25, so we use its value to say whose process it is.
 #pragma once
 
 #include <cstdint>
@@ -9,17 +9,17 @@
 
 namespace mainstay::guard {
 
-// Of a mark GUARD/PACKAGE/PROCESS. What is left out at its end stands for any: GUARD/PACKAGE/ for all of a package,
-// GUARD/ for all packages. 0 = none, for what belongs to no package.
+// Returns the brand for a mark GUARD/PACKAGE/PROCESS. Parts left out at the end match anything: GUARD/PACKAGE/ matches
+// all processes of a package, GUARD/ those of all packages. Returns 0 for a mark that belongs to no package.
 [[nodiscard]] std::uint64_t brand_of(std::string_view mark);
 
-// Is a process with this brand one that `asked` stands for?
+// True if `asked` matches a process with this brand.
 [[nodiscard]] bool brand_fits(std::uint64_t brand, std::uint64_t asked);
 
-// In a child before exec: for itself and all that it will start.
+// Call this in a child before exec. It brands the child and all processes that the child will start.
 void take_brand(std::uint64_t brand);
 
-// Of /proc/PID/limits; 0 = none.
+// Reads the brand from the text of /proc/PID/limits; 0 = none.
 [[nodiscard]] std::uint64_t read_brand(std::string_view limits);
 
 }  // namespace mainstay::guard

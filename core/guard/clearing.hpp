@@ -1,5 +1,5 @@
-// A package that is said to be down is looked for: what its scripts left behind is ended before anybody else runs it.
-// Pure but for the signals: snapshots of /proc and the package's group come in.
+// Ends the processes that the scripts of a halted package have left behind, before another node runs the package. The
+// class only sends signals; the caller gives it snapshots of /proc and the members of the package's cgroup.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,7 @@ public:
     // `guard` is the first part of all marks.
     clearing(const std::string& guard, clear_package asked, std::int64_t now_us);
 
-    // True when it is over: nothing is left, or what is left does not end.
+    // Returns true when the work is over: no process is left, or the remaining ones do not end.
     bool step(std::int64_t now_us, const std::vector<process_info>& all, const std::set<pid_t>& group,
               bool group_is_populated = false);
     [[nodiscard]] bool kills() const { return phase_ == phase::killing; }
@@ -29,15 +29,15 @@ public:
     [[nodiscard]] package_cleared result() const;  // once it is over
 
 private:
-    // Who was just told to end by its halt script gets the time to; then SIGTERM, then SIGKILL.
+    // First the processes get time to obey the halt script. Then they get SIGTERM, then SIGKILL.
     enum class phase { leaving, ending, killing };
 
     std::string mark_;
     clear_package asked_;
     phase phase_ = phase::leaving;
     ending_tree tree_;
-    std::map<pid_t, std::string> told_;    // in words, who was told to end
-    std::map<pid_t, std::string> living_;  // when it was last looked
+    std::map<pid_t, std::string> told_;    // the processes that were told to end, described in words
+    std::map<pid_t, std::string> living_;  // the processes that were alive at the last look
     std::int64_t due_us_;
     std::int64_t next_phase_us_;
 };

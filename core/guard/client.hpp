@@ -16,16 +16,16 @@ public:
     explicit socket_channel(unique_fd socket);
 
     [[nodiscard]] int fd() const { return socket_.get(); }
-    // The other side is gone, or sent what is no message: nothing can be trusted any more.
+    // The other side is gone or has sent an invalid message. The channel can't be used any more.
     [[nodiscard]] bool closed() const { return closed_; }
-    // Wait for POLLOUT as well, then flush().
+    // If true, wait for POLLOUT as well, then call flush().
     [[nodiscard]] bool wants_write() const { return !closed_ && !pending_.empty(); }
     void flush();
 
 protected:
-    // False: no message may be that large, and it was not sent.
+    // Returns false if the message is too large; it is then not sent.
     bool send_bytes(bytes message, unique_fd attached);
-    // Nothing when no message is there; look at closed() then.
+    // Returns nothing if no message is there; check closed() then.
     std::optional<bytes> receive_bytes(unique_fd& attached);
     void close() { closed_ = true; }
 

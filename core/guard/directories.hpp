@@ -1,11 +1,11 @@
-// Directories that have to be there before anything else: for logs, locks and sockets.
+// Creates the directories for logs, locks and sockets, which must exist before anything else.
 #pragma once
 
 #include <string>
 
 namespace mainstay::guard {
 
-// With those above it, mode 0755. False: errno tells why.
+// Creates the directory and its parents with mode 0755. Returns false on failure; errno says why.
 [[nodiscard]] bool make_directories(const std::string& path);
 
 }  // namespace mainstay::guard

@@ -1,6 +1,7 @@
-// mainstay-guard (D9): the parent of mainstayd and of everything it starts. Keeps the processes when
-// the daemon dies, starts it again, and ends packages and node when the lease ends without word
-// from it. One thread, one poll loop, nothing foreign is parsed: only messages of our own daemon.
+// mainstay-guard is the parent of mainstayd and of everything that the daemon starts (D9). When the daemon dies, the
+// guard keeps the other processes and starts the daemon again. If the daemon does not renew the lease in time, the
+// guard ends the packages and resets the node. It has one thread and one poll loop, and parses only our daemon's
+// messages.
 #pragma once
 
 #include <map>
@@ -39,21 +40,21 @@ class guard {
 public:
     explicit guard(guard_options options);
 
-    // Until it was told to shut down (0) or the node cannot be reset or started (1).
+    // Returns 0 when the guard was told to shut down, and 1 when the node can't be reset or started.
     [[nodiscard]] int run();
 
 private:
-    // What is known of the daemon; `running` is empty between its death and the next start.
+    // The state of the daemon. `running` is empty between its death and the next start.
     struct daemon_state {
         std::unique_ptr<process> running;
         std::unique_ptr<daemon_channel> channel;
         bool said_hello = false;
         bool ready = false;        // it answers hactl
         bool is_replaced = false;  // the guard goes on when this daemon leaves
-        std::string trouble;       // why the last one failed, until another is ready
+        std::string trouble;       // why the last daemon failed; kept until another is ready
         std::uint32_t starts = 0;
         std::int64_t started_us = 0;
-        std::int64_t kill_us = 0;  // when it closed its socket: then, if it still lives
+        std::int64_t kill_us = 0;  // when to kill a daemon that has closed its socket but still lives
         std::int64_t start_again_us = 0;
         std::int64_t back_off_us = 0;
     };
@@ -92,18 +93,18 @@ private:
     void read_strays();
     void close_strays();
     void read_signals();
-    [[nodiscard]] const process* sent_by(pid_t sender) const;  // one that a package has started; else null
+    [[nodiscard]] const process* sent_by(pid_t sender) const;  // null unless a package has started the sender
     void collect_orphans();
     void continue_daemon();
 
     [[nodiscard]] bool lease_has_ended() const;
-    // At this very moment: the watchdog is fed only then.
+    // Says whether the node may live at this very moment. Only then is the watchdog fed.
     [[nodiscard]] bool may_live() const;
     void step_watchdog();
     void let_go_of_watchdog();
     void end_node(const std::string& reason);
     void try_reset();
-    // True when something was still alive.
+    // Returns true if a process was still alive.
     bool kill_packages();
     void step_shutdown();
 
@@ -125,8 +126,8 @@ private:
     guard_options options_;
     std::string identity_;  // first part of all marks
     std::int64_t now_us_ = 0;
-    std::uint64_t open_files_ = 0;  // the soft limit that it was started with
-    bool blind_ = false;            // could not look at the processes when it last tried
+    std::uint64_t open_files_ = 0;  // the soft limit that the guard was started with
+    bool blind_ = false;            // the last attempt to read the process table failed
     unique_fd signals_;
     unique_fd timer_;
     std::unique_ptr<log_file> own_log_;
@@ -136,7 +137,7 @@ private:
     std::map<request_id, std::unique_ptr<process>> processes_;
     std::map<request_id, exited> unacknowledged_;
     std::vector<kept_output> strays_;
-    // Wait until the machine has room for one more process; each until its moment.
+    // These starts wait until the machine has room for another process. Each has a time at which it gives up.
     std::map<request_id, std::pair<start_process, std::int64_t>> starts_waiting_;
     std::int64_t starts_due_us_ = 0;
     std::map<request_id, ending_tree> calls_ending_;
@@ -147,9 +148,9 @@ private:
 
     time_point lease_end_ = time_point::min();
     bool lease_packages_ = false;
-    bool detached_ = false;  // packages run here and are to outlive this guard
+    bool detached_ = false;  // packages run here and must outlive this guard
     std::int64_t keeper_again_us_ = 0;
-    std::string ending_;  // why this node ends; empty as long as it does not
+    std::string ending_;  // why this node is being reset; empty = it is not
     node_resetter resetter_;
     watchdog_keeper watchdog_;
     std::int64_t reset_again_us_ = 0;

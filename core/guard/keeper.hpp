@@ -1,5 +1,6 @@
-// SG 7.4: a guard that ends while packages are detached leaves a keeper behind. It holds what they write to, so that
-// nothing they print ends them, writes their logs, and hands all of it to the next guard. It watches and ends nothing.
+// A guard that ends while packages are detached leaves a keeper process behind (SG 7.4). The keeper holds their output
+// pipes open, so that printing does not kill them. It writes their logs, and hands everything to the next guard. It
+// does not watch or end any process.
 #pragma once
 
 #include <sys/types.h>
@@ -19,21 +20,21 @@
 
 namespace mainstay::guard {
 
-// A process of a detached package, as far as another guard has to know it.
+// The facts that the next guard needs about a process of a detached package.
 struct kept_process {
     request_id request;
     std::string label;
     std::string package;
-    std::string command;  // its first word
+    std::string command;  // the first word of its command
     std::string log_path;
     bool ends_whole = false;
     std::int32_t pid = 0;
-    std::uint64_t start = 0;  // clock ticks since boot; with pid it names the process for good
+    std::uint64_t start = 0;  // clock ticks since boot; with pid, this identifies the process
     std::string mark;
     MAINSTAY_FIELDS(request, label, package, command, log_path, ends_whole, pid, start, mark)
 };
 
-// What somebody writes to, and where that goes.
+// An output pipe and the log that it goes to.
 struct kept_output {
     unique_fd pipe;
     std::shared_ptr<log_file> log;
@@ -43,15 +44,15 @@ struct kept_output {
 struct kept {
     std::string identity;  // of the guard that started them: first part of all their marks
     std::vector<kept_process> processes;
-    std::vector<kept_output> outputs;  // as many as processes, then those that processes long gone left behind
+    std::vector<kept_output> outputs;  // one for each process, then the pipes that ended processes have left behind
 };
 
-// The door at which the next guard asks; there is one per RUN_DIR.
+// The socket at which the next guard asks for the kept processes. There is one per RUN_DIR.
 class keeper {
 public:
-    // Opens it, or says why not. The next guard may come from then on, and is answered by run().
+    // Opens the socket, or says why not. The next guard may connect from then on; run() answers it.
     [[nodiscard]] static result<keeper> open(const std::string& run_dir);
-    // In a process of its own, which has nothing else open. Returns when somebody has taken everything over.
+    // Call this in a separate process that has nothing else open. Returns when a guard has taken everything over.
     void run(kept& what);
     [[nodiscard]] int fd() const { return door_.get(); }
 
@@ -62,11 +63,11 @@ private:
     std::string path_;
 };
 
-// One for each path, however many write to it.
+// Returns one shared log_file for each path, however many processes write to it.
 using open_log = std::function<std::shared_ptr<log_file>(const std::string& path)>;
 
-// What a keeper holds; nothing when there is none. An error: there is one, and it can't be understood or does not
-// answer, so what it holds must not be started again.
+// Returns what the keeper holds, or nothing if there is no keeper. An error means that a keeper exists but gives no
+// answer that we understand. Its packages must then not be started again.
 [[nodiscard]] result<std::optional<kept>> take_over(const std::string& run_dir, const open_log& log_of);
 
 }  // namespace mainstay::guard

@@ -1,4 +1,4 @@
-// Starts one process and nothing else: in a session of its own, with nothing of ours inherited.
+// Starts one process in a session of its own. The process inherits nothing from us.
 #pragma once
 
 #include <sys/types.h>
@@ -18,33 +18,33 @@ struct launch_request {
     std::vector<std::pair<std::string, std::string>> environment;
     std::string directory = "/";
     bool wants_socket = false;     // a stream socket pair
-    bool discard_output = false;   // nobody will read it, and it must not end by writing
-    std::string group;             // cgroup.procs of the group it is to be in; empty = in ours
+    bool discard_output = false;   // nobody will read the output, and writing must not kill the process
+    std::string group;             // cgroup.procs of the cgroup to join; empty = stay in ours
     std::uint64_t brand = 0;       // guard/brand.hpp; 0 = none
-    int give = -1;                 // a descriptor of ours that becomes 3, instead of the pair's end
-    std::uint64_t open_files = 0;  // its soft limit of them; 0 = as ours
+    int give = -1;                 // a descriptor of ours that becomes 3, instead of the socket
+    std::uint64_t open_files = 0;  // soft limit of open files; 0 = the same as ours
 };
 
 struct launched {
     pid_t pid = 0;
     unique_fd handle;  // pidfd: readable when the process has ended
-    // Readable once it is known whether exec worked: ends without a byte when it did, otherwise
-    // carries the error number. exec may hang on a dead file server: never wait for it.
+    // Becomes readable when the result of exec is known: end of file if exec worked, otherwise the error number. Never
+    // wait for it, because exec may hang on a dead file server.
     unique_fd exec_error;
-    unique_fd output;  // what it writes, both streams; not blocking
+    unique_fd output;  // standard output and error together; non-blocking
     unique_fd socket;  // our end
 };
 
 [[nodiscard]] result<launched> launch(const launch_request& request);
-// For the number that came through exec_error.
+// Returns the text for an error number that came through exec_error.
 [[nodiscard]] std::string exec_error_text(int code);
-// The machine has no room for one more process just now: the same may work in a moment.
+// True if the error means that the machine has no room for another process now. A retry may work in a moment.
 [[nodiscard]] bool is_full(const std::string& message);
 
-// The soft limit of this process, as far as the hard one goes. Returns the former one; 0 when it can't be changed.
+// Sets our soft limit of open files, at most to the hard limit. Returns the former one, or 0 if it can't be changed.
 std::uint64_t limit_open_files(std::uint64_t most);
 
-// So many more than `spare` may still be opened.
+// True if more than `spare` further files can be opened.
 [[nodiscard]] bool has_files_left(std::uint64_t spare);
 
 // CLOCK_BOOTTIME in microseconds: the clock of leases and deadlines.

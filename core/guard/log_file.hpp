@@ -1,5 +1,5 @@
-// Output of processes on disk, with a limit: FILE and FILE.1 together never hold more than twice
-// `bytes_max`, whatever a script prints. A disk that takes nothing costs the text, not the process.
+// Writes the output of processes to disk, with a limit: FILE and FILE.1 together never hold more than twice
+// `bytes_max`, whatever a script prints. If the disk takes no data, the text is lost but the process runs on.
 //
 // A write to a disk that hangs (its NFS server is away, say) does not return until the disk is back. The guard must not
 // wait for that, because it looks after all services of the node: so each file is written by a thread of its own. The
@@ -19,18 +19,18 @@ public:
 
     explicit log_file(std::string path, std::uint64_t bytes_max = bytes_max_default);
 
-    // Returns when it is written, or soon if the disk hangs: then it is written later, or lost.
+    // Returns when the text is written. If the disk hangs, it returns soon, and the text is written later or lost.
     void write(std::string_view text);
 
     [[nodiscard]] const std::string& path() const { return path_; }
-    // Why nothing is written at present, or empty.
+    // Returns why the file can't be written at present, or an empty string.
     [[nodiscard]] std::string trouble() const;
 
     class writer;
 
 private:
     std::string path_;
-    std::shared_ptr<writer> writer_;  // lives on while it hangs
+    std::shared_ptr<writer> writer_;  // outlives this object if a write hangs
 };
 
 // The last bytes of a stream.
@@ -38,7 +38,7 @@ class tail_buffer {
 public:
     explicit tail_buffer(std::size_t bytes_max) : bytes_max_(bytes_max) {}
     void append(std::string_view text);
-    // From the first whole line on when something was cut off.
+    // If the beginning was cut off, the text starts at the first whole line.
     [[nodiscard]] std::string text() const;
 
 private:

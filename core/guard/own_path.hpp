@@ -13,11 +13,11 @@ struct place {
     std::string name;
 };
 
-// The directory that holds `path`. On the way there only links of root, and of who asks, are followed: whoever owns a
-// directory could lead the guard to any file.
+// Opens the directory that holds `path`. It follows only links that belong to root or to the calling user, because the
+// owner of a directory could otherwise lead the guard to any file.
 [[nodiscard]] result<place> place_of(const std::string& path);
 
-// To append to; made if it is not there. Only a regular file of root, or of who asks, with no other name.
+// Opens or creates the file for appending. It must be a regular file of root or the calling user, with only one name.
 [[nodiscard]] result<unique_fd> open_to_append(const place& where);
 
 }  // namespace mainstay::guard

@@ -1,5 +1,5 @@
 // Moves the output of a package's process into its log. A writer can hold the kernel's lock of a pipe for ever (with
-// splice), and then even a read with O_NONBLOCK waits. So it is read aside, as long as the pipe has a writer.
+// splice), and then even a read with O_NONBLOCK waits. So another thread reads the pipe as long as it has a writer.
 #pragma once
 
 #include <memory>
@@ -16,7 +16,7 @@ public:
     bool read(int pipe, log_file& log, tail_buffer* tail);
     // Waits a moment for the read that is under way.
     void finish(log_file& log, tail_buffer* tail);
-    // What to poll before the next read().
+    // Returns the descriptor to poll before the next read().
     [[nodiscard]] int awaited(int pipe) const;
 
 private:
@@ -29,8 +29,8 @@ private:
 // A child keeps these descriptors open, and nothing else, until the returned one is closed.
 [[nodiscard]] unique_fd hold_in_a_child(std::vector<int> descriptors);
 
-// For a pipe that only Mainstay's own programs write; false at its end. Bounded, so that one process that prints
-// without end does not keep the guard from the others.
+// Reads a pipe that only Mainstay's own programs write to; returns false at its end. It reads a limited amount, so that
+// a process that prints without end does not keep the guard from the others.
 bool drain(int fd, log_file& log, tail_buffer* tail);
 
 }  // namespace mainstay::guard

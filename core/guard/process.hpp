@@ -1,5 +1,5 @@
-// One process that the guard was told to start, from fork to its last output. Driven by the guard's
-// loop: readable descriptors and due deadlines come in, what became of it is asked for.
+// One process that the guard was told to start, from fork to its last output. The guard's loop calls it when a
+// descriptor is readable or a deadline is due, and asks what has become of the process.
 #pragma once
 
 #include <poll.h>
@@ -18,27 +18,27 @@
 
 namespace mainstay::guard {
 
-// An external script asked what it thinks of a configuration: of no package that runs.
+// True for an external script that only checks a configuration. It belongs to no running package.
 [[nodiscard]] inline bool is_validation(const start_process& what) { return what.label.rfind("validate:", 0) == 0; }
 
 class process {
 public:
-    // What the guard has to tell about it after a step.
+    // The news that the guard must report after a step.
     enum class news { none, started, start_failed, exited };
 
     process(start_process what, launched child, std::string mark, std::shared_ptr<log_file> log, process_table& table,
             std::int64_t now_us);
 
-    // One that a former guard has started: not our child, so nobody tells how it ends, only that it does.
+    // Adopts a process that a former guard has started. It is not our child, so we learn that it ends but not how.
     process(const kept_process& known, kept_output output, process_table& table);
-    // For the next guard: what it is, and what it writes to.
+    // Returns the description and the output pipe of the process, for the next guard.
     [[nodiscard]] kept_process keep() const;
     [[nodiscard]] kept_output take_kept() { return {std::move(child_.output), log_, std::move(reader_)}; }
 
     void add_polls(std::vector<pollfd>& polls) const;
     // After poll(): reads what is there. `now_us` is CLOCK_BOOTTIME.
     [[nodiscard]] news step(std::int64_t now_us);
-    // When step() is due even if nothing is readable; never: INT64_MAX.
+    // Returns when step() is due even if nothing is readable; INT64_MAX = never.
     [[nodiscard]] std::int64_t next_due_us() const { return std::min(due_us_, wake_us_); }
 
     // SIGTERM now, SIGKILL after `grace`.
@@ -51,10 +51,10 @@ public:
     [[nodiscard]] std::string failure() const;  // after start_failed
     [[nodiscard]] exited result() const;        // after exited
     [[nodiscard]] unique_fd take_socket() { return std::move(child_.socket); }
-    // All that it has written until now.
+    // Reads all that the process has written until now.
     void read_all_output();
     [[nodiscard]] const std::shared_ptr<log_file>& log() const { return log_; }
-    // Collects the dead process; its number is free from then on.
+    // Reaps the dead process. Its pid may be reused from then on.
     void collect();
 
 private:
@@ -80,18 +80,18 @@ private:
     phase phase_ = phase::starting;
     ending_tree tree_;
     bool whole_tree_ = false;
-    bool ends_call_ = false;       // of a plugin host: only what its call has not let go
-    std::set<std::string> calls_;  // marks of those
+    bool ends_call_ = false;       // for a plugin host: end only the processes of its running call
+    std::set<std::string> calls_;  // the marks of such calls
     bool ended_ = false;
     bool adopted_ = false;
     bool may_be_su_ = true;
-    std::uint64_t start_ = 0;  // of an adopted one: its number may be somebody else's by now
+    std::uint64_t start_ = 0;  // start time of an adopted process, whose pid may have been reused
     bool timed_out_ = false;
     int exit_code_ = 0;
     int signal_ = 0;
     int exec_errno_ = 0;
     std::int64_t due_us_;
-    std::int64_t wake_us_ = never_us;  // it is stopped, and is looked at again then
+    std::int64_t wake_us_ = never_us;  // the process is stopped; look at it again at this time
     std::int64_t kill_at_us_ = 0;
 };
 

@@ -1,5 +1,5 @@
-// Looks at the processes of this machine. Anybody can give a process of his own any mark, so marks are read of our
-// descendants only: whatever a package's process does to its session, its group or its environment, it stays one.
+// Reads the processes of this machine. Any user can give any mark to a process of their own, so we read marks only from
+// our descendants. A package's process stays our descendant, whatever it does to its session, group or environment.
 #pragma once
 
 #include <unistd.h>
@@ -18,14 +18,14 @@ class process_table {
 public:
     explicit process_table(std::string proc = "/proc", pid_t root = ::getpid()) : proc_(std::move(proc)), root_(root) {}
 
-    // What a former guard started is no descendant of ours: from here on the brand of other processes counts too,
-    // unless their control group shows that they are somebody else's.
+    // The processes of a former guard are not our descendants. After this call the brands of other processes count too,
+    // unless their control group shows that they belong to somebody else.
     void take_over() { took_over_ = true; }
 
-    // Everything alive now, with marks. Nothing when it could not be looked (no file or no memory to be had), which
-    // says nothing of who lives.
+    // Returns all living processes with their marks. Returns nothing if we ran out of descriptors or memory; that says
+    // nothing about which processes live.
     [[nodiscard]] std::optional<std::vector<process_info>> look();
-    // ... without marks: cheaper.
+    // Like look(), but without marks, which is cheaper.
     [[nodiscard]] std::optional<std::vector<process_info>> look_at_states() const;
 
 private:
@@ -38,25 +38,25 @@ private:
     timely_reader environments_;
 };
 
-// When a process has started, in clock ticks since boot; with its number that names it for good. 0: there is none, or
-// it could not be looked at in time.
+// Returns the start time of a process in clock ticks since boot. Together with the pid it identifies the process.
+// Returns 0 if there is no such process, or if it could not be read in time.
 [[nodiscard]] std::uint64_t start_of(pid_t pid);
 
-// A tracer keeps a dead thread until he collects it, and its process can't end before that. Any thread can make its
-// parent its tracer, so this collects the dead threads of a child.
+// Reaps the dead threads of a child. A dead thread stays until its tracer reaps it, and its process can't end before
+// that. Any thread can make its parent, the guard, its tracer.
 void collect_threads(pid_t child);
-// True if it has ended, also when a tracer still keeps some of its dead threads.
+// True if the process has ended, even if a tracer still keeps some of its dead threads.
 [[nodiscard]] bool has_ended(pid_t pid);
 
-// What /proc/PID/status says. False when it is none.
+// Parses the text of /proc/PID/status. Returns false if the text is not valid.
 [[nodiscard]] bool parse_status(std::string_view text, process_info& out);
 // The start time in the text of /proc/PID/stat, or 0.
 [[nodiscard]] std::uint64_t parse_start(std::string_view line);
 // Takes the marks from the text of /proc/PID/environ.
 void read_marks(std::string_view environment, process_info& out);
 
-// Sends through a pidfd after a second look at its session, so that a number that was given away meanwhile is never
-// hit. False when the process is gone.
+// Checks the session of the process again, then sends the signal through a pidfd. So it never hits another process that
+// has reused the pid. Returns false if the process is gone.
 bool signal_process(const process_info& process, int signal);
 
 }  // namespace mainstay::guard

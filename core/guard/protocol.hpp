@@ -31,9 +31,9 @@ struct daemon_hello {
 // Answered by `started` or `start_failed`, later by `exited`. A shell command is
 // {"/bin/sh", "-c", command}.
 struct start_process {
-    request_id request;   // never used twice, not by a later daemon either
+    request_id request;   // never used twice, not even by a later daemon
     std::string label;    // run_script, service:probe, plugin:strip
-    std::string package;  // ends with the lease; empty = belongs to no package
+    std::string package;  // the process ends with the lease; empty = it belongs to no package
     std::vector<std::string> argv;
     // The whole environment; PATH is added when it is missing, and MAINSTAY_PROCESS always.
     std::vector<std::pair<std::string, std::string>> environment;
@@ -44,10 +44,10 @@ struct start_process {
     // File descriptor 3 of the process is one end of a stream socket pair; the other end comes
     // with `started`.
     bool wants_socket = false;
-    // When its first process has ended, whatever it left behind is killed (services). Otherwise
-    // what it left goes on running (a script that starts a server).
+    // True for services: when the first process has ended, all processes that it left are killed. Otherwise they keep
+    // running, as after a script that starts a server.
     bool ends_whole = false;
-    // A plugin host: PACKAGE/PART, whose it is what its calls start and leave.
+    // For a plugin host: the PACKAGE/PART that owns the processes which its calls start.
     std::string serves = {};
     MAINSTAY_FIELDS(request, label, package, argv, environment, directory, log_file, timeout, grace, wants_socket,
                     ends_whole, serves)
@@ -58,31 +58,31 @@ struct start_process {
 struct kill_process {
     request_id request;
     duration grace{0};
-    // False: a plugin host. It is killed at once with what the call under way has started; servers that
-    // earlier calls started go on.
+    // False for a plugin host. The host is killed at once, with the processes of its running call. Servers that earlier
+    // calls have started keep running.
     bool whole_tree = true;
     MAINSTAY_FIELDS(request, grace, whole_tree)
 };
 
-// Past `end` (CLOCK_BOOTTIME) the guard kills all package processes and resets the node, unless a
-// later lease came or no package runs here. The last one binds even when the daemon is gone.
+// After `end` (CLOCK_BOOTTIME) the guard kills all package processes and resets the node, unless a later lease has come
+// or no package runs here. The last lease stays in force even when the daemon is gone.
 struct set_lease {
     time_point end;
     bool packages = false;
-    // Packages run here and are to run on, whatever becomes of the daemon and of the guard: no lease binds them.
+    // Packages run here and must keep running, even if the daemon or the guard ends. No lease applies to them.
     bool detached = false;
     MAINSTAY_FIELDS(end, packages, detached)
 };
 
-// The result of `request` is safe with the daemon. What was not acknowledged is told again to the
-// next daemon: a crash must not lose the end of a script.
+// The daemon has safely received the result of `request`. The guard repeats an unacknowledged result to the next
+// daemon, because a crash must not lose the end of a script.
 struct got_exit {
     request_id request;
     MAINSTAY_FIELDS(request)
 };
 
-// The plugin host that was at this call is gone: what the call has started is killed. Answered by
-// `call_ended` when nothing of it is left.
+// The plugin host that ran this call is gone, so the guard kills the processes that the call has started. Answered by
+// `call_ended` when none is left.
 struct end_call {
     request_id call;  // as in MAINSTAY_CALL
     MAINSTAY_FIELDS(call)
@@ -93,22 +93,22 @@ struct reset_node {
     MAINSTAY_FIELDS(reason)
 };
 
-// The daemon is about to exit for good: it is not started again, what it left is killed (unless packages are
-// detached), and the guard ends.
+// The daemon is about to exit for good. The guard does not start it again, kills the remaining processes (unless
+// packages are detached), and ends.
 struct shut_down {
     MAINSTAY_FIELDS()
 };
 
-// Which watchdog this node has. It is armed, and from then on fed as long as the lease holds or no package runs here,
-// until an orderly end. Answered by `watchdog_is`, again whenever that changes.
+// Names this node's watchdog. The guard arms it, and feeds it while the lease holds or no package runs here, until an
+// orderly end. Answered by `watchdog_is`, which is sent again after each change.
 struct arm_watchdog {
     std::string path;
     duration timeout{0};
     MAINSTAY_FIELDS(path, timeout)
 };
 
-// The package is said to be halted, or only `part` of it, which a plugin starts: whatever still carries its mark gets
-// SIGTERM, later SIGKILL. Answered by `package_cleared`, at once when there is nothing.
+// The package has been halted, or only its `part` that a plugin starts. Every process that still carries its mark gets
+// SIGTERM, later SIGKILL. Answered by `package_cleared`, at once if there is no such process.
 struct clear_package {
     request_id request;
     std::string package;
@@ -116,14 +116,14 @@ struct clear_package {
     MAINSTAY_FIELDS(request, package, part)
 };
 
-// A line of the daemon's in a log that processes write to, dated here.
+// Writes a line from the daemon into a log that processes write to. The guard adds the date.
 struct write_log {
     std::string path;
     std::string text;
     MAINSTAY_FIELDS(path, text)
 };
 
-// Whether the guard still looks after what runs here. Answered by `here`.
+// Asks whether the guard still looks after the processes here. Answered by `here`.
 struct are_you_there {
     MAINSTAY_FIELDS()
 };
@@ -141,14 +141,14 @@ struct living_process {
     MAINSTAY_FIELDS(request, label, package, pid)
 };
 
-// Answers daemon_hello. What ended and was not acknowledged follows as `exited`. A process that a
-// former daemon started and that is in neither is gone, its result unknown.
+// Answers daemon_hello. An `exited` follows for each process whose end was not acknowledged. If a former daemon started
+// a process that is neither living nor in an `exited`, that process is gone and its result is unknown.
 struct guard_hello {
     std::uint32_t version = protocol_version;
     std::vector<living_process> living;
-    time_point lease_end = time_point::min();  // what the guard was told last
+    time_point lease_end = time_point::min();  // the last lease that the guard was told
     std::uint32_t daemon_starts = 0;           // 1 for the first one
-    bool detached = false;                     // as it was told last, be it to the guard before this one
+    bool detached = false;                     // as last told to this guard or to the one before it
     MAINSTAY_FIELDS(version, living, lease_end, daemon_starts, detached)
 };
 
@@ -158,15 +158,14 @@ struct started {
     MAINSTAY_FIELDS(request, pid)
 };
 
-// Nothing runs, nothing follows.
+// No process runs for this request, and no `exited` follows.
 struct start_failed {
     request_id request;
     std::string reason;
     MAINSTAY_FIELDS(request, reason)
 };
 
-// The process has ended; after a timeout or a kill of the whole tree, the tree has. Answered by
-// `got_exit`.
+// The process has ended. After a timeout or a kill of the whole tree, the whole tree has ended. Answered by `got_exit`.
 struct exited {
     request_id request;
     std::int32_t exit_code = 0;  // when signal is 0
@@ -181,7 +180,7 @@ struct call_ended {
     MAINSTAY_FIELDS(call)
 };
 
-// Follows guard_hello as well.
+// This is also sent after guard_hello.
 struct watchdog_is {
     duration timeout{0};  // W, as the device says; zero when none is armed
     std::string trouble;
@@ -191,7 +190,7 @@ struct watchdog_is {
 // Processes in words: "812 nginx".
 struct package_cleared {
     request_id request;
-    std::vector<std::string> ended;   // were told to end, and have
+    std::vector<std::string> ended;   // these were told to end, and have ended
     std::vector<std::string> living;  // SIGKILL has not ended them in time
     MAINSTAY_FIELDS(request, ended, living)
 };

@@ -1,5 +1,5 @@
-// What a guard leaves in RUN_DIR for the next one, should it die without a word: whose marks its processes carry, and,
-// while packages are detached, which they are. RUN_DIR ends with the machine (tmpfs), as the processes do.
+// The record that a guard leaves in RUN_DIR for the next guard, in case it crashes. It holds the identity in the marks
+// of its processes, and the processes of detached packages. RUN_DIR is a tmpfs, so a reboot ends it with the processes.
 #pragma once
 
 #include <optional>
@@ -18,13 +18,13 @@ struct guard_record {
     MAINSTAY_FIELDS(identity, detached, processes)
 };
 
-// Whole or not at all.
+// Writes the record atomically.
 [[nodiscard]] result<void> write_record(const std::string& run_dir, const guard_record& record);
-// Nothing when there is none, or when it can't be read.
+// Returns nothing if there is no record, or if it can't be read.
 [[nodiscard]] std::optional<guard_record> read_record(const std::string& run_dir);
 void forget_record(const std::string& run_dir);
 
-// Kills what carries package marks of that guard, until nothing of it is left. False: something does not die in time.
+// Kills all processes with a package mark of that guard. Returns false if one does not die in time.
 [[nodiscard]] bool end_leftovers(const std::string& identity);
 
 }  // namespace mainstay::guard

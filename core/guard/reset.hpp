@@ -1,5 +1,5 @@
-// How a node ends itself (D6). One seam for all of it, so that a test or a lab never resets the
-// machine it runs on.
+// Resets this node (D6). All resets go through this one class, so that a test or a lab never resets the machine that it
+// runs on.
 #pragma once
 
 #include <poll.h>
@@ -15,7 +15,7 @@ namespace mainstay::guard {
 
 struct reset_options {
     std::string command;        // called with the reason; replaces reboot(2)
-    bool allow_reboot = false;  // in the initial pid namespace, where reboot(2) is the real thing
+    bool allow_reboot = false;  // allow reboot(2) in the initial pid namespace, where it resets the real machine
 };
 
 // Is this the machine's own pid namespace, not that of a container or lab node?
@@ -25,11 +25,11 @@ class node_resetter {
 public:
     explicit node_resetter(reset_options options) : options_(std::move(options)) {}
 
-    // Does not return when reboot(2) works. With a command: starts it, and says so; is_over() tells
-    // when it should be tried again. An error means that this node may not be reset at all.
+    // Does not return if reboot(2) works. With a command, it starts the command and returns a text that says so;
+    // is_over() tells when to try again. An error means that this node may not be reset at all.
     [[nodiscard]] result<std::string> reset(const std::string& reason, std::int64_t now_us);
     [[nodiscard]] bool is_over(std::int64_t now_us);
-    // Of the command while it runs, or 0.
+    // The pid of the command while it runs, or 0.
     [[nodiscard]] pid_t pid() const { return running_ ? running_->pid : 0; }
     [[nodiscard]] std::int64_t give_up_us() const { return give_up_us_; }
     void add_polls(std::vector<pollfd>& polls) const;

@@ -1,5 +1,5 @@
-// Reads files that somebody else can hold up for ever. The kernel tells the environment of a process only while no exec
-// of it is under way, and whoever owns a file system (FUSE) that the exec waits for can let it wait.
+// Reads files that another user can block for ever. The kernel shows the environment of a process only while that
+// process is not in exec, and the owner of a FUSE file system can make an exec wait without end.
 #pragma once
 
 #include <chrono>
@@ -19,15 +19,15 @@ public:
     };
     // Returns the part of a file's text that is kept.
     using excerpt = std::string (*)(std::string_view);
-    // One for each path; an empty text for what was held up before and still is. Nothing when too many were held up
-    // just now: the next call knows them.
+    // Returns one answer for each path; its text is empty if the file was blocked before and still is. Returns nothing
+    // if too many files blocked just now; the next call knows those files.
     [[nodiscard]] std::optional<std::vector<answer>> read(const std::vector<std::string>& paths, std::size_t bytes_max,
                                                           excerpt keep = nullptr);
 
 private:
     class errand;
 
-    std::vector<std::shared_ptr<errand>> left_;  // their threads did not come back yet
+    std::vector<std::shared_ptr<errand>> left_;  // reads whose threads have not returned yet
 };
 
 }  // namespace mainstay::guard

@@ -1,5 +1,5 @@
-// The node's watchdog (D6): it ends the node when the guard did not feed it for `timeout()`. One interface, two
-// kinds: a device of the /dev/watchdog protocol, and a socket of a program that plays one for this node.
+// The node's watchdog resets the node when the guard has not fed it for `timeout()` (D6). There are two kinds: a device
+// with the /dev/watchdog protocol, and the socket of a program that acts as a watchdog for this node.
 #pragma once
 
 #include <cstdint>
@@ -13,12 +13,12 @@ namespace mainstay::guard {
 
 class watchdog {
 public:
-    // Without disarm() it goes on counting: that is how a node whose guard died ends.
+    // Without disarm() the watchdog keeps counting. That is how a node is reset after its guard has died.
     virtual ~watchdog() = default;
     watchdog(const watchdog&) = delete;
     watchdog& operator=(const watchdog&) = delete;
 
-    // W: the longest that the node can live after it was fed last, as the device itself says.
+    // W: the longest time that the node can live after the last feed, as the device itself reports it.
     [[nodiscard]] duration timeout() const { return timeout_; }
     [[nodiscard]] virtual result<void> feed() = 0;
     [[nodiscard]] virtual result<void> disarm() = 0;
@@ -28,20 +28,21 @@ protected:
     duration timeout_{0};
 };
 
-// Armed and just fed. The device may round `timeout`; one that can't say what it counts is no proof and refused.
+// Arms and feeds the watchdog. The device may round `timeout`. A device that can't report its timeout proves nothing,
+// and is refused.
 [[nodiscard]] result<std::unique_ptr<watchdog>> open_watchdog(const std::string& path, duration timeout);
 
-// When it is armed and fed, for the guard's loop. It never lets go by itself: what the cluster was told of W stays
-// true until this node leaves in good order.
+// Decides when to arm and feed the watchdog, for the guard's loop. It never disarms by itself, because the cluster
+// relies on W until this node leaves in good order.
 class watchdog_keeper {
 public:
-    // Which one is wanted. Armed once; another wish while it is armed changes nothing, see trouble().
+    // Names the watchdog to use. It is armed once; a different request after that changes nothing, see trouble().
     void want(const std::string& path, duration timeout);
-    // Arms what is wanted, feeds what is armed. `may_feed` tells whether the node may go on living now.
-    // True when timeout() or trouble() have changed.
+    // Arms the watchdog if needed, and feeds it. `may_feed` tells whether the node may go on living now. Returns true
+    // if timeout() or trouble() has changed.
     bool step(std::int64_t now_us, bool (*may_feed)(void*), void* who);
     [[nodiscard]] std::int64_t next_due_us(bool may_feed) const;
-    // Nothing runs here any more. What went wrong, or nothing.
+    // Call this when nothing runs here any more. Returns what went wrong, or an empty string.
     [[nodiscard]] std::string disarm();
 
     [[nodiscard]] duration timeout() const;  // zero when none is armed

@@ -1,4 +1,4 @@
-// Who, other than root, can change a program that root runs.
+// Finds out who, other than root, can change a program that root runs.
 #pragma once
 
 #include <string>
@@ -6,11 +6,12 @@
 
 namespace mainstay::guard {
 
-// "uid 1001", "gid 104", "anybody", or empty. It looks at every directory and link on the way, at the file, and at the
-// interpreter in its first line. Somebody who can change Mainstay's own program is not named: he is root already.
+// Returns "uid 1001", "gid 104", "anybody", or empty. It checks every directory and link on the way, the file, and the
+// interpreter in its first line. A user who can change Mainstay's own program is not named: that user is as good as
+// root.
 [[nodiscard]] std::string other_writer(const std::string& path);
 
-// Why root must not run this; empty if it may. Of `/bin/sh -c LINE` the files that the line runs are looked at too.
+// Returns why root must not run this command, or empty. For `/bin/sh -c LINE` it also checks the files that LINE runs.
 [[nodiscard]] std::string against_running(const std::vector<std::string>& argv);
 
 }  // namespace mainstay::guard
