@@ -9,13 +9,14 @@
 namespace mainstay::arbitrator {
 
 struct server_place {
-    std::string hosts;  // names or addresses of one server, blank between: all are asked, the first answer counts
+    // Names or addresses of one server, separated by blanks. All are asked, and the first answer counts.
+    std::string hosts;
     std::uint16_t port = port_default;
     secret::key key{};
-    std::chrono::milliseconds resend{200};  // a lost datagram costs this
+    std::chrono::milliseconds resend{200};  // the delay that a lost datagram causes
 };
 
-// `asked.id` is made here. The error says that there was no answer, and why that may be.
+// The function sets `asked.id` itself. The error says that no answer came, and names possible reasons.
 [[nodiscard]] result<reply> ask(const server_place& where, question asked, std::chrono::milliseconds patience);
 
 }  // namespace mainstay::arbitrator

@@ -1,11 +1,11 @@
-// One node's question to an arbitrator on a shared disk: a Disk Paxos over blocks that each have one
-// writer, without any I/O. The owner does what next() says, in order, each write durable before the
-// next step; what it could not do it reports with failed().
+// One node's request to an arbitrator on a shared disk. It is a Disk Paxos over blocks that each have one writer. The
+// class does no I/O: the owner carries out the steps of next() in order, and makes each write durable before the next
+// step. It reports a step that it could not do with failed().
 //
-// Which half gets a version is decided per version. A node promises a ballot in its own slot, reads all
-// others, takes over a half that somebody accepted already or else proposes its own, accepts it in its
-// own slot, reads all others again: if nobody promised a higher ballot meanwhile, it is decided. The
-// floor is the highest told by anybody; it is looked at with every reading, the last one included.
+// Each version has its own decision about which half gets it. A node promises a ballot in its own slot and reads all
+// other slots. If another node has already accepted a half, it takes over that half; otherwise it proposes its own. It
+// accepts the half in its own slot and reads all others again. If no node has promised a higher ballot meanwhile, the
+// decision stands. The floor is the highest version that any node has reported; every read checks it, also the last.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +24,7 @@ struct disk_answer {
     MAINSTAY_FIELDS(what, reason, told)
 };
 
-// What is to be done now. `read_all` reads head and slots; `write` puts `block` at `offset`.
+// The next step. `read_all` reads head and slots; `write` puts `block` at `offset`.
 struct disk_step {
     enum class kind : std::uint8_t { read_all, write, done, count_ } what = kind::done;
     std::uint64_t offset = 0;
@@ -34,19 +34,19 @@ struct disk_step {
 
 class disk_claim {
 public:
-    // `slot` of node N is N. `last_sequence`: of the own slot as this process wrote it last, 0 = never:
-    // a device that shows an older one has lost what it had acknowledged.
+    // Node N uses slot N. `last_sequence` is the sequence number that this process last wrote into its slot; 0 = never.
+    // A device that shows an older number has lost a write that it had acknowledged.
     disk_claim(node_id self, consensus::tie_request request, std::uint64_t last_sequence);
-    // The same for "this version is committed".
+    // Makes a claim that reports this version as committed.
     disk_claim(node_id self, cluster_id cluster, std::uint64_t version, store_id store, std::uint64_t last_sequence);
 
-    // Two nodes that outbid each other give up after so many tries, and ask again after a while of their
-    // own.
+    // Two nodes may keep outbidding each other. Each gives up after this many rounds, and asks again after a delay of
+    // its own.
     static constexpr std::uint32_t rounds_default = 8;
     void limit_rounds(std::uint32_t most) { rounds_max_ = most; }
 
     [[nodiscard]] const disk_step& next() const { return step_; }
-    // The whole device from block 0 on, as far as the head says; it may be longer.
+    // `device` holds the bytes from block 0 on, at least as many as the head says.
     void was_read(std::string_view device);
     void was_written();
     void failed(const std::string& why);

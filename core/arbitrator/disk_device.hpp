@@ -1,5 +1,5 @@
-// A shared block device, or a file, read and written past every cache. Calls block as long as the
-// device does: whoever must not wait calls from a thread of its own.
+// A shared block device or file, read and written without any cache. Calls block as long as the device does, so a
+// caller that must not wait needs a separate thread.
 #pragma once
 
 #include <memory>
@@ -11,8 +11,8 @@ namespace mainstay::arbitrator {
 
 class disk_device {
 public:
-    // The errors name the device. A block device that does not allow direct I/O is refused: what another
-    // machine has written would not be seen.
+    // The errors name the device. A block device without direct I/O is refused, because we would not see what another
+    // machine has written.
     [[nodiscard]] static result<disk_device> open(const std::string& path);
     disk_device(disk_device&& other) noexcept;
     disk_device& operator=(disk_device&& other) noexcept;
@@ -20,7 +20,7 @@ public:
     disk_device(const disk_device&) = delete;
     disk_device& operator=(const disk_device&) = delete;
 
-    // Head and slots, as many as the head says; the head alone when it makes no sense.
+    // Reads the head and as many slots as it names. Returns only the head if the head is not valid.
     [[nodiscard]] result<bytes> read_all();
     [[nodiscard]] result<bytes> read(std::uint64_t offset, std::size_t size);
     // Durable when it returns.
@@ -46,7 +46,7 @@ struct format_wish {
     std::uint32_t slots = slots_default;
     bool force = false;
 };
-// Makes a device new; a file that is not there is created. Refuses what looks used, unless forced.
+// Formats a device, and creates the file if it is missing. Refuses a device that looks used, unless forced.
 [[nodiscard]] result<void> format_device(const format_wish& wish);
 
 }  // namespace mainstay::arbitrator

@@ -1,5 +1,5 @@
-// What nodes and mainstay-arbitrator say to each other: one sealed datagram each way. A question may be
-// sent again, and an old one played back by anybody: each asks for what it got before, or for less.
+// The messages between nodes and mainstay-arbitrator: one sealed datagram each way. It is safe to repeat a question, or
+// for anybody to replay an old one: it gets what it got before, or less.
 #pragma once
 
 #include <array>
@@ -34,17 +34,17 @@ struct question {
 // One cluster, for `hactl arbitrator status`.
 struct cluster_view {
     consensus::arbiter_record record;
-    node_id last_node;             // who asked last
-    std::uint32_t last_age_s = 0;  // so long ago; counts from the server's start
+    node_id last_node;             // the node that asked last
+    std::uint32_t last_age_s = 0;  // seconds since then; known only since the server's start
     MAINSTAY_FIELDS(record, last_node, last_age_s)
 };
 
-// Since the server's start.
+// These count from the server's start.
 struct counters {
     std::uint64_t received = 0;
-    std::uint64_t unknown_key = 0;  // sealed with a key that is not here, or no message at all
-    std::uint64_t forged = 0;       // names a key, and does not open with it
-    std::uint64_t senseless = 0;    // opens, and says nothing that is understood
+    std::uint64_t unknown_key = 0;  // sealed with an unknown key, or not a message at all
+    std::uint64_t forged = 0;       // names a known key, but does not open with it
+    std::uint64_t senseless = 0;    // opens, but the content is not understood
     std::uint64_t granted = 0;
     std::uint64_t refused = 0;
     MAINSTAY_FIELDS(received, unknown_key, forged, senseless, granted, refused)
@@ -52,11 +52,11 @@ struct counters {
 
 struct reply {
     question_id id;
-    std::string problem;  // the question has no answer
+    std::string problem;  // why the question has no answer
     consensus::tie_answer granted;
     consensus::tie_told told;
-    std::vector<cluster_view> clusters;  // of the asker's key
-    std::uint32_t left_out = 0;          // did not fit
+    std::vector<cluster_view> clusters;  // the clusters that use the asker's key
+    std::uint32_t left_out = 0;          // the number of clusters that did not fit
     counters counts;
     MAINSTAY_FIELDS(id, problem, granted, told, clusters, left_out, counts)
 };
@@ -68,7 +68,7 @@ enum class direction : char { to_server = 'Q', to_node = 'A' };
 
 // [magic][direction][key id][nonce][XChaCha20-Poly1305]; the head is authenticated too.
 [[nodiscard]] bytes seal(const secret::key& key, direction way, std::string_view body);
-// Whose key it is sealed with; nothing when it is no datagram of ours.
+// Returns the id of the key that sealed the datagram, or nothing if the datagram is not ours.
 [[nodiscard]] std::optional<key_id> sealed_with(std::string_view datagram, direction way);
 [[nodiscard]] std::optional<bytes> unseal(const secret::key& key, direction way, std::string_view datagram);
 

@@ -1,5 +1,5 @@
-// The records of mainstay-arbitrator on disk: one small file for each cluster, written anew and synced
-// for every change, before anybody hears of it.
+// The records of mainstay-arbitrator on disk: one small file for each cluster. For every change, the file is rewritten
+// and synced before the answer is sent.
 #pragma once
 
 #include <map>
@@ -11,18 +11,18 @@ namespace mainstay::arbitrator {
 
 struct kept_record {
     consensus::arbiter_record record;
-    std::string key;  // id of the key that made it: no other may use it
+    std::string key;  // id of the key that made the record; no other key may use it
     MAINSTAY_FIELDS(record, key)
 };
 
 class records {
 public:
-    // Reads all of the directory. A file that is damaged is an error that names it and the remedy: what it
-    // held can't be guessed.
+    // Reads all files of the directory. A damaged file is an error, because its content can't be guessed. The error
+    // names the file and the remedy.
     [[nodiscard]] static result<records> open(const std::string& directory);
 
     [[nodiscard]] const std::map<cluster_id, kept_record>& all() const { return all_; }
-    // Durable when it returns; after an error nothing is known, the program has to end.
+    // The record is durable when this returns. After an error its state is unknown, and the program must end.
     [[nodiscard]] result<void> save(const kept_record& item);
 
 private:

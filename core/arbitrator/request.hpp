@@ -12,8 +12,8 @@ namespace mainstay::arbitrator {
 using call_fields = std::map<std::string, std::string, std::less<>>;
 
 struct call_request {
-    node_id node;                    // who asks
-    consensus::tie_request request;  // of `told` without half
+    node_id node;                    // the node that asks
+    consensus::tie_request request;  // for `told`, its half is empty
     MAINSTAY_FIELDS(node, request)
 };
 

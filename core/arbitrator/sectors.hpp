@@ -1,6 +1,6 @@
-// The bytes of an arbitrator on a shared disk. Block 0 is the head, block 1 + N is written by node N
-// alone. What a block says lies within its first 512 bytes, which a disk writes whole or not at all;
-// blocks are 4096 bytes apart, so that no device has to rewrite a neighbour's. Pure.
+// The bytes of an arbitrator on a shared disk. Block 0 is the head; only node N writes block 1 + N. The content of a
+// block lies in its first 512 bytes, which a disk writes atomically. Blocks are 4096 bytes apart, so that no device has
+// to rewrite a neighbouring block. The code is pure.
 #pragma once
 
 #include <cstdint>
@@ -27,14 +27,14 @@ inline constexpr std::uint32_t slots_max = 4096;
 }
 
 struct disk_head {
-    cluster_id cluster;  // 0 until the first cluster has told of a voter set that names this store
+    cluster_id cluster;  // 0 until a cluster reports a voter set that names this store
     store_id store;      // random, made when the device was formatted
     std::uint32_t slots = 0;
     auto operator<=>(const disk_head&) const = default;
     MAINSTAY_FIELDS(cluster, store, slots)
 };
 
-// A ballot is (counter, node): unique, and any node can go above any other's.
+// A ballot is (counter, node). So it is unique, and any node can outbid any other.
 struct ballot {
     std::uint64_t counter = 0;
     node_id node;
@@ -44,7 +44,7 @@ struct ballot {
 
 // One node's part in the decision which half gets a version.
 struct disk_entry {
-    ballot promised;                    // it takes part in nothing lower any more
+    ballot promised;                    // the node takes part in no lower ballot
     ballot accepted;                    // 0 = none yet
     consensus::arbiter_grant proposal;  // its version; the half counts once `accepted` is set
     auto operator<=>(const disk_entry&) const = default;
@@ -53,16 +53,16 @@ struct disk_entry {
 
 struct disk_slot {
     store_id store;
-    cluster_id cluster;  // 0 as long as its node has never written it
+    cluster_id cluster;  // 0 until its node writes the slot
     node_id owner;
     std::uint64_t sequence = 0;
-    std::uint64_t floor = 0;          // the highest version its node has told
+    std::uint64_t floor = 0;          // the highest version that its node has reported
     std::vector<disk_entry> entries;  // ascending by version
     auto operator<=>(const disk_slot&) const = default;
     MAINSTAY_FIELDS(store, cluster, owner, sequence, floor, entries)
 };
 
-// Whole blocks. Nothing when it does not fit into what a disk writes whole.
+// These return whole blocks. slot_block() returns nothing if the slot does not fit into one atomic write.
 [[nodiscard]] bytes head_block(const disk_head& head);
 [[nodiscard]] std::optional<bytes> slot_block(const disk_slot& slot);
 
@@ -70,11 +70,11 @@ struct disk_slot {
 [[nodiscard]] result<disk_head> read_head(std::string_view block);
 [[nodiscard]] result<disk_slot> read_slot(std::string_view block, const disk_head& head, std::uint32_t slot);
 
-// What a whole device says, for people: the highest floor, and each half that a node has accepted last.
-// The error names the block.
+// Summarises a whole device for people: the highest floor, and each half that a node has accepted last. The error names
+// the block.
 [[nodiscard]] result<consensus::arbiter_record> read_record(std::string_view device);
 
-// A freshly formatted device. A slot that was never written has its mark all the same: zeros are a loss.
+// The bytes of a freshly formatted device. Unused slots are marked too, so a slot of zeros means lost data.
 [[nodiscard]] bytes format_image(const disk_head& head);
 
 }  // namespace mainstay::arbitrator

@@ -1,4 +1,4 @@
-// One datagram in, at most one out: what mainstay-arbitrator does between its sockets and its records.
+// The logic of mainstay-arbitrator between its sockets and its records. It answers one datagram with at most one.
 #pragma once
 
 #include <chrono>
@@ -19,7 +19,8 @@ public:
     service(records kept, key_ring keys) : kept_(std::move(kept)), keys_(std::move(keys)) {}
 
     void set_keys(key_ring keys) { keys_ = std::move(keys); }
-    // Nothing where the datagram deserves no answer. An error: a record is not safe, the program has to end.
+    // Returns nothing if the datagram deserves no answer. An error means that a record could not be stored safely, and
+    // the program must end.
     [[nodiscard]] result<std::optional<bytes>> handle(std::string_view datagram, clock::time_point now);
     [[nodiscard]] const counters& counts() const { return counts_; }
 

@@ -14,7 +14,7 @@ namespace mainstay::hactl {
 
 struct surroundings {
     console to;
-    // Of the administration socket; hactl --socket and MAINSTAY_SOCKET choose the path.
+    // Connects to the administration socket. hactl --socket and MAINSTAY_SOCKET choose the path.
     std::function<tl::expected<connection, call_error>(const std::string& path)> connect;
     std::string default_socket = "/run/mainstay/admin.sock";
     std::string config_dir = "/etc/mainstay";
@@ -24,15 +24,15 @@ struct surroundings {
     std::function<std::string(const std::string& question, bool hidden)> ask;
     std::string node;         // name of this machine, for checks without a daemon
     std::string process;      // MAINSTAY_PROCESS: which script of a package calls; empty = none
-    std::string plugin_dir;   // for the same
-    std::string plugin_host;  // program that looks at them
+    std::string plugin_dir;   // for checks without a daemon
+    std::string plugin_host;  // the program that inspects those plugins
     std::string version;
     std::vector<std::string> environment;  // NAME=VALUE, of cmgetpkgenv's caller
 };
 
-// What was asked for, after options were taken out.
+// The parsed command line.
 struct invocation {
-    std::vector<std::string> words;  // noun, verb, arguments; without the two once a command is found
+    std::vector<std::string> words;  // noun, verb, arguments; only the arguments once a command is found
     std::string socket;
     std::string node;
     std::string package;
@@ -43,8 +43,8 @@ struct invocation {
     std::string file;
     std::string plugin_dir;
     std::string state_dir;
-    std::string certify_down;  // names of nodes, comma between
-    std::string remove;        // names of packages, comma between, or all
+    std::string certify_down;  // names of nodes, comma-separated
+    std::string remove;        // names of packages and nodes, comma-separated; or all
     std::int64_t limit = 50;
     std::int64_t wait_ms = 30'000;
     bool json = false;
@@ -55,7 +55,7 @@ struct invocation {
     std::uint16_t port = 5406;
     bool help = false;
     bool version = false;
-    std::vector<std::string> options;  // names of those given
+    std::vector<std::string> options;  // names of the options that were given
     bool plan = false;
     std::string plan_id;
     std::string to;                    // package start: the last step that is taken
@@ -65,13 +65,13 @@ struct invocation {
     bool write = false;    // cluster get: into the files of this node
     std::string token;     // cluster join
     std::string fence;     // cluster init: a command that switches machines
-    std::string bmc;       // cluster init, cluster join, node add: its address
+    std::string bmc;       // cluster init, cluster join, node add: the BMC's address
     std::string bmc_user;
     std::string bmc_password_file;
     bool tell_change = false;        // --exit-code
     bool check = false;              // status: for a monitoring system
-    std::vector<std::string> files;  // of simulate without mainstayd
-    // Of simulate: what is to happen, in the order written. An --apply has several files.
+    std::vector<std::string> files;  // simulate: the files of a cluster without mainstayd
+    // simulate: the events, in the order written. An --apply has several files.
     std::vector<std::pair<std::string, std::vector<std::string>>> happenings;
 };
 
@@ -85,7 +85,7 @@ struct option_help {
 [[nodiscard]] result<invocation> read_options(const std::vector<std::string>& arguments, const surroundings& around);
 [[nodiscard]] std::vector<option_help> all_options();
 
-// Runs one command; its exit code. `arguments` without the program's name.
+// Runs one command and returns its exit code. `arguments` does not include the program's name.
 [[nodiscard]] exit_code run(const std::vector<std::string>& arguments, const surroundings& around);
 
 }  // namespace mainstay::hactl

@@ -22,14 +22,14 @@ struct command {
     std::string_view help;
     std::size_t words_min;
     std::size_t words_max;
-    std::string_view options;  // beside --socket, --json, --help: names, blank between
+    std::string_view options;  // their names, separated by blanks; --socket, --json and --help always work
     exit_code (*run)(context&);
     std::string_view example;  // its arguments and options
 };
 
 [[nodiscard]] std::span<const command> commands();
 
-// Of a list with commas between.
+// Splits a comma-separated list.
 [[nodiscard]] std::vector<std::string> names_in(const std::string& list);
 
 // Reports on stderr (or as JSON on stdout) and gives the exit code back.
@@ -43,25 +43,25 @@ using reply = tl::expected<T, call_error>;
 // The directory of the administration socket.
 [[nodiscard]] std::string run_dir(const context& c);
 
-// A request that reads. Nothing is printed.
+// Sends a request that only reads. Prints nothing.
 [[nodiscard]] reply<nlohmann::json> ask_daemon(const context& c, const std::string& method,
                                                const nlohmann::json& params);
-// A request that changes something. Its steps are printed as they come, its result is not.
+// Sends a request that changes something. Prints its steps as they come, but not its result.
 [[nodiscard]] reply<nlohmann::json> perform(const context& c, const std::string& method, nlohmann::json params);
-// The `problems` and `changes` of a result.
+// Prints the `problems` and `changes` of a result.
 void show_changes(const context& c, const nlohmann::json& answer);
-// The end of a command: those, and the `text` of the result; or the error.
+// Ends a command: prints the problems, changes and `text` of the result, or the error.
 exit_code show_result(const context& c, const reply<nlohmann::json>& answer);
 exit_code say_done(const context& c, const std::string& text, bool changed);
 exit_code show_plan(const context& c, const nlohmann::json& plan);
 
-// A request whose result is printed as JSON or handed to `show`. The exit code is the one of `show`; of JSON that of
-// `verdict`, if there is one.
+// Sends a request, and prints its result as JSON or hands it to `show`. The exit code comes from `show`; with --json it
+// comes from `verdict`, if that is set.
 exit_code read(const context& c, const std::string& method, const nlohmann::json& params,
                const std::function<exit_code(const nlohmann::json&)>& show,
                const std::function<exit_code(const nlohmann::json&)>& verdict = {});
-// A request that changes something, or with --plan only shows what it would change: its steps are printed as they come,
-// its `text` at the end.
+// Sends a request that changes something, prints its steps as they come, and prints its `text` at the end. With --plan
+// it only shows what would change.
 exit_code act(const context& c, const std::string& method, nlohmann::json params);
 
 // In commands_quorum.cpp.
@@ -85,7 +85,7 @@ exit_code package_unpin(context& c);
 exit_code node_reset(context& c);
 exit_code cluster_check(context& c);
 exit_code cluster_apply(context& c);
-// None named: the usual ones. One that can't be read says so in its place.
+// Reads the usual files if `names` is empty. For a file that can't be read, the entry holds the reason.
 [[nodiscard]] std::vector<named_text> read_files(const context& c, const std::vector<std::string>& names);
 [[nodiscard]] nlohmann::json files_json(const std::vector<named_text>& files);
 exit_code key_new(context& c);

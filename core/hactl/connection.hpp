@@ -12,7 +12,7 @@
 
 namespace mainstay::hactl {
 
-// How a call ended, when not with a result.
+// Why a call ended without a result.
 struct call_error {
     exit_code code = exit_code::refused;
     std::string message;  // a sentence for the administrator
@@ -37,7 +37,7 @@ public:
         const std::string& method, const nlohmann::json& params,
         const std::function<void(const nlohmann::json&)>& progress, std::int64_t limit_ms = 0);
 
-    // Called every few seconds in which a call without a limit hears nothing.
+    // The handler is called every few seconds while a call without a time limit gets no answer.
     void when_silent(std::function<void()> handler) { when_silent_ = std::move(handler); }
 
     // After `watch`: the parameters of the next event. An error when the stream ended.

@@ -1,4 +1,4 @@
-// Where hactl's words go, and tables. Text only: nothing here knows of clusters.
+// The output of hactl, and tables. This file handles text only and knows nothing about clusters.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ struct console {
     std::function<void(std::string_view)> err;
     bool color = false;
     bool json = false;        // --json
-    std::size_t columns = 0;  // of the terminal; 0 = lines are as long as they are
+    std::size_t columns = 0;  // width of the terminal; 0 = don't break lines
 
     [[nodiscard]] std::string paint(std::string_view text, tone how) const;
     void line(std::string_view text) const { out(std::string(text) + '\n'); }
@@ -49,7 +49,7 @@ private:
 
 // 45s, 12m, 5h 3m, 3d 4h: an age in two units at most. Negative ages (clocks differ) are 0s.
 [[nodiscard]] std::string age_text(std::int64_t us);
-// Nov 19 07:12, with the year when it is another one than that of `now_us`. Local time.
+// Nov 19 07:12, with the year if it differs from that of `now_us`. Local time.
 [[nodiscard]] std::string date_text(std::int64_t us, std::int64_t now_us);
 // 2026-11-19 07:12:03.250. Local time.
 [[nodiscard]] std::string timestamp_text(std::int64_t us);

@@ -7,7 +7,7 @@ namespace mainstay::hactl {
 enum class exit_code : int {
     done = 0,
     refused = 1,      // refused or failed; a configuration with errors
-    usage = 2,        // the command line makes no sense
+    usage = 2,        // the command line is not valid
     unreachable = 3,  // no mainstayd on this node
     no_leader = 4,    // no quorum, no leader, no cluster: nothing was changed
     unconfirmed = 5,  // the outcome is unknown

@@ -1,4 +1,4 @@
-// Members of answers, read without trust: another type than expected counts as not there.
+// Reads members of JSON answers defensively: a member of an unexpected type counts as missing.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@ namespace mainstay::hactl {
 [[nodiscard]] std::string text_of(const nlohmann::json& from, const char* name, const char* otherwise = "");
 [[nodiscard]] std::optional<std::int64_t> number_of(const nlohmann::json& from, const char* name);
 [[nodiscard]] bool is_set(const nlohmann::json& from, const char* name, bool otherwise = false);
-// The words of a list, other members left out.
+// Joins the strings of a list, and leaves out members of other types.
 [[nodiscard]] std::string joined(const nlohmann::json& list, const char* separator);
 
 }  // namespace mainstay::hactl

@@ -12,7 +12,7 @@ struct first_node {
     std::string cluster;
     std::string name;
     std::vector<own_network> networks;
-    own_devices devices;  // they become comments: nobody has seen what they are connected to
+    own_devices devices;  // written as comments, because we don't know what they are connected to
     std::string fence;    // a command that switches any machine, or empty
     std::string bmc;      // or empty
     std::string bmc_user;

@@ -1,4 +1,4 @@
-// What the table of commands says to people: help in a terminal, the manual page, and what a shell completes.
+// Turns the table of commands into help in a terminal, the manual page, and shell completions.
 #pragma once
 
 #include <string>
@@ -8,13 +8,14 @@
 
 namespace mainstay::hactl {
 
-// Of one command, of a noun with its verbs, or of everything when there are no words. Folded at 80 columns.
+// Returns the help of one command, of a noun with its verbs, or of all commands if `words` is empty. Lines are folded
+// at 80 columns.
 [[nodiscard]] std::string help_text(const std::vector<std::string>& words);
 
 // hactl(8), for `man`.
 [[nodiscard]] std::string manual_page();
 
-// What may stand in the place of the last word, which may be empty or begun. Packages and nodes are asked for.
+// Returns the completions of the last word, which may be empty. It asks the daemon for the names of packages and nodes.
 [[nodiscard]] std::vector<std::string> completions(const surroundings& around, const std::vector<std::string>& words);
 
 }  // namespace mainstay::hactl

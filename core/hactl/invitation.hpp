@@ -1,7 +1,8 @@
-// How a new machine comes into a cluster that it has no key of: a token, valid for an hour, lets it fetch the key.
+// A new machine does not have the cluster's key. A token that is valid for an hour lets it fetch the key.
 //
-// Both ends agree on a key that only who knows the token gets (X25519, with the token mixed in), and seal one question
-// and one answer with it. A token has 80 random bits: nobody guesses it, not even with a recording and much time.
+// Both ends agree on a key (X25519, with the token mixed in), which only works if both know the token. They seal one
+// question and one answer with it. A token has 80 random bits, so nobody can guess it, even with a recording and much
+// time.
 #pragma once
 
 #include <optional>
@@ -16,17 +17,17 @@ namespace mainstay::hactl {
 
 // 7k2p-9xwq-3m4t-h8rs
 [[nodiscard]] std::string new_token();
-// However it is spelled: case, blanks and dashes do not count. Nothing when it can't be one.
+// Case, blanks and dashes do not matter. Returns nothing if the text is not a token.
 [[nodiscard]] std::optional<secret::key> key_of_token(std::string_view written);
 
 inline constexpr int invitation_port = 405;  // TCP; heartbeats have the same number of UDP
 
-// Over a connected socket, which has its time limits. The one who asks begins.
+// A sealed exchange over a connected socket, whose time limits the caller has set. The asking end begins.
 class sealed_talk {
 public:
     [[nodiscard]] static result<sealed_talk> begin(int fd, const secret::key& token, bool asks);
     [[nodiscard]] result<void> say(std::string_view text) const;
-    // An error as well when the other end has another token.
+    // Also returns an error if the other end has a different token.
     [[nodiscard]] result<bytes> hear() const;
 
 private:

@@ -1,4 +1,4 @@
-// The TCP port over which a machine joins. Anybody can connect to it, so nobody without the token may hold it up.
+// The TCP port over which a machine joins. Anybody can connect to it, so a client without the token must not block it.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace mainstay::hactl {
 
-// Over IPv6 and IPv4, or over IPv4 where there is no other.
+// Listens on IPv6 and IPv4, or on IPv4 alone if the machine has no IPv6.
 [[nodiscard]] result<runtime::unique_fd> listen_for_joins(std::uint16_t port);
 
 struct join_handlers {

@@ -9,9 +9,9 @@
 
 namespace mainstay::hactl {
 
-// `--until`: a time of day is today or tomorrow, a span begins now.
+// For `--until`: a time of day means today or tomorrow, and a duration counts from now.
 [[nodiscard]] result<std::int64_t> moment_to_come(const std::string& text, std::time_t now);
-// `--at`: a time of day is today or yesterday, a span ends now.
+// For `--at`: a time of day means today or yesterday, and a duration counts back from now.
 [[nodiscard]] result<std::int64_t> moment_past(const std::string& text, std::time_t now);
 
 }  // namespace mainstay::hactl

@@ -1,5 +1,5 @@
-// One change of the configuration in force. It starts from what the cluster has, never from this node's files, so an
-// edit that lies there unapplied is not applied by accident. It is refused if somebody else was faster.
+// One change of the configuration in force. It starts from the cluster's configuration, never from this node's files,
+// so that an unapplied edit in them is not applied by accident. It is refused if another change came first.
 #pragma once
 
 #include <string>
@@ -14,20 +14,20 @@ struct one_change {
     configuration before;
     std::string since;  // the id of `before`
     configuration wanted;
-    std::vector<chapter> given;       // texts of the administrator: they replace those of `wanted`, or are added
-    std::vector<std::string> remove;  // packages and nodes that go on purpose
+    std::vector<chapter> given;       // the administrator's texts; they replace those of `wanted`, or are added
+    std::vector<std::string> remove;  // packages and nodes that are removed on purpose
 };
 
-// With `wanted` the same as `before`.
+// Returns a change in which `wanted` still equals `before`.
 [[nodiscard]] reply<one_change> begin_change(const context& c);
 
 // The parameters of cluster.check and cluster.apply.
 [[nodiscard]] nlohmann::json request_of(const context& c, const one_change& change);
 
-// Applies it and writes this node's files. The other nodes write their own.
+// Applies the change and writes this node's files. The other nodes write their own.
 [[nodiscard]] reply<nlohmann::json> apply_change(const context& c, const one_change& change);
 
-// The same as a whole command: honours --plan, and ends with `done` as its last words.
+// Does the same as a whole command: it honours --plan, and prints `done` at the end.
 exit_code finish_change(const context& c, const one_change& change, const std::string& done);
 
 }  // namespace mainstay::hactl

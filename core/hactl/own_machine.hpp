@@ -15,8 +15,8 @@ struct own_network {
     bool v6 = false;
 };
 
-// Addresses on interfaces that lead to other machines, those of IPv4 first: not of those that containers, guests and
-// tunnels have.
+// Returns the addresses of interfaces that lead to other machines, IPv4 first. Interfaces of containers, guests and
+// tunnels are left out.
 [[nodiscard]] std::vector<own_network> own_networks();
 
 // The first of each kind; empty if none was found.

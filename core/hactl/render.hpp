@@ -1,5 +1,5 @@
-// Answers of the API as people read them. Each takes the `result` of the method of that name; what
-// is missing in it is shown as "-", so that an older or newer daemon can still be looked at.
+// Turns answers of the API into text for people. Each function takes the `result` of the method of the same name. A
+// missing member is shown as "-", so that hactl also works with an older or newer daemon.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -19,7 +19,7 @@ struct health {
     std::string text;
 };
 [[nodiscard]] health health_of(const nlohmann::json& status);
-// For somebody whose command takes long: what the cluster is busy with, and how long that took last time.
+// Shown while a command takes long: what the cluster is busy with, and how long that took last time.
 [[nodiscard]] std::vector<std::string> things_under_way(const nlohmann::json& status);
 
 [[nodiscard]] std::string render_explain(const nlohmann::json& explained, std::int64_t now_us);
@@ -29,17 +29,18 @@ struct health {
 [[nodiscard]] std::string render_plugins(const nlohmann::json& plugins, const console& to);
 [[nodiscard]] std::string render_plugin(const nlohmann::json& plugin, const console& to);
 [[nodiscard]] std::string render_resources(const nlohmann::json& resources, const console& to);
-// Who has the package in maintenance, why and until when; empty = nobody.
+// Says who put the package into maintenance, why, and until when; empty = it is not in maintenance.
 [[nodiscard]] std::string maintenance_text(const nlohmann::json& package, std::int64_t now_us);
-// Who has pinned it where, since and until when, and why; empty = nobody.
+// Says who pinned the package to which node, since and until when, and why; empty = it is not pinned.
 [[nodiscard]] std::string pin_text(const nlohmann::json& package, std::int64_t now_us);
-// Who or what has switched it off, everywhere or on a node, for how long and why; nothing when it is as configured.
+// Says who or what disabled the package, on all nodes or on one, for how long and why. Empty if switching is as
+// configured.
 [[nodiscard]] std::vector<std::string> switching_texts(const nlohmann::json& package, std::int64_t now_us);
-// A start that fails on each node leaves the same long reason in several places of a status.
+// Removes repeated errors: a start that fails on each node leaves the same long reason in several places.
 [[nodiscard]] std::string each_error_once(std::string text, const nlohmann::json& status);
-// Monitored subnets that are down, one line a node; empty = none.
+// Lists the monitored subnets that are down, one line per node; empty = none.
 [[nodiscard]] std::string subnet_lines(const nlohmann::json& status, const console& to);
-// How much of its failover_limit each package has used; nothing for those that have used none.
+// Says how much of its failover_limit each package has used. Packages that have used none are left out.
 [[nodiscard]] std::string failover_lines(const nlohmann::json& status, const console& to);
 // A timeline and a table: what would happen.
 [[nodiscard]] std::string render_forecast(const nlohmann::json& forecast, const console& to);

@@ -10,7 +10,7 @@
 namespace mainstay::hactl {
 
 [[nodiscard]] bool is_script_command(std::string_view name);
-// `name` is one of them; `arguments` without it. 0 done, 1 anything else, as scripts expect it.
+// `name` is one of these names, and is not in `arguments`. Returns 0 if done and 1 otherwise, as scripts expect.
 [[nodiscard]] int run_script_command(const std::string& name, const std::vector<std::string>& arguments,
                                      const surroundings& around);
 

@@ -9,23 +9,24 @@
 
 namespace mainstay::hactl {
 
-// Why this machine can't become a node (its name, its disks), with the remedy; or empty.
+// Returns why this machine can't become a node (its name, its disks), with the remedy; or empty.
 [[nodiscard]] std::string against_this_machine(const context& c);
 
-// From the result of cluster.check: why a fencing device does not work, with the remedy; or empty. A mistyped address
-// or password is easiest to correct before it is in force.
+// Takes the result of cluster.check, and returns why a fencing device does not work, with the remedy; or empty. A
+// mistyped address or password is easiest to correct before it is in force.
 [[nodiscard]] std::string against_fencing(const nlohmann::json& checked);
 
-// For a node that the cluster has already: the remedy if `bmc` is not the one that it knows; else empty.
+// For a node that is in the cluster already: returns the remedy if `bmc` differs from its known BMC; else empty.
 [[nodiscard]] std::string against_other_bmc(const cluster_config& cluster, const std::string& node,
                                             const std::string& bmc);
 
-// Says how a machine leaves the cluster that it has.
-// What a cluster of one lacks for a second node, to follow "it has"; or empty.
+// Returns what a cluster of one node lacks for a second node, as words that follow "it has"; or empty.
 [[nodiscard]] std::string against_second_node(const cluster_config& cluster);
+// Says how a machine leaves the cluster that it is in.
 [[nodiscard]] std::string how_to_leave(const context& c);
 
-// The value of an option; else the administrator's answer; else `found`, which is also the answer that Enter gives.
+// Returns the option's value if given, else the administrator's answer, else `found`. Pressing Enter also gives
+// `found`.
 [[nodiscard]] std::string option_or_answer(const context& c, const std::string& option, const std::string& question,
                                            const std::string& found);
 [[nodiscard]] bool may_ask(const context& c);

@@ -1,4 +1,4 @@
-// What to answer when somebody types a command that is not there.
+// The answer to a command that does not exist.
 #pragma once
 
 #include <string>
@@ -6,7 +6,7 @@
 
 namespace mainstay::hactl {
 
-// `words` as they were typed. Never leads from a command that would read to one that changes something.
+// `words` are as typed. For a command that would only read, it never suggests one that changes something.
 [[nodiscard]] std::string no_such_command(const std::vector<std::string>& words);
 
 }  // namespace mainstay::hactl

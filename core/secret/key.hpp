@@ -15,12 +15,12 @@ using key = std::array<unsigned char, 32>;
 [[nodiscard]] result<key> parse_key(std::string_view text);
 // The error names the file and the remedy. Refuses a file that others may read.
 [[nodiscard]] result<key> read_key_file(const std::string& path);
-// Whole or not at all, and on the disk when this returns. The error names the file.
+// Writes atomically; the file is on the disk when this returns. The error names the file.
 [[nodiscard]] result<void> write_key_file(const std::string& path, const key& item);
-// A fresh one, with its line end. libsodium has to be started.
+// Returns a new key as a line of text. libsodium must be initialised.
 [[nodiscard]] std::string new_key_text();
 
-// For processes that hold a key: what they leave when they crash would have it.
+// Call this in every process that holds a key, because a core dump would contain the key.
 void leave_no_core();
 
 }  // namespace mainstay::secret

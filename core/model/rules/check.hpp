@@ -1,6 +1,5 @@
-// Does a configuration make sense as a whole? Names that refer to each other, subnets, timing,
-// fencing, plugin parameters. Pure; wants a configuration that parsed without errors, because a
-// value the parser refused is missing here.
+// Checks a configuration as a whole: names that refer to each other, subnets, timing, fencing, plugin parameters. The
+// code is pure. The configuration must have parsed without errors, because a value that the parser refused is missing.
 #pragma once
 
 #include <span>
@@ -10,18 +9,18 @@
 
 namespace mainstay {
 
-// All problems, errors and warnings, by section. A configuration with an error must not be applied.
-// Instances whose plugin has no schema in `schemas` keep their parameters unchecked: the caller,
-// who knows where plugins are looked for, reports a missing one.
+// Returns all errors and warnings, by section. A configuration with an error must not be applied. If a plugin has no
+// schema in `schemas`, its parameters are not checked. The caller reports a missing plugin, because it knows where
+// plugins are looked for.
 [[nodiscard]] problems check_configuration(const configuration& config, std::span<const plugin_schema> schemas = {});
 
-// All that is wrong with what was parsed, in one go: what the parser found, and the checks of
-// all that does not rest on what could not be read (examine.cpp).
+// Returns all problems at once: those that the parser found, and those of every check that does not depend on an
+// unreadable part (examine.cpp).
 [[nodiscard]] problems examine(const parse_outcome& parsed, std::span<const plugin_schema> schemas = {});
 
 namespace checking {
 
-// The parts of it, each appending to `found`.
+// The single checks. Each appends to `found`.
 void check_cluster(const configuration& config, problems& found);
 void check_links(const cluster_config& cluster, problems& found);
 void check_watchdogs(const cluster_config& cluster, problems& found);
@@ -39,7 +38,7 @@ void check_plugins(const configuration& config, std::span<const plugin_schema> s
                                        const source_position& section);
 void add_error(problems& found, source_position where, std::string keyword, std::string message,
                std::string expected = {}, std::string nearest = {});
-// The same about what is not there.
+// Adds an error about something that is missing.
 void add_missing(problems& found, source_position where, std::string keyword, std::string message,
                  std::string expected = {});
 void add_warning(problems& found, source_position where, std::string keyword, std::string message);

@@ -1,5 +1,5 @@
-// The files that packages run, as the nodes have them: what to look at on which node, and what is wrong with what
-// was seen there. Pure; looking is the edge's (runtime/program_files.hpp).
+// Checks the files that packages run: which file to look at on which node, and what is wrong with the findings. The
+// code is pure; runtime/program_files.hpp looks at the files.
 #pragma once
 
 #include <cstdint>
@@ -26,18 +26,18 @@ struct program_seen {
         no_interpreter,
         count_
     } what = kind::missing;
-    std::int32_t error = 0;  // of unreadable: errno
-    bool script = false;     // of good: begins with #!
-    bytes digest;            // of good: SHA-256 of the contents; empty = too large to be compared
+    std::int32_t error = 0;  // for unreadable: errno
+    bool script = false;     // for good: the file begins with #!
+    bytes digest;            // for good: SHA-256 of the contents; empty = too large to be compared
     bool at_boot = false;    // an init script or a unit that the machine starts by itself
     // For a unit, `digest` has its real name and those of the units that start with it, with a blank after each.
     // For a unit, `script` says that it is active.
     // For a unit that starts at boot, `writer` is the enabled unit that starts it.
-    std::string writer;  // who but root may change it or its place: "uid 1001", "gid 1001", "anybody"
+    std::string writer;  // who other than root may change the file or its path: "uid 1001", "gid 1001", "anybody"
     MAINSTAY_FIELDS(what, error, script, digest, at_boot, writer)
 };
 
-// What a node told, by path; or why it told nothing.
+// A node's answer, by path; or why the node gave none.
 struct program_look {
     std::string silence;
     std::map<std::string, program_seen> seen;
@@ -48,7 +48,7 @@ using program_looks = std::map<std::string, program_look>;  // by node
 struct validation_seen {
     std::int32_t code = 0;   // exit status, -signal, or 127 when it could not be started
     bool timed_out = false;  // it was killed
-    std::string line;        // the last that it wrote
+    std::string line;        // the last line that it wrote
     [[nodiscard]] bool good() const { return code == 0 && !timed_out; }
     MAINSTAY_FIELDS(code, timed_out, line)
 };
@@ -61,43 +61,43 @@ struct named_program {
     std::string keyword;  // where it is named
     source_position where;
     std::vector<std::string> nodes;  // where the package may run
-    // False: that it can't run is no error. Something else of the package may bring it (service_cmd), or nothing of
-    // the package is about to change.
+    // If false, a program that can't run is no error: another part of the package may provide it (service_cmd), or the
+    // package does not change.
     bool required = true;
     bool of_system = false;  // a tool that is installed, not copied, and differs between releases
-    bool data = false;       // it only has to be there: a key, a device
-    bool alone = false;      // of a service: nothing in the package could bring it
-    bool in_force = false;   // its package, or the cluster's own part, stays as it is
-    bool code = false;       // of data: root runs what is in it
-    bool needed = false;     // the start fails without it, and no script runs before that could bring it
-    bool is_new = false;     // of a unit: it may run on one node only, and no package in force has it
+    bool data = false;       // the file only has to exist: a key, a device
+    bool alone = false;      // for a service: no other part of the package could provide it
+    bool in_force = false;   // its package, or the cluster's own section, does not change
+    bool code = false;       // for data: root runs the file's content
+    bool needed = false;     // the start fails without it, and no earlier script could provide it
+    bool is_new = false;     // for a unit: it may run on one node only, and no package in force has it
 };
 
-// The script of a resource with the plugin init-script, as that reads it; `where` becomes the line. Empty = none.
+// Returns the script of an init-script resource, as the plugin resolves it, and sets `where` to its line. Empty = none.
 [[nodiscard]] std::string init_script_of(const plugin_instance& item, source_position& where);
 
-// All files that the packages name by an absolute path, each once per package, in the order of the configuration.
-// Left out is what lies on a file system that a package mounts: it is there only while that package runs.
+// Returns all files that the packages name by an absolute path, each once per package, in the order of the
+// configuration. Files on a file system that a package mounts are left out, because they are there only while it runs.
 [[nodiscard]] std::vector<named_program> programs_of(const configuration& config);
 
-// What the links, the arbitrators and the notifiers need on each node by a path: a key that was forgotten on one of
-// them would cost that node its vote.
+// Returns the files that links, arbitrators and notifiers need on each node. A node on which a key was forgotten would
+// lose its vote.
 [[nodiscard]] std::vector<named_program> files_of_plugins(const cluster_config& cluster,
                                                           std::span<const plugin_schema> schemas);
 
-// The heartbeat addresses that the configuration gives to nodes, each to be looked for on its node like a program: a
-// path without a slash. A typo among them would cut the cluster.
+// Returns the heartbeat addresses of the nodes, because a typo in one would split the cluster. Each is looked for on
+// its node like a program; it is a path without a slash.
 [[nodiscard]] std::vector<named_program> addresses_of(const cluster_config& cluster);
 
-// A package that stays as it is in force neither is held up nor holds up another's change.
-// So does a node with its addresses.
+// Marks the programs of unchanged packages and the addresses of unchanged nodes, so that their problems do not block a
+// change of something else.
 void spare_unchanged(std::vector<named_program>& programs, const configuration& in_force, const configuration& wanted);
 
 // By node: the paths to look at, each once.
 [[nodiscard]] std::map<std::string, std::vector<std::string>> where_to_look(const std::vector<named_program>& programs);
 
-// Errors for what can't run; warnings for what is not the same on all nodes, what may still come, and for nodes that
-// told nothing. A node that is not in `looks` was not asked, and nothing is said of it.
+// Returns errors for programs that can't run. Returns warnings for files that differ between nodes or may still appear,
+// and for nodes that did not answer. A node that is not in `looks` was not asked, and is not mentioned.
 [[nodiscard]] problems judge_programs(const configuration& config, const std::vector<named_program>& programs,
                                       const program_looks& looks);
 

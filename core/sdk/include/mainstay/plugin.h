@@ -8,7 +8,7 @@
  *
  * Rules
  *   - Strings are pointer + length, not terminated, valid until the call returns. Copy what you keep.
- *   - Who allocates frees. A plugin hands out nothing: it answers through the sink of the call.
+ *   - The side that allocates memory frees it. A plugin returns no memory: it answers through the sink.
  *   - The host makes the calls of one instance on one thread, one at a time. Only
  *     event_source.stop comes from another thread, while `run` is running.
  *   - host->log and host->post may be called from any thread, from `create` until `destroy` returned.
@@ -16,11 +16,11 @@
  *   - Heartbeat plugins live in the daemon: no call may block. All others live in a process of their
  *     own (mainstay-plugin-host) and may block; a call that takes too long is ended from outside with
  *     the process, and its result counts as unknown.
- *   - What is to outlive a call (a server) has to end up outside the plugin's own process tree, as
- *     daemons do. What is still in it when a call is ended from outside is ended with it; so is
- *     everything with the MAINSTAY_CALL of that call in its environment.
+ *   - A process that must outlive a call (a server) has to leave the plugin's process tree, as daemons
+ *     do. When a call is ended from outside, all processes in that tree are ended too. So is every
+ *     process with the MAINSTAY_CALL of that call in its environment.
  *   - Every table carries its size and grows at its end only. A reader never reads past the size it
- *     was given, a function beyond it does not exist.
+ *     was given; a function beyond that size does not exist.
  */
 #ifndef MAINSTAY_PLUGIN_H
 #define MAINSTAY_PLUGIN_H
@@ -86,7 +86,7 @@ enum mainstay_severity {
     MAINSTAY_SEVERITY_ALARM = 4
 };
 
-/* What came out of a call. UNKNOWN means: not fenced, not stopped, not granted. */
+/* The result of a call. UNKNOWN means: not fenced, not stopped, not granted. */
 enum mainstay_outcome {
     MAINSTAY_OK = 1,
     MAINSTAY_FAILED = 2,      /* surely not done; the text says why */
@@ -155,7 +155,7 @@ typedef struct mainstay_stonith_functions {
    (no stop follows then); stop answers OK only when surely stopped; status answers OK (active here),
    NOT_RUNNING, FAILED (active and broken) or UNKNOWN. `prepare` may be null: it may look whether start
    would do harm, changes nothing, FAILED = a conflict was seen.
-   A stop is not taken at its word: status is asked, and only NOT_RUNNING lets another node start it. While the
+   After a stop Mainstay asks for the status; only NOT_RUNNING lets another node start the resource. While the
    package runs status is asked every few seconds; NOT_RUNNING twice or FAILED three times in a row is a failure. */
 typedef struct mainstay_resource_functions {
     uint32_t struct_size;
@@ -223,8 +223,8 @@ typedef struct mainstay_heartbeat_functions {
     uint32_t (*is_point_to_point)(void* instance);
     /* MAINSTAY_LINK_*; the text says what is wrong, the fields are counters. */
     uint32_t (*link_state)(void* instance, const mainstay_sink* sink);
-    /* Place of the peer that the newest datagram of `receive` came from; MAINSTAY_PEER_ALL = not known. It tells people
-       whose datagrams the cluster's key does not fit; nobody is trusted by it. */
+    /* Place of the peer that the newest datagram of `receive` came from; MAINSTAY_PEER_ALL = not known. It only tells
+       people which peer uses a wrong key. Mainstay trusts no datagram because of it. */
     uint32_t (*sender)(void* instance);
 } mainstay_heartbeat_functions;
 
@@ -253,7 +253,7 @@ typedef struct mainstay_plugin {
 #define MAINSTAY_EXPORT
 #endif
 
-/* What a plugin exports. */
+/* The one function that a plugin exports. */
 MAINSTAY_EXPORT const mainstay_plugin* mainstay_plugin_entry(void);
 
 #ifdef __cplusplus

@@ -9,8 +9,8 @@
 //     };
 //     MAINSTAY_STONITH_PLUGIN(lamp)
 //
-// The functions of each kind are those of the thunks below. An exception out of the constructor
-// refuses the instance; out of a call it is an `unknown` outcome (heartbeat: a failed call).
+// The thunks below show which functions each kind needs. An exception from the constructor refuses the instance. An
+// exception from a call gives the outcome `unknown` (for a heartbeat: a failed call).
 #pragma once
 
 #include <mainstay/plugin.h>
@@ -59,7 +59,7 @@ inline void fill(const mainstay_sink* sink, std::string_view text, const field_m
     for (const auto& [name, value] : fields) sink->field(sink->context, to_c(name), to_c(value));
 }
 
-// Runs a call that answers; nothing gets out but its status.
+// Runs a call that answers. No exception gets out; the caller sees only the outcome.
 template <class Call>
 std::uint32_t answered(const mainstay_sink* sink, Call call) noexcept {
     try {

@@ -18,7 +18,7 @@ namespace mainstay::sdk {
 enum class severity : std::uint32_t { debug = 1, info, warning, alarm };
 using field_map = std::map<std::string, std::string, std::less<>>;
 
-// The way back to Mainstay. Copyable, usable from any thread, never throws.
+// The plugin logs and posts events through this. It is copyable, usable from any thread, and never throws.
 class host {
 public:
     host() = default;
@@ -47,7 +47,7 @@ struct node {
 struct setup {
     std::string instance;
     std::string own_node;
-    std::size_t own_index = 0;  // place of own_node in `nodes`; 0 when it is none of them: see find()
+    std::size_t own_index = 0;  // place of own_node in `nodes`; also 0 if it is not there, see find()
     values params;
     std::vector<node> nodes;
     sdk::host host;
@@ -68,7 +68,7 @@ inline const param* find_rule(std::span<const param> schema, std::string_view na
     return nullptr;
 }
 
-// One list of given values against the rules that hold in its place.
+// Checks one list of values, of the instance or of a node, against the schema.
 inline values::map checked(std::span<const param> schema, mainstay_fields given, bool for_node,
                            std::string_view whose) {
     values::map result;

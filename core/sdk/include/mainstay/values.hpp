@@ -68,8 +68,8 @@ inline std::string lower(std::string_view word) {
 }
 }  // namespace detail
 
-// "250ms", "2s", "1.5s", "5min", "1h"; a bare number is seconds. What is finer than a
-// millisecond is cut off. Nothing when it is none of these.
+// Reads "250ms", "2s", "1.5s", "5min", "1h"; a bare number is seconds. Fractions of a millisecond are cut off. Returns
+// nothing if the word is not a duration.
 inline std::optional<std::chrono::milliseconds> parse_duration(std::string_view word) {
     struct unit {
         std::string_view name;
@@ -131,8 +131,8 @@ inline bool is_choice(std::string_view choices, std::string_view word) {
     return false;
 }
 
-// What is wrong with one value, as the end of a sentence; empty = nothing. Addresses and subnets
-// are left to the plugin that uses them.
+// Returns what is wrong with one value, as the end of a sentence; empty = nothing. The plugin must check addresses and
+// subnets itself.
 inline std::string value_problem(const param& rule, std::string_view value) {
     auto range = [&rule](std::int64_t number, std::string_view unit) -> std::string {
         if (rule.minimum >= rule.maximum || (number >= rule.minimum && number <= rule.maximum)) return {};
