@@ -1,5 +1,5 @@
-// The administrator who is sent for when a cluster can't find a leader by itself, because a voter's disk was lost
-// while the set that needs it was being replaced (R5, certify-down).
+// A simulated administrator who certifies nodes down (R5). The cluster needs that when it can't elect a leader, because
+// a voter's disk was lost while the voter set that needs it was being replaced.
 #pragma once
 
 #include <set>
@@ -13,9 +13,9 @@ class certifier {
 public:
     explicit certifier(world& where) : world_(where) {}
 
-    // Once per second of healing.
+    // Call this once per second while the cluster heals.
     void look();
-    // Promised to be off until the cluster has a leader.
+    // True for a node that was certified down. It must stay off until the cluster has a leader.
     [[nodiscard]] bool keeps_off(const std::string& name) const { return off_.contains(name); }
 
 private:

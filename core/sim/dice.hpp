@@ -32,8 +32,8 @@ public:
         return list[below(list.size())];
     }
 
-    // For transcripts: every wait is the middle of its range, so that one more or less elsewhere
-    // does not change a story.
+    // For transcripts: every wait is the middle of its range, so that an extra random draw elsewhere does not change
+    // the story.
     bool steady = false;
 
 private:

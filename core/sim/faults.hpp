@@ -1,5 +1,5 @@
-// What is done to a simulated cluster by schedule, one fault after another: power, links, daemons, disks, arbitrators,
-// services, and administrators who want something in the middle of it.
+// The scheduled faults of a simulated cluster, one after another: power, links, daemons, disks, arbitrators, services,
+// and commands of administrators in the middle of it all.
 #pragma once
 
 #include <cstdint>
@@ -13,33 +13,33 @@ namespace mainstay::sim {
 
 class fault_source {
 public:
-    // `where` outlives this and every event that a fault leaves in its queue.
+    // `where` must outlive this object and every event that a fault leaves in its queue.
     fault_source(world& where, std::size_t packages, bool arbitrators)
         : world_(where), packages_(packages), arbitrators_(arbitrators) {}
-    // What administrators may add: packages of this text that the configuration in force lacks.
+    // Administrators may add those packages of this text that the configuration in force lacks.
     void may_add(const std::string& text);
 
-    // One fault. It draws from dice of its own, so that leaving out others changes nothing about it.
+    // Causes one fault. It has its own dice, so that leaving out other faults does not change it.
     void strike(dice random);
-    // One of the kinds that came later: in a stream of their own, or every older seed would mean another run.
+    // Causes a fault of a newer kind. These have their own random numbers, so that old seeds replay unchanged.
     void strike_beside(dice random);
-    // A node is detached, in a stream of its own again.
+    // Detaches a node. This has its own random numbers too.
     void strike_apart(dice random);
     // An administrator pins a package, unpins it, or names the node where it is to run, at another site or not.
     void place_by_hand(dice random);
     // An administrator adds volume groups and file systems to a package, or takes them out.
     void change_storage(dice random);
 
-    // Services are stopped in good order: an idle one, or all of them, at once or in turn; some with their machines.
+    // Stops Mainstay in good order on an idle node, or on all nodes at once or in turn. Some machines shut down too.
     void stop_services(dice random);
-    // An administrator gives all nodes other heartbeat addresses in one configuration; now and then one node lacks its.
+    // An administrator gives all nodes new heartbeat addresses in one change. Sometimes one node lacks its new address.
     void change_links(dice random);
-    // A machine is taken out of the cluster, its store is forgotten, and it comes as a new node; a step each time.
+    // Removes a machine from the cluster, wipes its store, and adds it as a new node. Each call does one step.
     void change_members(dice random);
     void pause_guest(dice random);
     void blink(dice random);
     void member_returns(bool links_are_well = false);
-    // A disk has lost the end of what it had called written.
+    // A disk loses the last writes that it had acknowledged.
     void lose_end(dice random);
     // A plugin posts events as fast as it can.
     void post_much(dice random);
@@ -88,8 +88,8 @@ private:
     bool arbitrators_;
     int stores_lost_ = 0;
     std::vector<package_config> known_packages_;
-    std::map<std::string, node_config> machines_;  // for those that are taken out
-    std::string leaving_;                          // its service was stopped for that
+    std::map<std::string, node_config> machines_;  // the configuration of machines that were removed
+    std::string leaving_;                          // the machine whose service was stopped for removal
 };
 
 }  // namespace mainstay::sim

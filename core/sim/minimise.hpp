@@ -1,5 +1,5 @@
-// The shortest story that still shows what a failing seed shows: faults, kinds of weather, nodes and time left out one
-// after another, as long as the same invariant is broken.
+// Finds the shortest run that still fails like a given seed. It leaves out faults, kinds of weather, nodes and time,
+// one after another, as long as the same invariant is broken.
 #pragma once
 
 #include "sim/seed.hpp"
@@ -12,7 +12,7 @@ struct shorter {
     unsigned runs = 0;
 };
 
-// Of a plan that is known to fail as `found` says; at most `runs_max` runs.
+// `plan` must be known to fail as `found` says. Makes at most `runs_max` runs.
 [[nodiscard]] shorter minimise(run_plan plan, const seed_result& found, unsigned runs_max = 200);
 
 }  // namespace mainstay::sim

@@ -1,5 +1,5 @@
-// One seed = one cluster, one configuration, one character of weather, one schedule of faults:
-// at least 60 cluster-seconds with at least five faults, then everything heals and must run again.
+// One seed gives one cluster with its configuration, its weather and its schedule of faults. A run has at least 60
+// cluster-seconds with at least five faults. Then everything heals, and the packages must run again.
 #pragma once
 
 #include <cstdint>
@@ -11,25 +11,26 @@
 
 namespace mainstay::sim {
 
-// A seed, or a part of it: what was left out to make a failing one shorter.
+// A seed, and the parts that were left out to make a failing run shorter.
 struct run_plan {
     std::uint64_t seed = 0;
     std::size_t nodes = 0;  // 0 = as the seed draws it
-    // A fault of a later kind that strikes together with fault N is number beside + N.
+    // Extra faults strike together with fault N. Each kind has its own range of numbers: a fault of a newer kind has
+    // the number beside + N.
     static constexpr std::uint64_t beside = 1'000;
-    static constexpr std::uint64_t apart = 4'000;  // the same of nodes that are detached
+    static constexpr std::uint64_t apart = 4'000;  // nodes that are detached
     // A node that runs an older version until it is upgraded is number older + N, in the order of the nodes.
     static constexpr std::uint64_t older = 2'000;
-    // What an administrator does about pins and sites beside fault N is number placing + N.
+    // An administrator's commands about pins and sites.
     static constexpr std::uint64_t placing = 3'000;
-    // ... about volume groups and file systems.
+    // An administrator's changes of volume groups and file systems.
     static constexpr std::uint64_t storing = 5'000;
-    // ... services that are stopped in good order, and heartbeat addresses that change.
+    // Services that are stopped in good order, and heartbeat addresses that change.
     static constexpr std::uint64_t stopping = 6'000;
     static constexpr std::uint64_t linking = 7'000;
-    // A disk that loses the end of what it had called written is number forgetting + N.
+    // Disks that lose their last acknowledged writes.
     static constexpr std::uint64_t forgetting = 8'000;
-    // Plugins that post events without end are number noise + N.
+    // Plugins that post events without end.
     static constexpr std::uint64_t noise = 9'000;
     // Machines that are taken out of the cluster, and come back as new ones.
     static constexpr std::uint64_t members = 10'000;
@@ -61,7 +62,7 @@ struct seed_result {
 // `trace` gets every line of a readable story when set.
 [[nodiscard]] seed_result run(const run_plan& plan, const std::function<void(const std::string&)>& trace = {});
 
-// What goes wrong by itself: loss, duplicate, ...
+// The kinds of random small faults: loss, duplicate, ...
 [[nodiscard]] const std::set<std::string>& weather_kinds();
 
 // Kinds of faults and coverage marks that a batch must have seen (a zero fails the batch).

@@ -1,5 +1,5 @@
-// Machines with different versions of the software in one cluster, upgraded one by one while everything else goes
-// wrong.
+// Machines with different versions of the software in one cluster. They are upgraded one by one while other faults
+// happen.
 #pragma once
 
 #include <set>
@@ -16,12 +16,12 @@ public:
     static constexpr std::uint32_t older = own_feature_level;
     static constexpr std::uint32_t newer = own_feature_level + 1;  // a version to come
 
-    // `where` outlives this and every event that it leaves in its queue; nothing has run yet. What is in `without`,
-    // counted from 1 in the order of the nodes, is new from the start.
+    // `where` must outlive this object and every event that it queues, and must not have run yet. The nodes in
+    // `without` (counted from 1) have the new version from the start.
     mixed_versions(world& where, dice random, const std::set<std::uint64_t>& without);
-    // The upgrades to come in so much time, and now and then a way back.
+    // Schedules the upgrades within `time`, and sometimes a downgrade.
     void schedule(duration time);
-    // What is still old is upgraded now.
+    // Upgrades all remaining old nodes now.
     void finish();
 
 private:

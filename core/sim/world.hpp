@@ -19,7 +19,7 @@
 
 namespace mainstay::sim {
 
-// Probabilities and times of what goes wrong by itself; schedules (power, cuts) are the driver's.
+// The probabilities and times of random small faults. The driver schedules the large ones (power, cuts).
 struct weather {
     double loss = 0;  // of one datagram copy
     double duplicate = 0;
@@ -32,12 +32,12 @@ struct weather {
     double sync_slow = 0;  // chance of a write that takes up to sync_slow_max
     duration sync_slow_max{0};
     double script_fail = 0;    // run and halt scripts that exit 1 or 2
-    double script_hang = 0;    // ... that never end by themselves
+    double script_hang = 0;    // scripts that never end by themselves
     double resource_fail = 0;  // plugin start or stop that fails
-    double resource_hang = 0;  // ... that answers unknown at its time limit
+    double resource_hang = 0;  // plugin start or stop that answers unknown at its time limit
     double script_leaves = 0;  // run scripts that leave a process which no halt script ends
-    double server_death = 0;   // per start by a plugin: dies by itself, at any age
-    double server_breaks = 0;  // ... runs on and does not work
+    double server_death = 0;   // per start by a plugin: the server dies by itself, at any age
+    double server_breaks = 0;  // per start by a plugin: the server runs on but does not work
     double server_stays = 0;   // per stop by a plugin: it says OK and has ended nothing
     double service_death = 0;  // per start: dies by itself within service_life_max
     duration service_life_max{20'000'000};
@@ -67,98 +67,101 @@ public:
     [[nodiscard]] dice& random() { return dice_; }
     [[nodiscard]] weather& conditions() { return weather_; }
 
-    // ---- what can be done to it ----
+    // ---- actions on the cluster ----
     void power_off(const std::string& name);
     void power_on(const std::string& name);
     void lose_store(const std::string& name);  // power off; an empty disk from then on
-    // With the power or the daemon off: the disk has lost the newest entries and all else that was stored with them,
-    // although it had called them written. `seen`: the next daemon finds that out by itself.
+    // The disk loses the newest entries and all that was stored with them, although it had acknowledged them. The power
+    // or the daemon must be off. `seen`: the next daemon notices the loss by itself.
     void lose_end(const std::string& name, std::uint64_t entries, bool seen);
     [[nodiscard]] bool mended_if_unseen(const std::string& name, std::uint64_t entries) const;
     void crash_daemon(const std::string& name);
-    // As `systemctl stop` and `start`: the daemon goes when it says that it may; the machine stays on.
+    // Like `systemctl stop` and `start`: the daemon ends when it says that it may, and the machine stays on.
     void leave(const std::string& name);
     void start_daemon(const std::string& name);
-    // Software that reads entries up to this feature level (D2); the daemon that runs goes on as it is.
+    // Installs software that reads entries up to this feature level (D2). A running daemon is not affected.
     void install(const std::string& name, std::uint32_t feature_level);
     void pause_daemon(const std::string& name, duration how_long);
     // A virtual machine that is paused or moved: nothing of it runs, and its clock does not count the time.
     void pause_guest(const std::string& name, duration how_long);
     void cut(const std::string& from, const std::string& to, bool cut);  // one way
-    // One of its services, if any; of that package when one is named.
+    // Kills one service on the machine, if any runs; one of `package`, if that is given.
     void kill_service(const std::string& name, const std::string& package = "");
-    // Of each run of it from now on; no code: it never ends by itself.
+    // Sets the exit code of every later run of this script. Without a code, the script never ends by itself.
     void script_exits(const std::string& package, const std::string& label, std::optional<std::int32_t> code);
-    // Its run scripts from now on leave a process that no halt script ends.
+    // From now on the package's run scripts leave a process that no halt script ends.
     void script_leaves(const std::string& package) { leaving_.insert(package); }
-    // Of what a plugin starts for it (vg ..., address ..., NAME): that fails everywhere from now on.
+    // From now on this plugin instance (vg ..., address ..., NAME) fails on all machines.
     void resource_fails(const std::string& instance) { failing_.insert(instance); }
     void resource_works(const std::string& instance) { failing_.erase(instance); }
-    // Its plugin's stop says OK from now on and ends nothing; out of reach: no mark leads the guard to it either.
+    // From now on the plugin's stop says OK but ends nothing. `out_of_reach`: the guard can't find the server by a
+    // mark.
     void server_stays(const std::string& instance, bool out_of_reach) { outliving_[instance] = out_of_reach; }
-    // Its start takes so long from now on, as a database that has to recover.
+    // From now on the server's start takes this long, as for a database that has to recover.
     void server_starts_in(const std::string& instance, duration how_long) { slow_starts_[instance] = how_long; }
-    // The services of this package need so long to end well; one that is killed before is told of.
+    // The services of this package need this long to end cleanly. A service that is killed earlier is reported.
     void services_end_in(const std::string& package, duration how_long) { slow_ends_[package] = how_long; }
-    // It runs on and does not work: its status says so.
+    // The server keeps running but does not work, and its status says so.
     void server_breaks(const std::string& name, const std::string& instance);
     // A fixed answer of the next fence instead of the weather's: off, failed, unknown, lost power but unknown.
     void fence_answers(const std::string& outcome) { next_fence_ = outcome; }
     void arbitrator_up(const std::string& name, bool up);
     void arbitrator_loses_store(const std::string& name);
-    // The one that nobody's arbitrator answers; an empty name mends it.
+    // This node reaches no arbitrator; an empty name mends that.
     void arbitrator_out_of_reach(const std::string& of) { no_arbitrator_for_ = of; }
-    // Every fence from now on takes so long to answer; 0 = as the weather has it.
+    // From now on every fence takes this long to answer; 0 = the weather decides.
     void fences_take(duration how_long) { fence_time_ = how_long; }
-    // A guard that is told to reset its node kills what runs there first, and its daemon hears of that for so long.
-    static constexpr int signal_of_resets = 10;  // kills nothing else here
+    // A guard that resets its node first kills the processes there. resets_take() sets how long the daemon still runs
+    // and sees their exits.
+    static constexpr int signal_of_resets = 10;  // no other kill uses this signal
     void resets_take(duration how_long) { reset_time_ = how_long; }
-    // This node reaches no fencing device; an empty name mends it.
-    // Their power cords are swapped at the strip: whoever switches one switches the other.
+    // Swaps the power cords of two nodes at the strip: switching one node switches the other.
     void swap_cords(const std::string& one, const std::string& other) { cords_ = {{one, other}, {other, one}}; }
+    // These nodes reach no fencing device; an empty set mends that.
     void no_device_for(std::set<std::string> names) { no_device_for_ = std::move(names); }
-    bool probes_devices = false;                                  // older seeds and transcripts are not about it
-    void disk_takes(const std::string& name, duration per_sync);  // 0 = as the weather has it
+    bool probes_devices = false;  // off by default, so that older seeds and transcripts stay unchanged
+    void disk_takes(const std::string& name, duration per_sync);  // 0 = the weather decides
     // Every write fails: the daemon has its guard reset the machine (what the page cache holds may be lost).
     void disk_fails(const std::string& name, duration how_long);
     void set_wall(const std::string& name, duration by);  // the wall clock, on top of earlier changes
     void plugin_event(const std::string& name, node::plugin_event item);
     void plugin_events(const std::string& name, node::plugin_events all);
-    // A monitored subnet as this machine's interfaces have it; up without a word.
+    // Sets a monitored subnet up or down on this machine. It is up by default.
     void subnet(const std::string& name, const std::string& subnet, bool up);
-    // All heartbeat links of this machine, set down and up on it.
+    // Sets all heartbeat links down or up, locally on this machine.
     void links(const std::string& name, bool up);
-    // The cluster.conf of this machine from now on; all begin with the one that the cluster is founded with.
+    // Sets the cluster.conf of this machine. At first, all machines have the file that founds the cluster.
     void file(const std::string& name, const std::string& text);
-    // Of those that a configuration gives to this machine: it has it, as without a word, or has not.
+    // Sets whether the machine really has an address that a configuration gives it. By default it has.
     void address(const std::string& name, const std::string& address, bool there);
-    // An address, file system or whatever of a package is gone from this machine.
+    // An address, file system or other part of a package disappears from this machine.
     void resource_vanishes(const std::string& name, const std::string& instance);
-    // ... and somebody has put it back by hand.
+    // The machine has these parts of packages, although Mainstay has not started them there.
     void has_by_itself(const std::string& name, std::map<std::string, std::string> parts);
+    // Somebody has put a vanished part back by hand.
     void resource_comes_back(const std::string& name, const std::string& instance);
     std::uint64_t admin(const std::string& name, node::admin_body body, duration patience = duration{30'000'000});
 
-    // ---- what can be seen ----
+    // ---- queries ----
     [[nodiscard]] const std::vector<std::string>& names() const { return names_; }
     [[nodiscard]] const node::node* daemon(const std::string& name) const;  // null when not running
     [[nodiscard]] time_point time_of(const std::string& name) const;        // on its own clock
     [[nodiscard]] bool powered(const std::string& name) const;
     [[nodiscard]] store_id store_of(const std::string& name) const;  // as its disk has it now
-    // Of the daemon that runs, else of what is installed.
+    // The level of the running daemon, or else of the installed software.
     [[nodiscard]] std::uint32_t feature_level(const std::string& name) const;
     // Machines on which anything of the package is active now (invariant 1's sense).
     [[nodiscard]] std::vector<std::string> active_on(const std::string& package) const;
     // How services and addresses of a running package differ from its configuration; empty = not at all.
     [[nodiscard]] std::string astray(const std::string& package, const package_config& config) const;
-    // The same of what plugins have started for it: what is dead or broken while the package runs.
+    // The same for the servers that plugins have started: which are dead or broken while the package runs.
     [[nodiscard]] std::string dead_servers(const std::string& package, const package_config& config) const;
     [[nodiscard]] std::optional<node::admin_done> answer(std::uint64_t id) const;
     [[nodiscard]] const node::node* leader() const;  // of the highest term, or null
     [[nodiscard]] std::uint64_t committed() const { return ghost_.size(); }
     [[nodiscard]] consensus::voter_set committed_voters() const;  // the newest that any node has seen committed
 
-    // Into the trace: what stands between this node and a leader.
+    // Writes into the trace why this node has no leader.
     void tell_election(const std::string& name);
 
     [[nodiscard]] const std::string& violation() const { return violation_; }
@@ -177,7 +180,7 @@ public:
 
 private:
     struct machine;
-    // What is to be done stays where it is while the heap moves its events about.
+    // The action stays in events_, so that the heap moves only these small records.
     struct event {
         duration at;
         std::uint64_t order;
@@ -248,7 +251,7 @@ private:
     void guest_goes_on(machine& where, duration paused);
     void transmit(machine& from, machine& to, const bytes& data);
     void process_ends(machine& where, request_id request, std::int32_t code, bool timed_out);
-    void keep(machine& where, const node::store& item);  // it is on the disk
+    void keep(machine& where, const node::store& item);  // the write has reached the disk
     void rename_store(machine& where);
     void lose_unsynced(machine& where);
     void daemon_ends(machine& where);
@@ -272,7 +275,7 @@ private:
 
     std::uint64_t seed_;
     dice dice_;
-    dice servers_;  // of what came later: the others stay what they were
+    dice servers_;  // separate dice for a newer feature, so that old seeds replay unchanged
     weather weather_;
     std::vector<std::string> names_;
     std::string text_;
@@ -284,10 +287,9 @@ private:
     std::uint64_t order_ = 0;
     duration now_{0};
     std::set<std::pair<std::string, std::string>> cuts_;
-    std::map<std::pair<const machine*, const machine*>, bool>
-        ways_;                                  // some heartbeat link leads there; as asked so far
-    std::map<std::uint64_t, bytes> snapshots_;  // the state after an entry, the same everywhere
-    std::vector<bytes> ghost_;                  // every entry ever committed, by index
+    std::map<std::pair<const machine*, const machine*>, bool> ways_;   // a cache: does a heartbeat link lead there?
+    std::map<std::uint64_t, bytes> snapshots_;                         // the state after an entry, the same everywhere
+    std::vector<bytes> ghost_;                                         // every entry ever committed, by index
     std::set<std::pair<std::string, std::string>> ignore_each_other_;  // started beside each other, both in maintenance
     std::map<node_id, std::uint32_t> announced_;                       // feature levels, by the newest committed lives
     std::uint32_t feature_level_ = first_feature_level;                // as committed
@@ -303,7 +305,7 @@ private:
     duration reset_time_{0};
     duration fence_time_{0};
     std::set<std::string> no_device_for_;
-    std::map<std::string, std::string> cords_;  // whose power it is, where that is another one's
+    std::map<std::string, std::string> cords_;  // for swapped cords: the machine that each outlet really feeds
     struct arbitrator {
         consensus::arbiter_record record;
         bool up = true;
