@@ -13,18 +13,19 @@ namespace mainstay::kit {
 struct process {
     pid_t pid = 0;
     std::string name;   // of the program
-    bool ours = false;  // a part of Mainstay: whoever ends the guard ends the node
+    bool ours = false;  // part of Mainstay; ending the guard would reset the node
     bool of_root = false;
 };
 
-// Of "/proc/4711": its real user is root.
+// True if the real user of the process ("/proc/4711") is root.
 [[nodiscard]] bool is_of_root(const std::string& process);
 
-// All but our own and the first one for which `holds("/proc/4711")`. After some seconds only root's are looked at.
+// Returns the processes for which `holds("/proc/4711")` is true, except our own and pid 1. After some seconds it looks
+// only at root's processes, because a user can make each look slow.
 [[nodiscard]] std::vector<process> processes_that(const std::function<bool(const std::string&)>& holds);
 
-// SIGTERM for those that `find` finds, but for parts of Mainstay, and SIGKILL for those that are still there after
-// `patience`. Returns once they are gone or will not go.
+// Sends SIGTERM to the processes that `find` returns, except parts of Mainstay, and SIGKILL to those still there after
+// `patience`. Returns when they are gone or can't be ended.
 void end_processes(const std::function<std::vector<process>()>& find, std::chrono::milliseconds patience);
 
 // "sleep (pid 4711), sh (pid 4712)"; at most a few.

@@ -14,7 +14,7 @@ inline constexpr sdk::param stonith_timeout{
     .maximum = 3'600'000,
     .help = "time limit for one action, including the check of the power state; must be shorter than stonith_timeout"};
 
-// `help` says what the device has to be without for this to be allowed.
+// `help` must say which missing parameter (the status command or string) allows this one.
 constexpr sdk::param stonith_assume_off_after(std::string_view help) {
     return {.name = "assume_off_after",
             .type = sdk::type::duration,

@@ -14,7 +14,7 @@ namespace mainstay::kit {
 // Replaces %x by the value of x; %% is a percent sign. Nothing when a placeholder is not in `values`.
 [[nodiscard]] std::optional<std::string> expand(std::string_view pattern, const std::map<char, std::string>& values);
 
-// The word as /bin/sh has to see it; plain words stay as they are.
+// Quotes a word for /bin/sh; plain words stay as they are.
 [[nodiscard]] std::string shell_word(std::string_view value);
 
 // \r \n \t \0 \\ and \x41; nothing on an unknown or short escape.
@@ -26,7 +26,7 @@ namespace mainstay::kit {
 // One flat JSON object of strings, keys in order.
 [[nodiscard]] std::string json_object(const std::map<std::string, std::string, std::less<>>& members);
 
-// The last line that is neither blank nor indented, without line ends: what a program most likely wanted to say.
+// Returns the last line that is neither blank nor indented, without line ends. It is most likely the program's message.
 [[nodiscard]] std::string last_line(std::string_view output);
 
 }  // namespace mainstay::kit

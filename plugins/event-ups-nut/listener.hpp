@@ -6,7 +6,7 @@
 
 namespace mainstay::ups_nut {
 
-// Why the other end of this connection is not believed. Empty if it is, or if it is on another machine.
+// Returns why we don't trust the other end of this connection. Empty if we do, or if it is on another machine.
 [[nodiscard]] std::string against_listener(int socket, std::chrono::steady_clock::time_point deadline);
 
 }  // namespace mainstay::ups_nut

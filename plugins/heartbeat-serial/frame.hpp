@@ -19,8 +19,8 @@ inline constexpr std::size_t datagram_limit = 1024;
 class frame_reader {
 public:
     void feed(std::span<const std::uint8_t> data, std::int64_t now);
-    // `stale_after`: microseconds of silence after which a frame that began can't be completed any
-    // more; a flipped length would otherwise hold back what is behind it.
+    // `stale_after`: after this many microseconds of silence, an incomplete frame is dropped. Otherwise a corrupted
+    // length would hold back the frames behind it.
     [[nodiscard]] std::optional<std::string> next(std::int64_t now, std::int64_t stale_after);
     void clear() { buffer_.clear(); }
 

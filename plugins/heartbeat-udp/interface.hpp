@@ -1,4 +1,4 @@
-// Which interface carries an address, and is it fit to send.
+// Finds the interface that has an address, and whether it can send.
 #pragma once
 
 #include <netinet/in.h>
@@ -17,7 +17,7 @@ struct interface_state {
 
 // May wait for the kernel's lock of all networks, which any user can keep busy. Not for the heartbeat thread.
 [[nodiscard]] interface_state find_interface(const sockaddr_storage& address);
-// The cheap question, for every beat; it never waits. False if only find_interface() can tell more.
+// A cheap check for every beat; it never waits. Returns false if find_interface() is needed to learn more.
 [[nodiscard]] bool look_again(int socket, interface_state& known);
 
 // Compares family and address, not ports.
@@ -27,9 +27,9 @@ struct interface_state {
 [[nodiscard]] bool parse_address(const std::string& text, std::uint16_t port, sockaddr_storage& address);
 [[nodiscard]] socklen_t size_of(const sockaddr_storage& address);
 
-// From here on the kernel drops what comes from anybody else, before it takes room in the socket's queue; but for one
-// of eight datagrams, because a new node of the cluster may not stand in this one's configuration yet. All addresses
-// are of one family. False when it can't.
+// Makes the kernel drop datagrams from other hosts before they take room in the socket's queue. One in eight still
+// passes, because a new node may not be in this node's configuration yet. All addresses must be of one family. Returns
+// false on failure.
 bool prefer(int socket, std::span<const sockaddr_storage> hosts);
 
 }  // namespace mainstay::heartbeat_udp

@@ -1,6 +1,6 @@
-// Which datagrams may pass between ipmitool and a BMC. ipmitool believes lengths, takes answers that it has not asked
-// for, and checks a signature only if the answer says that it has one. So each step of the login gets one answer, of
-// the right kind and length, and no command goes out before the BMC has named a welcome GUID.
+// Decides which datagrams may pass between ipmitool and a BMC. ipmitool trusts length fields, accepts answers that it
+// has not asked for, and checks a signature only if the answer says that it has one. So we pass one answer of the right
+// kind and length for each step of the login, and send no command before the BMC has named an accepted GUID.
 #pragma once
 
 #include <functional>
@@ -12,7 +12,7 @@
 namespace mainstay::ipmi {
 
 using datagram = std::span<const unsigned char>;
-// Gets the GUID that the BMC names in the login, where the password signs it. False breaks the login off.
+// Gets the GUID that the BMC names in the login, signed with the password. Returning false aborts the login.
 using guid_check = std::function<bool(const std::string& guid)>;
 
 class dialogue {

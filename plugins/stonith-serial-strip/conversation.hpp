@@ -25,8 +25,8 @@ public:
     // The index of the first pattern found in what the device said since the last say(), or -1.
     [[nodiscard]] int listen(const std::vector<const pattern*>& patterns, clock::time_point deadline);
 
-    // Listens on until nothing comes for some characters' time: an answer is read to its end, and a
-    // late one is not taken for the answer to the next question.
+    // Listens until the line is silent for the time of a few characters. So an answer is read to its end, and a late
+    // one is not taken for the answer to the next question.
     void settle(clock::time_point deadline);
 
     [[nodiscard]] const std::string& heard() const { return heard_; }
@@ -38,7 +38,7 @@ private:
     kit::line_settings settings_;
     std::string device_;
     std::string heard_;
-    std::string problem_;  // before port_, whose opening writes to it
+    std::string problem_;  // declared before port_, because opening the port writes to it
     kit::unique_fd port_;
 };
 

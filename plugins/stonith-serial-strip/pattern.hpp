@@ -10,7 +10,7 @@ namespace mainstay::serial_strip {
 
 class pattern {
 public:
-    // Check problem() first: a pattern with one fits nothing.
+    // Check problem() first: an invalid pattern matches nothing.
     explicit pattern(const std::string& text);
 
     [[nodiscard]] const std::string& problem() const { return problem_; }

@@ -1,6 +1,6 @@
-// Whether a disk is free after its unmount. A directory that is no mount point any more proves nothing: the file system
-// lives on while a container has it as a volume, while it is bound to another directory, or after `umount -l`; and
-// another node that mounts it then destroys the data.
+// Checks whether a disk is free after its unmount. It is not enough that the directory is no mount point any more. The
+// file system stays in use while a container has it as a volume, while it is bound to another directory, or after
+// `umount -l`. If another node mounts it then, the data is destroyed.
 #pragma once
 
 #include <string>
@@ -10,16 +10,16 @@
 
 namespace mainstay::filesystem {
 
-// The block device that `source` is, or lies on as an image; empty when there is none.
+// Returns the block device that `source` is, or that holds it if it is an image; empty if there is none.
 [[nodiscard]] std::string block_device_of(const std::string& source);
 
-// Whether the kernel has a file system on it, or anybody else who wants it alone.
+// True if the kernel has a file system on the device, or anything else has opened it exclusively.
 [[nodiscard]] bool is_in_use(const std::string& device);
 
-// By whom, as far as mounts tell: "mounted on /export", "mounted on /data by cat (pid 4711)".
+// Says who uses the device, as far as mounts show it: "mounted on /export", "mounted on /data by cat (pid 4711)".
 [[nodiscard]] std::string users_of(const std::string& device);
 
-// Any user can keep a copy of all mounts (unshare -Urm). These are such processes, once the disk is unmounted here.
+// Any user can keep a copy of all mounts (unshare -Urm). Returns such processes; call it after the unmount.
 [[nodiscard]] std::vector<kit::process> users_with_copies(const std::string& device);
 
 // Subvolumes of one btrfs are mounted side by side, and each may be unmounted alone.

@@ -1,4 +1,4 @@
-// Where a file system is mounted, when the directories above may belong to a user. He must not lead root elsewhere.
+// Mounts safely when a user owns a directory above the mount point. That user must not be able to redirect the mount.
 #pragma once
 
 #include <functional>
@@ -18,11 +18,11 @@ struct mount_point {
 // Follows only the symbolic links that root alone can change.
 [[nodiscard]] result<mount_point> find_mount_point(const std::string& directory);
 
-// `mount` mounts on a directory of root's, and from there it is brought to `point`, the place of `directory`. Both
-// return why they have failed, or an empty text.
+// Calls `mount` on a directory that root owns, then moves the mount to `point`, the place of `directory`. This function
+// and `mount` return why they have failed, or an empty text.
 [[nodiscard]] std::string mount_exactly(const std::string& directory, const mount_point& point,
                                         const std::function<std::string(const std::string&)>& mount);
-// Where such a mount is now. The user may have renamed a directory above it, also while no plugin ran.
+// Returns where such a mount is now. The user may have renamed a directory above it, even while no plugin ran.
 [[nodiscard]] std::optional<mount_entry> moved_from(const std::string& directory);
 void forget_mount(const std::string& directory);
 

@@ -17,18 +17,18 @@ struct mapped_volume {
     std::string number;  // 254:3
 };
 
-// The group of a device-mapper name: `a--b-data` is data of a-b. Empty when it is none of LVM's.
+// Returns the group of a device-mapper name: `a--b-data` is volume data of group a-b. Empty if the name is not LVM's.
 [[nodiscard]] std::string group_of(std::string_view mapper_name);
 
 [[nodiscard]] std::vector<mapped_volume> mapped_volumes(const std::string& group, const std::string& sys = "/sys");
 
-// That none is listed means that there is none.
+// True if the kernel's list can be read, so that an empty list really means no volumes.
 [[nodiscard]] bool mapped_known(const std::string& sys = "/sys");
 
 // Processes that have one of them open as a device.
 [[nodiscard]] std::vector<kit::process> openers_of(const std::vector<mapped_volume>& volumes);
 
-// "data, mounted on /srv; log, open in dd (pid 4711); sys, under crypt-sys"; what is not used by anybody by its name.
+// Returns "data, mounted on /srv; log, open in dd (pid 4711); sys, under crypt-sys". An unused volume is only named.
 [[nodiscard]] std::string usage_of(const std::vector<mapped_volume>& volumes, const std::string& sys = "/sys");
 
 }  // namespace mainstay::lvm

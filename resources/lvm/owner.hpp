@@ -1,4 +1,4 @@
-// The tag of a volume group that says whose it is: mainstay:CLUSTER:NODE. A group without one is free.
+// The tag that names the owner of a volume group: mainstay:CLUSTER:NODE. A group without one is free.
 #pragma once
 
 #include <optional>
@@ -16,7 +16,7 @@ struct owner {
 
 [[nodiscard]] std::string tag_of(const owner& who);
 
-// Nothing: the tag is somebody else's and says nothing of ownership.
+// Returns nothing if the tag is not one of Mainstay's.
 [[nodiscard]] std::optional<owner> owner_of(std::string_view tag);
 
 // All owners among the tags of a group; more than one only after somebody tagged it by hand.

@@ -14,11 +14,11 @@ namespace mainstay::lvm {
 // One row of a report: vg_name -> vg01.
 using row = std::map<std::string, std::string, std::less<>>;
 
-// Of what `vgs --nameprefixes` and the like print: LVM2_VG_NAME='vg01' LVM2_VG_TAGS='' ...
-// Lines that are no rows are messages, and passed over.
+// Parses the output of `vgs --nameprefixes` and the like: LVM2_VG_NAME='vg01' LVM2_VG_TAGS='' ...
+// Other lines are messages, and are skipped.
 [[nodiscard]] std::vector<row> rows_of(std::string_view output);
 
-// The tool's last words: its messages, each once, the last few of them.
+// Returns the last few messages of the tool, each once.
 [[nodiscard]] std::string messages_of(std::string_view output);
 
 struct group_report {
@@ -37,7 +37,7 @@ struct volume_report {
     bool expected = false;  // is activated with the group: no pool, not marked to be skipped
 };
 
-// Nothing of these when the tool told nothing: then `trouble` says why.
+// If the tool gave no report, `value` is empty and `trouble` says why.
 template <class Value>
 struct told {
     Value value{};
@@ -52,19 +52,19 @@ public:
     // The other tools are those beside it.
     tools(std::vector<std::string> activation, std::string group);
 
-    // All that follows has to be done until then: a tool at work by then is killed.
+    // All later calls must end before the deadline. A tool that still runs then is killed.
     void work_until(clock::time_point deadline) { deadline_ = deadline; }
     [[nodiscard]] clock::time_point deadline() const { return deadline_; }
 
     [[nodiscard]] told<group_report> group();
     [[nodiscard]] told<std::vector<volume_report>> volumes();
 
-    // What they return: empty, or what went wrong in the tool's own words.
+    // These return an empty string, or what went wrong in the tool's own words.
     [[nodiscard]] std::string activate();
     [[nodiscard]] std::string deactivate();
     [[nodiscard]] std::string tag(const std::vector<std::string>& away, const std::string& added);
 
-    // What the last of the above said, though it did not fail.
+    // The messages of the last of these calls, even if it did not fail.
     [[nodiscard]] const std::string& said() const { return said_; }
 
 private:

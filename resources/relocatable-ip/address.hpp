@@ -11,7 +11,7 @@ namespace mainstay::relocatable_ip {
 
 struct address {
     int family = 0;                         // AF_INET or AF_INET6
-    std::array<std::uint8_t, 16> octets{};  // the first size() count
+    std::array<std::uint8_t, 16> octets{};  // only the first size() octets are used
     bool operator==(const address&) const = default;
     [[nodiscard]] std::size_t size() const;
 };

@@ -1,5 +1,5 @@
-// Repeats an address's announcements over the first second after a takeover, on its own thread: one frame may be lost,
-// and some neighbours ignore what comes too early. After that every ten seconds.
+// Repeats an address's announcements during the first second after a takeover, because a frame may be lost and some
+// neighbours ignore early ones. After that it repeats them every ten seconds. It has its own thread.
 #pragma once
 
 #include <condition_variable>
@@ -45,7 +45,7 @@ private:
     std::condition_variable changed_;
     bool ending_ = false;
     bool active_ = false;   // the address is here
-    std::size_t next_ = 0;  // in the list of repetitions; its size = all of them are over
+    std::size_t next_ = 0;  // position in the list of repetitions; the list's size = all are done
     std::vector<frame> frames_;
     int link_index_ = 0;
     std::thread thread_;

@@ -51,12 +51,12 @@ public:
     [[nodiscard]] std::vector<link> links();
     [[nodiscard]] std::vector<assigned_address> addresses(int family);
 
-    // Adds and waits until the kernel says that the address is live. Being there already is fine.
+    // Adds the address and waits until the kernel says that it is live. It is no error if it exists already.
     std::string add(const assigned_address& what, const std::string& link_name, std::chrono::milliseconds patience);
-    // Not being there is fine.
+    // It is no error if the address does not exist.
     std::string remove(const assigned_address& what, const std::string& link_name);
 
-    std::string add_default(route what);  // being there already is fine
+    std::string add_default(route what);  // no error if the route exists already
     std::string remove_default(const route& what);
     [[nodiscard]] bool has_default(const route& what);
 

@@ -13,15 +13,15 @@ namespace mainstay::relocatable_ip {
 
 using frame = std::vector<std::uint8_t>;
 
-// What tells everybody that `who` is now at `hardware`: for IPv4 a gratuitous ARP as request and as
-// reply (some listen to one only), for IPv6 an unsolicited neighbour advertisement.
+// Returns the frames that announce the address `who` at `hardware`. For IPv4 these are a gratuitous ARP as request and
+// as reply (some hosts accept only one), for IPv6 an unsolicited neighbour advertisement.
 [[nodiscard]] std::vector<frame> announcements(const address& who, const mac& hardware);
 
-// Asks who has `who` without claiming it: ARP probe (sender 0.0.0.0) or neighbour solicitation
-// from the unspecified address.
+// Returns a frame that asks for the address `who` without claiming it: an ARP probe (sender 0.0.0.0), or a neighbour
+// solicitation from the unspecified address.
 [[nodiscard]] frame probe_frame(const address& who, const mac& hardware);
 
-// The hardware address of the one who says it has `who`, in an ARP frame of another machine.
+// If this ARP frame is from another machine that claims the address `who`, returns its hardware address.
 [[nodiscard]] std::optional<mac> arp_owner(std::span<const std::uint8_t> packet, const address& who, const mac& own);
 
 // The same for a neighbour advertisement without its IPv6 header (as raw sockets give it).

@@ -11,7 +11,7 @@
 namespace mainstay::relocatable_ip {
 
 struct probe_result {
-    std::optional<mac> owner;  // somebody else answered; all zero = without its hardware address
+    std::optional<mac> owner;  // another machine answered; all zero = its hardware address is unknown
     std::string problem;       // the probe itself failed
 };
 

@@ -1,4 +1,4 @@
-// What belongs to a unit, beside its main process: other units, and processes that its stop leaves behind.
+// Finds what belongs to a unit besides its main process: other units, and processes that its stop leaves behind.
 #pragma once
 
 #include <string>
@@ -15,7 +15,7 @@ namespace mainstay::systemd_unit {
 // the sockets and timers that would start one of them again.
 [[nodiscard]] std::vector<std::string> units_to_stop(unit_manager& systemd, const std::string& unit);
 
-// The units that start and stop with it, and those of them. Debian's postgresql.service has nothing else.
+// Returns the units that start and stop with this one, recursively. Debian's postgresql.service consists only of such.
 [[nodiscard]] std::vector<std::string> parts_of(unit_manager& systemd, const std::string& unit);
 
 // A unit of a package that is not active here, and that a start of `unit` would start too; or empty.

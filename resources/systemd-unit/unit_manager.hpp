@@ -22,7 +22,7 @@ struct unit_state {
     bool was_tried = false;  // systemd has tried to start it, and its conditions were met
 };
 
-// Errors are exceptions with a sentence; the plugin boundary makes an answer of them.
+// Errors are exceptions with a sentence; the plugin boundary turns them into an answer.
 class unit_manager {
 public:
     unit_manager();
@@ -30,16 +30,17 @@ public:
     [[nodiscard]] unit_state look_at(const std::string& unit);
     // The units in these lists of its properties: "Wants", "ConsistsOf".
     [[nodiscard]] std::vector<std::string> related(const std::string& unit, std::initializer_list<const char*> lists);
-    // Of a service: its only command is `true`.
+    // True for a service whose only command is `true`.
     [[nodiscard]] bool does_nothing(const std::string& unit);
     [[nodiscard]] bool has_processes(const std::string& unit);
     [[nodiscard]] bool is_down_for_good(const std::string& unit);  // and no job waits to start it
     void kill(const std::string& unit, int signal);
-    // When the machine shuts down systemd leaves it alone until the cluster has halted its packages, in their order.
-    // Until the next boot. False for a unit that is ordered after Mainstay: systemd stops that one first.
+    // Makes systemd leave the unit alone at shutdown until the cluster has halted its packages in their order. This
+    // lasts until the next boot. Returns false for a unit that is ordered after Mainstay, because systemd stops it
+    // first.
     bool let_cluster_stop(const std::string& unit);
     [[nodiscard]] static bool is_of_cluster(const std::string& unit);  // let_cluster_stop() was called for it
-    // Ends when systemd's job has: "done", or what became of it. Empty when that takes longer than `limit`.
+    // These wait for systemd's job, and return "done" or its other result. Empty if it takes longer than `limit`.
     [[nodiscard]] std::string start(const std::string& unit, std::chrono::milliseconds limit);
     [[nodiscard]] std::string stop(const std::string& unit, std::chrono::milliseconds limit);
     // True when the unit is down and systemd is not about to start it again. False when `cancel` becomes readable.
