@@ -1,5 +1,5 @@
-// What may take long, beside the loop: the thread of the loop keeps this node alive, and others take its silence for
-// its death. One piece of work after the other, in a thread of its own.
+// Runs slow work in a separate thread, one piece after the other. The loop's thread must not wait, because other nodes
+// take its silence for the death of this node.
 #pragma once
 
 #include <functional>
@@ -18,8 +18,8 @@ public:
     beside(const beside&) = delete;
     beside& operator=(const beside&) = delete;
 
-    // `work` has copies of all that it looks at. `then` is called on the loop, unless this object is gone by then.
-    // False when too much is under way already.
+    // `work` must own copies of all data that it uses. `then` is called on the loop, unless this object is gone by
+    // then. Returns false if too much work is waiting already.
     bool run(std::function<void()> work, std::function<void()> then);
 
 private:

@@ -18,7 +18,7 @@ namespace mainstay::runtime {
 
 struct checked_files {
     configuration config;
-    problems found;         // all of all files
+    problems found;         // the problems of all files
     std::string canonical;  // empty when there are errors
     std::vector<named_program> plugin_files;
     [[nodiscard]] bool ok() const { return !canonical.empty(); }
@@ -29,25 +29,25 @@ struct checked_files {
                                         std::span<const plugin::listed_plugin> installed,
                                         const std::string& plugin_dir);
 
-// What else is wrong joins what was found.
+// Adds more problems to `checked`.
 void add_problems(checked_files& checked, std::span<const named_text> files, problems more);
 
-// What the nodes have of the programs that it names joins what was found.
+// Adds the problems with the programs on the nodes to `checked`.
 void add_programs(checked_files& checked, std::span<const named_text> files, const std::vector<named_program>& programs,
                   const program_looks& looks);
 
-// What external scripts say to `validate` joins what was found.
+// Adds the problems that external scripts reported on `validate` to `checked`.
 void add_validations(checked_files& checked, std::span<const named_text> files,
                      const std::vector<script_to_validate>& scripts, const validation_results& results);
 
-// The cluster part of CONFIG_DIR/cluster.conf, for a node that is in no cluster yet: it tells the
-// links on which others are to be found. The error is for the log and for status.
+// Reads the cluster part of CONFIG_DIR/cluster.conf. A node that is in no cluster yet learns from it on which links to
+// find the others. The error is for the log and for status.
 [[nodiscard]] result<configuration> read_initial(const std::string& config_dir);
 
-// Another one for each state of that file, without reading it.
+// Returns a stamp that changes whenever that file changes. It does not read the file.
 [[nodiscard]] std::string stamp_of_initial(const std::string& config_dir);
 
-// What is wrong when that file does not name this node; empty if it does.
+// Returns an error text if that file does not name this node; else empty.
 [[nodiscard]] std::string missing_node(const cluster_config& cluster, const std::string& node);
 
 }  // namespace mainstay::runtime

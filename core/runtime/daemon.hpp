@@ -6,7 +6,7 @@
 
 namespace mainstay::runtime {
 
-// Runs until told to end (SIGTERM) or until the node has to stop. The process's exit code.
+// Runs until it gets SIGTERM or the node has to stop. Returns the exit code of the process.
 [[nodiscard]] int run_daemon(const options& chosen);
 
 }  // namespace mainstay::runtime

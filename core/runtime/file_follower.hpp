@@ -1,5 +1,5 @@
-// Keeps the configuration files of this node the same as what is in force, wherever that was applied. Belongs to the
-// loop; the disk is used beside it.
+// Keeps this node's configuration files equal to the configuration in force, whichever node applied it. Use it only
+// from the loop; it accesses the disk in a separate thread.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ public:
 
     file_follower(boost::asio::io_context& loop, options places, log_handler log);
 
-    // Another configuration is in force. A file that somebody writes from now on is newer, and is left alone.
+    // A new configuration is in force. A file that somebody writes from now on is newer, and is left alone.
     void configuration_changed();
     // Called now and then, while this node is sure that `in_force` is the newest text and stays in force.
     void follow(const std::string& in_force);

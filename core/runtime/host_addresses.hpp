@@ -15,14 +15,14 @@ struct host_address {
     ip_address address;
 };
 
-// Of all interfaces. Empty too when the kernel does not tell.
+// Returns the addresses of all interfaces. The list is also empty if the kernel does not answer.
 [[nodiscard]] std::vector<host_address> host_addresses();
 
-// relocatable-ip has added it. IPv6 addresses bear no such mark, and count as the machine's.
+// True if relocatable-ip has added the address. IPv6 addresses have no such mark, and count as the machine's.
 [[nodiscard]] bool is_of_package(const host_address& item);
 
-// Why this call may not be carried out; empty = it may, or it is about no address. One that a generation here has
-// begun is the package's, whoever has put it there.
+// Returns why this call must be refused; empty if it is allowed or is not about an address. An address that a package
+// has started on this node belongs to that package, whoever has added it.
 [[nodiscard]] std::string against_host_address(const node::script_call& asked, const std::vector<host_address>& here,
                                                const std::map<std::string, node::runner>& runners);
 

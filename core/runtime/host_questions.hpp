@@ -1,5 +1,5 @@
-// One question to a mainstay-plugin-host of its own, and all that it says up to the end of its socket. For a daemon
-// that neither forks nor waits: the guard starts the program. One thread.
+// Asks one question of a new mainstay-plugin-host, and collects its answer until the socket closes. The daemon neither
+// forks nor waits, so the guard starts the program. Use it from one thread.
 #pragma once
 
 #include <functional>
@@ -25,7 +25,7 @@ public:
                    std::function<request_id()> new_request);
     ~host_questions();
 
-    // `done` comes later, always; after `patience` with what was said until then.
+    // `done` is always called, but later. After `patience` it gets the bytes received so far.
     void ask(std::vector<std::string> argv, bytes question, duration patience, handler done);
     [[nodiscard]] bool is_of(request_id process) const { return open_.contains(process); }
     void host_started(request_id process, guard::unique_fd socket);

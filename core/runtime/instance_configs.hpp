@@ -1,4 +1,4 @@
-// What plugin instances are made from: the values of a configuration as a plugin host is given them.
+// Turns a configuration into the values that a plugin host needs to make an instance.
 #pragma once
 
 #include <set>
@@ -18,15 +18,15 @@ struct host_setup {
     std::string log_dir;
 };
 
-// The nodes that a fencing device switches. It gets the values of no other node, not even those of the own one.
+// Returns the nodes that a fencing device switches. The device gets only their values, not even those of our own node.
 [[nodiscard]] std::vector<node_config> switched_by(const plugin_instance& device, std::vector<node_config> nodes);
 
-// `nodes`: whose values it is given; its own node's always.
+// The instance gets the values of `nodes`, and always those of its own node.
 [[nodiscard]] plugin::instance_config config_of_instance(const host_setup& setup, const plugin_instance& from,
                                                          const std::string& name,
                                                          const std::vector<node_config>& nodes);
 
-// An instance that a configuration is the first to have, or to have so.
+// An instance that is new or changed in a configuration.
 struct new_instance {
     plugin::instance_config config;
     source_position where;
@@ -34,17 +34,18 @@ struct new_instance {
     bool has_address = false;  // its package may have that address up already
 };
 
-// Those that `setup.own_node` may have to make; without heartbeats, which would take the ports of the present ones.
+// Returns the new instances that `setup.own_node` may have to make. Heartbeats are left out, because they would take
+// the ports of the running ones.
 [[nodiscard]] std::vector<new_instance> instances_to_try(const host_setup& setup, const configuration& in_force,
                                                          const configuration& wanted);
 
-// Each fencing device once more for each of these nodes, to be asked about that one: an administrator says that it is
-// off.
+// An administrator says that the `absent` nodes are off. Adds each fencing device once more for each of them, so that
+// the device is asked about that node.
 void ask_about(const std::vector<std::string>& absent, std::vector<new_instance>& instances);
 
-// A refusal is an error, a fencing device without an answer a warning: it may be switched on later. `heard`: nodes that
-// are surely on. `running`: packages that would lose an address for one that somebody else has; for the others that is
-// a warning, since he may be about to leave it to them.
+// A refusal is an error. A fencing device that does not answer is a warning, because it may be switched on later.
+// `heard`: nodes that are certainly on. `running`: packages that would lose an address in exchange for one that another
+// machine has. For other packages a used address is only a warning, because that machine may be about to give it up.
 [[nodiscard]] problems judge_trials(const std::vector<new_instance>& instances,
                                     const std::vector<plugin::trial>& trials, const std::set<std::string>& heard = {},
                                     const std::set<std::string>& running = {},

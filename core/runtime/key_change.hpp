@@ -1,4 +1,4 @@
-// The cluster gets another key while it runs: the files of this node, and whoever asked for it.
+// Changes the cluster's key while the cluster runs. It writes this node's key files, and answers the request.
 #pragma once
 
 #include <functional>
@@ -9,7 +9,7 @@
 
 namespace mainstay::runtime {
 
-// What is in /etc/mainstay: `key`, and `key.next` while it is given out.
+// Reads `key` from /etc/mainstay, and `key.next` while a new key is being distributed.
 [[nodiscard]] result<cluster_keys> read_cluster_keys(const std::string& config_dir);
 
 class key_change {
@@ -23,7 +23,7 @@ public:
     key_change(const std::string& config_dir, links& to, log_line log, offer_handler tell)
         : file_(config_dir + "/key"), links_(to), log_(std::move(log)), tell_(std::move(tell)) {}
 
-    // These nodes take it; who is not among them is not heard any more.
+    // Gives a new key to these nodes. All other nodes are no longer heard afterwards.
     void begin(const std::vector<std::string>& nodes, done_handler done);
     void heard(const key_news& item);
 

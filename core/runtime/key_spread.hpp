@@ -1,5 +1,5 @@
-// Gives a new cluster key to the other nodes: who has it on his disk, who is asked again, and when that is given up.
-// Pure.
+// Gives a new cluster key to the other nodes. It tracks which nodes have stored the key, which are asked again, and
+// when to give up. The code is pure.
 #pragma once
 
 #include <optional>
@@ -12,21 +12,21 @@
 
 namespace mainstay::runtime {
 
-// How it ended: with nobody named, all have it.
+// The result. If it names no node, all nodes have the key.
 struct key_spread_end {
-    std::vector<std::string> missing;  // who has not taken it
-    std::string busy;                  // who changes the key as well
+    std::vector<std::string> missing;  // the nodes that have not taken the key
+    std::string busy;                  // a node that is changing the key at the same time
 };
 
 class key_spread {
 public:
     void begin(const secret::key& item, const std::vector<std::string>& nodes, time_point now);
-    // Who is to be asked now.
+    // Returns the nodes to ask now.
     [[nodiscard]] std::vector<std::string> due(time_point now);
     void taken(const std::string& node, std::string_view key_name);
-    // That node has one of `holder`.
+    // A node has refused, because it already holds a next key from the node `holder`.
     void refused(const std::string& holder);
-    // Once.
+    // Returns the result, only once.
     [[nodiscard]] std::optional<key_spread_end> ended(time_point now);
     [[nodiscard]] const secret::key& key() const { return key_; }
 
@@ -39,13 +39,13 @@ private:
     time_point gives_up_ = never;
 };
 
-// The one key that may come next on this node. Two nodes may give out keys at the same time: each needs this place on
-// every node, its own included, and so at most one of them gets through. A node may replace its own earlier offer.
+// The one place for the next key on this node. Two nodes may distribute keys at the same time. Each needs this place on
+// every node, its own included, so at most one succeeds. A node may replace its own earlier offer.
 class next_key {
 public:
-    // False: it is another node's, holder().
+    // Returns false if the key of another node has the place; see holder().
     [[nodiscard]] bool takes(const std::string& from, const secret::key& item, time_point now);
-    // It is in use, or is given up.
+    // Frees the place, because the key is now in use or was given up.
     void free() { last_.reset(); }
     [[nodiscard]] const std::string& holder() const { return from_; }
 

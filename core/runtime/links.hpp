@@ -38,16 +38,18 @@ struct link_status {
     std::vector<peer_status> peers;
 };
 
-// What status() gives is so old at most.
+// The result of status() is at most this old.
 inline constexpr duration link_status_period{200'000};
 
-// The first configuration is in force; links of the others stay in use beside its own (model/links_in_use.hpp).
+// The first configuration is in force. The links of the others stay in use beside its links (model/links_in_use.hpp).
 struct wanted_links {
     std::vector<cluster_config> configurations;
-    log_index since;  // the first one's are new with this entry, and every node has to answer by them; 0 = they are not
+    // The log entry that brought the new links of the first configuration; every node has to answer over them. 0 = its
+    // links are not new.
+    log_index since;
 };
 
-// About another key for the cluster (key_change.hpp).
+// News about a change of the cluster's key (key_change.hpp).
 struct key_offered {
     std::string from;
     seal_key key;
@@ -71,11 +73,11 @@ public:
     links(const links&) = delete;
     links& operator=(const links&) = delete;
 
-    // From the core's thread. What stays the same goes on as it is.
+    // Call this from the core's thread. Unchanged links keep running.
     void configure(wanted_links wanted);
     void publish(node::publish_beat item);
     void send(node::send item);
-    // To each of these nodes, until all have taken it or it takes too long.
+    // Sends the key to each of these nodes, until all have taken it or the time is up.
     void spread_key(const seal_key& item, std::vector<std::string> nodes);
     void accept_key(const seal_key& next);
     void key_taken(const std::string& from, const seal_key& item);

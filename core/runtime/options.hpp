@@ -1,4 +1,4 @@
-// Where this node's files are and how it is called.
+// The paths of this node's files, and its name.
 #pragma once
 
 #include <string>
@@ -14,7 +14,7 @@ struct options {
     std::string plugin_host;  // program; empty = beside the daemon
     std::string node;         // own name
     int guard_fd = -1;        // socket to mainstay-guard
-    // As the guard's: should it die, the daemon fails the node on purpose (D9).
+    // The same settings as the guard's. If the guard dies, the daemon resets the node itself (D9).
     std::string reset_command;
     bool allow_reboot = false;
 };

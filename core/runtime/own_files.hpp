@@ -18,20 +18,21 @@ using guard::unique_fd;
 [[nodiscard]] named_text read_text(const std::string& path);
 // cluster.conf, then packages/*.conf in the order of their names.
 [[nodiscard]] std::vector<named_text> read_own_files(const std::string& config_dir);
-// Why a file that nobody has named must not be taken for the administrator's will; or empty.
+// For a file that no command has named: returns why we can't trust that the administrator wrote it; or empty.
 [[nodiscard]] std::string against_own_file(const std::string& path);
 
-// Whole or not at all, and on the disk when this returns. Only root may read it, because it may hold passwords.
+// Writes atomically; the file is on the disk when this returns. Only root may read it, because it may hold passwords.
 [[nodiscard]] result<void> write_private_file(const std::string& path, std::string_view text);
 
-// change_file() dates its files with this part of a second. That tells them from files which a person has just written.
+// change_file() puts this fraction of a second into a file's time. That distinguishes its files from those that a
+// person has just written.
 inline constexpr long own_nanoseconds = 1;
 
 // The former file, or symbolic link, stays beside it as NAME.former. An unapplied edit stays as NAME.unapplied, with a
 // number behind it if there is one already.
 [[nodiscard]] result<void> change_file(const file_change& change);
 
-// Holds the canonical text that the files have followed last.
+// This file holds the canonical text to which the configuration files were last updated.
 [[nodiscard]] inline std::string followed_file(const std::string& state_dir) {
     return state_dir + "/mainstay.db-files";
 }

@@ -1,5 +1,5 @@
-// Which plugins are installed and what they say about themselves, and whether they are content with the parameters of a
-// configuration; asked from a mainstay-plugin-host: no library is loaded here (D8).
+// Finds out which plugins are installed, what they say about themselves, and whether they accept the parameters of a
+// configuration. It asks a mainstay-plugin-host, so no library is loaded into this process (D8).
 #pragma once
 
 #include <functional>
@@ -24,7 +24,7 @@ using plugin_list = std::vector<plugin::listed_plugin>;
 [[nodiscard]] result<std::vector<plugin::trial>> try_plugins(const std::string& host_program,
                                                              const std::vector<plugin::instance_config>& instances);
 
-// The same in the daemon.
+// Does the same in the daemon, without waiting.
 class plugin_catalog {
 public:
     using handler = std::function<void(result<plugin_list>)>;
@@ -33,7 +33,7 @@ public:
     plugin_catalog(host_questions& hosts, std::string host_program, std::string directory)
         : hosts_(hosts), program_(std::move(host_program)), directory_(std::move(directory)) {}
 
-    // `done` comes later, always. Who asks while one is under way shares its answer.
+    // `done` is always called, but later. Callers that ask while a request is under way share its answer.
     void list(handler done);
     void try_out(const std::vector<plugin::instance_config>& instances, trials_handler done);
 

@@ -30,13 +30,13 @@ public:
                  std::function<void(std::string severity, std::string text)> log);
     ~plugin_hosts();
 
-    // Instances follow the configuration: gone or changed ones end, with a call under way after its answer.
+    // Ends the instances that the configuration has removed or changed. If a call is under way, its answer comes first.
     void configure(const configuration& config);
     void call(const node::call_plugin& item);
     // For a resource whose package does not run here. The call has a process of its own, which ends after the answer
     // or as soon as the package calls that resource. So a start never waits for it.
     void call_apart(node::call_plugin item);
-    // Exactly these run, as long as the configuration has them.
+    // Runs exactly these event sources, as long as the configuration has them.
     void run_event_sources(std::set<std::string> instances);
     void host_started(request_id request, guard::unique_fd socket);
     void host_ended(request_id request, const std::string& why);
@@ -67,7 +67,7 @@ private:
     std::function<void(node::plugin_event)> event_;
     std::function<void(std::string, std::string)> log_;
     std::map<std::string, plugin::instance_config> instances_;
-    std::map<std::string, plugin::instance_config> script_addresses_;  // of them, what no configuration names
+    std::map<std::string, plugin::instance_config> script_addresses_;  // the instances that no configuration names
     std::map<std::string, std::unique_ptr<host>> hosts_;
     std::set<std::string> event_sources_;
     std::uint64_t lives_ = 0;

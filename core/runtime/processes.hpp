@@ -41,15 +41,15 @@ public:
     void write_log(const node::write_log& item);
     // A plugin host; its socket comes with host_started.
     void run_host(request_id request, const std::string& instance, std::vector<std::string> argv, std::string log_file);
-    // It and what its call under way has started; servers of earlier calls go on.
+    // Kills the host and the processes of its running call. Servers of earlier calls keep running.
     void kill_host(request_id request);
-    // Of a host that is gone: kills what this call of it has started, then says call_ended.
+    // For a host that is gone: kills the processes that this call has started, then reports call_ended.
     void end_call(request_id call);
     void lease(const node::set_lease& item);
     void arm_watchdog(const std::string& path, duration timeout);
     void reset(const std::string& reason);
     void shut_down();
-    // How often the guard was asked whether it is there, and how often it has said so.
+    // Asks the guard whether it is there. asked() and answered() count the questions and the answers.
     void ask();
     [[nodiscard]] std::uint64_t asked() const { return asked_; }
     [[nodiscard]] std::uint64_t answered() const { return answered_; }
@@ -63,7 +63,7 @@ private:
     std::uint64_t asked_ = 0;
     std::uint64_t answered_ = 0;
     std::map<request_id, bool> hosts_;
-    // Plugin hosts of a former daemon: what they were doing has to be over before anything is undone.
+    // The plugin hosts of a former daemon. Their calls must be over before anything is undone.
     std::set<request_id> former_hosts_;
     std::optional<guard::guard_hello> hello_;
     std::vector<node::process_exited> after_hello_;

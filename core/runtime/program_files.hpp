@@ -1,4 +1,4 @@
-// What a program of a package is like on this machine's disk.
+// Inspects the programs of packages on this machine's disk.
 #pragma once
 
 #include <functional>
@@ -10,14 +10,15 @@
 
 namespace mainstay::runtime {
 
-// Larger ones are no scripts; they are not compared.
+// Larger files are not scripts, and are not compared.
 inline constexpr std::size_t program_digest_max = 4U << 20;
 
-// Waits for the disk, however long that takes. Of an address instead of a path: whether an interface has it.
+// Waits for the disk, however long that takes. Given an address instead of a path, it checks whether an interface has
+// it.
 [[nodiscard]] program_seen look_at_program(const std::string& path);
 
-// The same off the loop, one request after the other in a thread of its own: a file server that hangs holds up what
-// is asked here and nothing else, not even the daemon's end.
+// Does the same in a separate thread, one request after the other. So a file server that hangs blocks only these
+// requests, and not even the daemon's end.
 class program_files {
 public:
     using handler = std::function<void(std::vector<program_seen>)>;

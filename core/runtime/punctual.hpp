@@ -3,8 +3,8 @@
 
 namespace mainstay::runtime {
 
-// From now on this thread comes before whatever the packages do; of two such threads the one with the higher number
-// comes first. Not those that it starts. Best effort: a container may not allow it.
+// Gives this thread priority over all processes of packages. Of two such threads, the one with the higher number runs
+// first. Threads that it starts don't inherit the priority. This is best effort: a container may not allow it.
 void be_punctual(int priority = 1);
 
 }  // namespace mainstay::runtime

@@ -1,11 +1,11 @@
-// The daemon runs as root, and reads what comes from networks: it keeps only the rights that it uses.
+// The daemon runs as root and reads data from networks, so it keeps only the rights that it uses.
 #pragma once
 
 #include "base/result.hpp"
 
 namespace mainstay::runtime {
 
-// For this thread, those that it starts from now on, and every program that they run.
+// This applies to the calling thread, to the threads that it starts later, and to every program that they run.
 result<void> keep_needed_rights();
 
 }  // namespace mainstay::runtime

@@ -1,5 +1,5 @@
-// External scripts called with `validate`: questions of the administration API to all nodes, and of other nodes to this
-// one, where the guard runs the script. Belongs to the loop.
+// Asks all nodes to call external scripts with `validate`, for the administration API, and answers such questions from
+// other nodes. The guard runs the scripts. Use it only from the loop.
 #pragma once
 
 #include <functional>
@@ -23,11 +23,11 @@ public:
     struct edge {
         std::string own_name;
         std::function<void(node::input)> feed;
-        std::function<void(node::run_process)> run;  // ends as `ended` says
+        std::function<void(node::run_process)> run;  // the owner reports the exit with ended()
         std::function<request_id()> new_request;
     };
 
-    // `first_id`: of this life of the daemon.
+    // `first_id` is the first request id of this life of the daemon.
     script_validations(boost::asio::io_context& loop, std::uint64_t first_id, edge around);
     ~script_validations();
     script_validations(const script_validations&) = delete;
@@ -39,7 +39,7 @@ public:
     // A question of another node.
     void validate(const node::validate_script& asked);
     void told(const node::validation_told& item);
-    // False when it is no process of this.
+    // Returns false if this object has not started the process.
     bool ended(const node::process_exited& item);
 
 private:

@@ -1,10 +1,10 @@
 // Sealing of everything that nodes say to each other (D7).
 //
-// A daemon makes a key of its own when it starts, for its session: all that it says is sealed with that one. It is told
-// to each node that shows that it has the cluster's key, for that node alone (secret::agree). So who finds the
-// cluster's key later opens nothing that he has recorded. The cluster's key seals three kinds of greetings only:
-// `hello` names a session, a `challenge` asks who does not know it, and the `echo` of a fresh challenge brings the
-// session's key and counter. Without them old sessions, or old frames, could be replayed to a restarted receiver.
+// When a daemon starts, it makes a session key, and seals all its messages with it. It sends that key to each node that
+// proves that it has the cluster's key, sealed for that node alone (secret::agree). So an attacker who gets the
+// cluster's key later can't open recorded traffic. The cluster's key seals only three kinds of greetings: `hello` names
+// a session, a node that does not know the session sends a `challenge`, and the `echo` of a fresh challenge carries the
+// session's key and counter. Without this, old sessions or old frames could be replayed to a restarted receiver.
 //
 // One thread, no clock.
 #pragma once
@@ -48,9 +48,8 @@ struct frame {
 inline constexpr std::size_t session_bytes = 16;
 inline constexpr std::size_t counter_bytes = 8;
 
-// What a link puts on the wire. A fast link sends [0][session][counter][sealed]; a slow point-to-point one sends the
-// session with the first and every 16th frame and else [1][low 4 bytes of the counter][sealed]. A greeting is
-// [2][sealed].
+// The forms on the wire. A fast link sends [0][session][counter][sealed]. A slow point-to-point link sends that form
+// for the first and every 16th frame, and otherwise [1][low 4 bytes of the counter][sealed]. A greeting is [2][sealed].
 [[nodiscard]] bytes long_form(std::string_view sealed);
 [[nodiscard]] bytes short_form(std::string_view sealed);
 [[nodiscard]] bool is_greeting(std::string_view datagram);
@@ -62,7 +61,7 @@ struct session {
 };
 [[nodiscard]] session new_session();
 
-// A new key is accepted by all before one of them uses it.
+// All nodes accept a new key before any node uses it.
 struct cluster_keys {
     seal_key key{};
     std::optional<seal_key> next;
@@ -72,12 +71,12 @@ class seals {
 public:
     seals(const cluster_keys& keys, const session& own, std::string name);
 
-    // With `to`, a copy that somebody carries to another node does not open there.
+    // With `to`, only that node can open the frame; a copy replayed to another node does not open.
     [[nodiscard]] bytes seal(frame_kind kind, bytes body, const std::string& to = {});
-    // Called often. A frame that a newer one has overtaken is `overdue` from half a second to a second later.
+    // Call this often. A frame becomes `overdue` half a second to a second after a newer one has overtaken it.
     void time_passes(time_point now);
     [[nodiscard]] const session_id& session_now() const { return own_.id; }
-    // Whole datagrams, for all: of each session that others have to know.
+    // Returns whole datagrams to send to all nodes, one for each of our sessions that they have to know.
     [[nodiscard]] std::vector<bytes> hello() const;
 
     struct opened {
@@ -89,31 +88,32 @@ public:
         bool first_copy = false;  // this counter was not seen before
         bool overdue = false;
     };
-    // `link_session` is the newest session heard in long form on this link, for short forms; it is updated. Nothing for
-    // what no known session has said.
+    // `link_session` is the newest session heard in long form on this link. Short forms use it, and this call updates
+    // it. Returns nothing if no known session has sealed the datagram.
     [[nodiscard]] std::optional<opened> open(std::string_view datagram, std::optional<session_id>& link_session);
 
     struct greeted {
         std::string sender;
         std::vector<bytes> answers;  // whole datagrams for the sender
-        bool by_next = false;        // it uses the next key already
+        bool by_next = false;        // the sender already uses the next key
     };
-    // Nothing for what no key of ours has sealed.
+    // Returns nothing if none of our cluster keys has sealed the datagram.
     [[nodiscard]] std::optional<greeted> hear(std::string_view datagram, time_point now);
 
-    // For one node alone: others that know this session can't open it. Nothing if that node is not known.
+    // Seals for one node alone: other nodes that know this session can't open it. Returns nothing for an unknown node.
     [[nodiscard]] std::optional<bytes> seal_for(const std::string& node, std::string_view text) const;
     [[nodiscard]] std::optional<bytes> open_from(const session_id& sender, std::string_view sealed) const;
 
-    // ---- another key for the cluster, while all goes on ----
+    // ---- changing the cluster's key while the cluster runs ----
     void accept(const seal_key& next) { keys_.next = next; }
     void drop_next() { keys_.next.reset(); }
-    // Everybody accepts it. A session begins beside the present one, which others know soon, and the former key opens
-    // nothing any more: who has only that is not heard from some seconds later.
+    // Call this when all nodes accept the next key. A new session begins beside the present one, and the others soon
+    // learn it. The former key opens nothing any more, so a node that has only that key is no longer heard some seconds
+    // later.
     void use_next(const session& own, time_point now);
-    // Once: the new session speaks from now on.
+    // Returns true once, when the new session takes over.
     [[nodiscard]] bool goes_over(time_point now);
-    // Once: whom only the former key had introduced is not known any more.
+    // Returns true once, when the sessions that only the former key had introduced are forgotten.
     [[nodiscard]] bool forgets(time_point now);
 
     [[nodiscard]] std::uint64_t failures() const { return failures_; }
@@ -122,9 +122,9 @@ private:
     struct window {
         std::string sender;
         seal_key key{};
-        seal_key half{};                  // its end of the agreement
-        seal_key introduced_by{};         // the cluster's key then
-        std::uint64_t introduced_at = 0;  // its counter then: frames up to this one may be a recording
+        seal_key half{};                  // the sender's public half of the key agreement
+        seal_key introduced_by{};         // the cluster key that introduced the session
+        std::uint64_t introduced_at = 0;  // its counter at that time; frames up to it may be replays
         bool spoke = false;
         std::uint64_t newest = 0;
         std::uint64_t overdue_below = 0;

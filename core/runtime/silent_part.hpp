@@ -1,5 +1,5 @@
-// A part that this process can't be without and that may hang: its guard, its disk. Counted in looks, not in time:
-// while the machine or this process stands still, nobody else is late.
+// Watches something that this process needs and that may hang: its guard, or its disk. Silence is counted in looks, not
+// in time, so that a pause of the machine or of this process does not make the other part seem late.
 #pragma once
 
 #include <chrono>
@@ -11,7 +11,8 @@ inline constexpr std::chrono::milliseconds look_every{500};
 
 class silent_part {
 public:
-    // At each look: what it has done so far, and whether there is more for it to do. How many looks it has been silent.
+    // Takes how much the part has done so far, and whether it has more work. Returns for how many looks it has been
+    // silent.
     int look(std::uint64_t done, bool has_work) {
         looks_ = has_work && done == done_ ? looks_ + 1 : 0;
         done_ = done;

@@ -1,5 +1,5 @@
-// A virtual machine that is paused, moved or resumed has clocks that stood still; its hardware clock, which the
-// hypervisor keeps, went on. Nobody else can tell it that its lease is over before it hears somebody.
+// When a virtual machine is paused or moved, its clocks stand still, but its hardware clock, which the hypervisor
+// keeps, goes on. Until the node hears another node, only that clock can tell it that its lease is over.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ namespace mainstay::runtime {
 // Compares two clocks from one look to the next. The hardware clock has whole seconds.
 class standstill {
 public:
-    // For how long the own clock stood still since the last look; zero for less than can be told.
+    // Returns how long our own clock stood still since the last look; zero if that is too short to measure.
     [[nodiscard]] duration look(std::int64_t hardware_seconds, time_point own);
 
 private:
@@ -22,12 +22,12 @@ private:
     time_point own_;
 };
 
-// Of this machine, if it is a virtual one: /sys/class/rtc/rtc0/since_epoch, or the file in $MAINSTAY_HARDWARE_CLOCK,
-// the seam by which a laboratory gives a node one.
+// The hardware clock of this machine, if it is a virtual one: /sys/class/rtc/rtc0/since_epoch. A lab can give a node
+// one with the file in $MAINSTAY_HARDWARE_CLOCK.
 class hardware_clock {
 public:
     hardware_clock();
-    // Looked at a few times a second, however often it is asked.
+    // Reads the clock only a few times a second, however often it is called.
     [[nodiscard]] duration stood_still(time_point own);
 
 private:

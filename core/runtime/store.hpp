@@ -20,18 +20,18 @@
 
 namespace mainstay::runtime {
 
-// What is read once at start, and made when it is not there.
+// The data that is read once at start, or created if it is missing.
 struct stored_identity {
     boot_id boot;  // of this start; already durable
     store_id store;
     std::uint64_t kernel = 0;  // names the machine's life; from its kernel's boot_id
     consensus::durable_state log;
     bytes local;
-    // R7: it had more once. What is left goes by another name, and the cluster feeds it as a learner.
+    // The store has lost data that it had acknowledged. It takes a new id, and the node catches up as a learner (R7).
     bool went_back = false;
-    bool record_lost = false;  // ... of packages that may be active here
+    bool record_lost = false;  // the lost data held records of packages that may be active here
     std::string trouble;       // in words: what was lost; empty = nothing
-    std::string cramped;       // in words: others may fill the disk, and this node ends then; empty = they may not
+    std::string cramped;       // a warning that others can fill the disk and so end this node; empty = they can't
 };
 
 class store {
@@ -46,17 +46,17 @@ public:
 
     [[nodiscard]] const stored_identity& identity() const { return identity_; }
 
-    // From the writer thread: so many writes of this start are durable, or the store is broken.
+    // The writer thread calls `done` with the number of durable writes since this start, or `broken` on a failure.
     void start(std::function<void(std::uint64_t)> done, std::function<void(std::string)> broken);
     // From the core's thread, in order.
     void write(node::store item);
-    // From the core's thread: how many are durable, and whether more wait.
+    // For the core's thread: how many writes are durable, and whether more are waiting.
     struct progress {
         std::uint64_t done = 0;
         bool waits = false;
     };
     [[nodiscard]] progress look() const;
-    // What is on the disk is not what was stored: the next start finds that it went back.
+    // The disk does not hold what was stored. After this call, the next start treats the store as having lost data.
     void distrust() { distrusted_ = true; }
 
 private:
@@ -72,7 +72,7 @@ private:
     std::unique_ptr<database> database_;
     stored_identity identity_;
     mark_file mark_;
-    // What the mark says; the writer's own once it has started.
+    // The contents of the mark. Only the writer thread uses them once it has started.
     boot_id marked_boot_;
     std::uint64_t transactions_ = 0;
     bool distrusted_ = false;

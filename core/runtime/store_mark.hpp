@@ -1,6 +1,6 @@
-// A witness beside the database: how much was stored last, in a file of its own. SQLite passes over a damaged end of
-// its log of changes without a word, and a disk may lose what it called written; a voter must know (R7). It is written
-// after each transaction, so that it never says more than was there.
+// A separate file beside the database that says how much was stored. SQLite silently ignores a damaged end of its
+// write-ahead log, and a disk may lose acknowledged writes. A voter must notice such a loss (R7). The mark is written
+// after each transaction, so it never claims more than was stored.
 #pragma once
 
 #include <cstdint>
@@ -17,16 +17,16 @@ struct stored_mark {
     store_id store;
     boot_id boot;
     std::uint64_t transactions = 0;  // in the store's life
-    bool packages = false;           // the local record names any
+    bool packages = false;           // the local record names at least one package
     MAINSTAY_FIELDS(store, boot, transactions, packages)
 };
 
 class mark_file {
 public:
     [[nodiscard]] static result<mark_file> open(const std::string& path);
-    // Nothing when there is none, or none that is whole.
+    // Returns nothing if there is no complete mark.
     [[nodiscard]] std::optional<stored_mark> read() const;
-    // Not on the disk when it returns: a daemon that dies loses nothing of it, and more would cost each entry a sync.
+    // Does not sync, because that would cost each entry one more sync. The mark still survives the daemon's death.
     [[nodiscard]] bool write(const stored_mark& mark) const;
     [[nodiscard]] bool sync() const;
 

@@ -1,8 +1,8 @@
-// One number for all that the store holds: what a bad disk has changed and can still be read would else be taken for
-// true, and this node would go on with another state than the others.
+// A checksum of all that the store holds. Without it, data that a bad disk has changed but left readable would be
+// believed, and this node would go on with a different state than the others.
 //
-// Each row counts by itself, so that a write changes the sum by what it changes. Versions that know no sum leave it as
-// it is; it says how many transactions it is of, and counts only when none came after.
+// Each row is summed separately, so a write only updates the sum for its own rows. Versions that don't know the sum
+// leave it unchanged. So the sum records its number of transactions, and is valid only if none came after.
 #pragma once
 
 #include <cstdint>

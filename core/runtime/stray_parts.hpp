@@ -1,5 +1,5 @@
-// Addresses and disks of packages that this machine has by itself: from its own network settings, from /etc/fstab, by
-// somebody's hand. While the package runs on another node two machines answer, or two write to one disk.
+// Finds addresses and disks of packages that this machine has without Mainstay: from its network settings, from
+// /etc/fstab, or added by hand. If the package runs on another node, two machines then answer or write to one disk.
 #pragma once
 
 #include <map>
@@ -12,13 +12,13 @@
 
 namespace mainstay::runtime {
 
-// By package, in words: "10.77.0.100, on eth0". Not of `begun`, the packages that run or start or halt here, and of
-// those that run everywhere.
+// Returns a description for each package: "10.77.0.100, on eth0". It leaves out multi-node packages, and the packages
+// in `begun`, which run, start or halt here.
 [[nodiscard]] std::map<std::string, std::string> stray_parts(const configuration& config,
                                                              const std::set<std::string>& begun,
                                                              const std::vector<host_address>& addresses);
 
-// By package, in words: why this node could not run it, as far as its scripts and programs tell. Looks at files, and
+// Returns for each package why this node could not run it, judged by its scripts and programs. It looks at files, and
 // may have to wait for them.
 [[nodiscard]] std::map<std::string, std::string> missing_programs(const configuration& config, const std::string& node);
 

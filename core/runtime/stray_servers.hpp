@@ -24,7 +24,7 @@ public:
                                                       const std::function<request_id()>& new_request);
     // True when it is the answer to one of these calls.
     bool answered(const node::plugin_answer& item);
-    // By package, in words. A server has to be seen twice in a row.
+    // Returns a description for each package. A server counts only after it was seen twice in a row.
     [[nodiscard]] std::map<std::string, std::string> found() const;
 
 private:

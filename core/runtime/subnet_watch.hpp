@@ -1,5 +1,5 @@
-// Which of the monitored subnets this machine has an interface on that works: up, with carrier, and with an
-// address in the subnet (SG 3.5). The kernel says when to look again. Belongs to the loop.
+// Watches on which monitored subnets this machine has a working interface: up, with carrier, and with an address in the
+// subnet (SG 3.5). The kernel says when to look again. Use it only from the loop.
 #pragma once
 
 #include <functional>
@@ -30,7 +30,7 @@ public:
     subnet_watch(const subnet_watch&) = delete;
     subnet_watch& operator=(const subnet_watch&) = delete;
 
-    // The subnets to watch from now on; what they are like is told at once when it is news.
+    // Sets the subnets to watch. If their state differs from the last report, it is reported at once.
     void watch(std::vector<std::string> subnets);
 
 private:

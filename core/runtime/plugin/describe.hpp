@@ -1,5 +1,5 @@
-// What the plugins of a directory say about themselves, told by a mainstay-plugin-host in its describe
-// mode (D8: loading a library runs its code, so the daemon and hactl load none to look at it).
+// Collects what the plugins of a directory say about themselves. Loading a library runs its code, so the daemon and
+// hactl don't load it for this, but ask a mainstay-plugin-host in describe mode (D8).
 #pragma once
 
 #include <chrono>
@@ -13,13 +13,13 @@
 
 namespace mainstay::plugin {
 
-// As a describing host writes it, to the end of its socket or pipe.
+// Returns the bytes that a describing host writes before it closes its socket or pipe.
 [[nodiscard]] bytes encode_descriptions(const std::vector<listed_plugin>& list);
-// Nothing when the bytes are not whole: the host died or said something else.
+// Returns nothing if the bytes are incomplete: the host died or sent something else.
 [[nodiscard]] std::optional<std::vector<listed_plugin>> decode_descriptions(std::string_view data);
 
-// Loads each library in a child of its own: one that crashes or hangs (longer than `limit`) is listed
-// with that as its error. For a process with one thread. in_children.cpp; not in the daemon.
+// Loads each library in its own child process. A library that crashes, or hangs longer than `limit`, is listed with
+// that error. The caller must have only one thread. Defined in in_children.cpp, which is not part of the daemon.
 [[nodiscard]] std::vector<listed_plugin> describe_directory(const std::string& directory,
                                                             std::chrono::milliseconds limit);
 

@@ -19,7 +19,7 @@ public:
     enum class send_kind { beat, log };
 
     struct state {
-        bool local_fault = false;  // D5: a node whose own links all have one never fences
+        bool local_fault = false;  // a node never fences while all its links have a local fault (D5)
         std::string text;
         field_map counters;
     };
@@ -40,7 +40,7 @@ public:
     // One datagram into `buffer`, empty when there is none.
     [[nodiscard]] std::string_view receive(time_point now, std::span<char> buffer);
 
-    // Of the newest datagram: the place of the peer, or all_peers when the plugin can't tell.
+    // Returns the place of the peer that sent the newest datagram, or all_peers if the plugin can't tell.
     [[nodiscard]] std::uint32_t sender() const;
 
     [[nodiscard]] std::size_t mtu() const;

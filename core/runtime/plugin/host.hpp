@@ -4,8 +4,8 @@
 
 namespace mainstay::plugin {
 
-// Serves until the socket closes. The exit code of the process: 0, or 1 when the first message was
-// no configuration or the plugin refused. Does not return while a call hangs: it ends the process.
+// Serves until the socket closes. Returns the exit code of the process: 0, or 1 if the first message was no
+// configuration or the plugin refused it. If a call hangs, it ends the process instead of returning.
 [[nodiscard]] int serve(int socket);
 
 }  // namespace mainstay::plugin

@@ -1,11 +1,10 @@
-// The daemon's end of one mainstay-plugin-host process, without its socket: bytes go in and out,
-// the owner moves them, starts the process, and kills it when it is hung. One thread.
+// The daemon's end of one mainstay-plugin-host process, without its socket. The owner moves the bytes, starts the
+// process, and kills it when it hangs. Use it from one thread.
 //
-// Life: start the process with its socket; write take_output(); feed() what comes; next() until
-// empty. When the process has ended, closed(). A call without an answer at its deadline makes it
-// hung(): calls run one after another, so the process has to be killed and started anew with a new
-// host_client. Its calls are answered `unknown` by closed(), not before: what they started may be at
-// work until then.
+// Start the process with its socket. Write take_output() to it, feed() its answers, and call next() until that is
+// empty. Call closed() when the process has ended. If a call has no answer at its deadline, hung() becomes true. Calls
+// run one after another, so the process must then be killed and restarted with a new host_client. Only closed() answers
+// the open calls with `unknown`, because their processes may still be working until then.
 #pragma once
 
 #include <algorithm>
@@ -39,18 +38,18 @@ public:
     void expire(time_point now);
     void closed(std::string_view why);  // answers all open calls with `unknown`
 
-    // What the host said, in order, and the answers made here.
+    // Returns the host's messages in order, and the answers that this class makes itself.
     [[nodiscard]] std::optional<from_host> next();
 
     [[nodiscard]] time_point next_deadline() const;  // `never` without open calls
     [[nodiscard]] bool hung() const { return hung_; }
     [[nodiscard]] bool idle() const { return open_.empty(); }
-    // It only looks: no call is open that changes anything.
+    // True if all open calls are status calls, which change nothing.
     [[nodiscard]] bool looks() const {
         return !open_.empty() && std::all_of(open_.begin(), open_.end(),
                                              [](const auto& item) { return item.second.verb == verb::status; });
     }
-    // The call that the host is at, if it has begun any.
+    // Returns the call that the host is working on, if any.
     [[nodiscard]] std::optional<request_id> under_way() const;
     [[nodiscard]] state current() const { return state_; }
     [[nodiscard]] const std::string& instance_name() const { return name_; }
@@ -72,7 +71,7 @@ private:
     state state_ = state::starting;
     bool hung_ = false;
     bool was_ready_ = false;
-    std::string broken_;  // why its bytes make no sense
+    std::string broken_;  // why the host's bytes are not valid
 };
 
 }  // namespace mainstay::plugin

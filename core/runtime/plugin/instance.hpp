@@ -19,7 +19,7 @@ struct host_callbacks {
     std::function<void(severity, std::string_view, const field_map&)> post;
 };
 
-// Collects what a call leaves in its sink; bounded, so that a mad plugin can't fill the memory.
+// Collects what a call leaves in its sink. The size is limited, so that a faulty plugin can't fill the memory.
 class sink {
 public:
     [[nodiscard]] const mainstay_sink& table() const { return table_; }
@@ -36,7 +36,7 @@ private:
 
 class instance {
 public:
-    // Text of a failed `create`, prefixed with the instance's name.
+    // The error is the plugin's own text, prefixed with the instance's name.
     [[nodiscard]] static result<instance> create(library from, const instance_config& config, host_callbacks callbacks);
 
     // One call. `failed` when this kind of plugin has no such verb.

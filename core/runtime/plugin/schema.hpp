@@ -63,7 +63,7 @@ struct plugin_info {
 // names the parameter and what is wrong with it.
 [[nodiscard]] result<plugin_info> read_info(const mainstay_plugin& table);
 
-// The part of it that check_configuration() wants.
+// Returns the part of `info` that check_configuration() needs.
 [[nodiscard]] plugin_schema to_schema(const plugin_info& info);
 
 }  // namespace mainstay::plugin

@@ -36,7 +36,7 @@ struct node_values {
     MAINSTAY_FIELDS(name, params)
 };
 
-// Stands in the instance name of a package's ip_address, and in no other.
+// Only the instance name of a package's ip_address contains this text.
 inline constexpr std::string_view address_part = "/address ";
 
 // Everything a plugin instance is made from. `nodes` are the nodes that the instance serves; a
