@@ -78,7 +78,7 @@ private:
     [[nodiscard]] tl::expected<arb::reply, sdk::answer> ask(const sdk::field_map& given, arb::question::kind what) {
         auto request = arb::read_call(given);
         if (!request) return tl::make_unexpected(sdk::answer{sdk::outcome::failed, request.error().message});
-        // It may have been changed, and a tie does not wait for a restart.
+        // Read the key again: it may have changed, and a tie can't wait for a restart.
         if (auto wrong = read_key(); !wrong.empty())
             return tl::make_unexpected(sdk::answer{sdk::outcome::unknown, wrong});
         auto said = arb::ask(where_, {what, {}, std::move(*request)}, timeout_);

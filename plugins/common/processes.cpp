@@ -25,12 +25,12 @@ std::string name_of(const std::string& process) {
     std::ifstream in(process + "/comm");
     std::string name;
     std::getline(in, name);
-    // Any user chooses it, and it ends on root's terminal.
+    // Any user can choose this name, and it is printed on root's terminal.
     std::erase_if(name, [](unsigned char c) { return c < ' ' || c > '~'; });
     return name;
 }
 
-// Any user can give his program such a name, so this counts for root's alone. "(deleted)" follows after an upgrade.
+// Any user can give a program such a name, so trust it only for root's processes. "(deleted)" follows after an upgrade.
 bool is_ours(const std::string& process) {
     auto program = link_target(process + "/exe");
     program.erase(0, program.rfind('/') + 1);

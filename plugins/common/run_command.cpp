@@ -25,7 +25,7 @@ namespace {
 using clock = std::chrono::steady_clock;
 constexpr unsigned close_range_cloexec = 4;  // CLOSE_RANGE_CLOEXEC of linux/close_range.h
 
-// argv or environment as exec wants it. Made before the fork: after it, no memory may be taken.
+// argv or environment in the form that exec needs. It is built before the fork, because the child must not allocate.
 class c_list {
 public:
     explicit c_list(std::vector<std::string> words) : words_(std::move(words)) {
@@ -90,7 +90,7 @@ bool give_up_rights() {
     ::_exit(127);
 }
 
-// Only calls that are allowed between fork and exec in a process with threads.
+// Use only calls here that are safe between fork and exec in a process with threads.
 [[noreturn]] void become(const c_list& argv, const c_list& environment, const pipes& fds, const command& what) {
     constexpr int given = 3;
     const int failure = ::fcntl(fds.failure[1].get(), F_DUPFD_CLOEXEC, given + 1);
@@ -147,7 +147,7 @@ public:
         int status = 0;
         while (::waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
         }
-        // What is in the pipe now; a background child may hold its other end for years.
+        // Read only what is in the pipe now, because a background child may hold its other end for years.
         while (fds_.output[0] && take_output()) {
         }
         return status;
@@ -186,7 +186,7 @@ command_end run_command(const command& what) {
     if (pid < 0) return {command_end::how::not_started, errno, {}};
     if (pid == 0 && group) (void)!::write(group.get(), "0", 1);
     if (pid == 0) become(argv, environment, fds, what);
-    ::setpgid(pid, pid);  // both sides do it: whoever comes first
+    ::setpgid(pid, pid);  // parent and child both do this, because either may run first
     fds.input[1].reset();
     fds.output[1].reset();
     fds.failure[1].reset();

@@ -46,7 +46,7 @@ termios make_raw(const line_settings& settings, speed_t speed) {
     line.c_iflag = settings.parity == line_settings::parity_bit::none ? IGNPAR : INPCK;
     line.c_iflag |= IGNBRK;
     if (settings.flow == line_settings::flow_control::xonxoff) line.c_iflag |= IXON | IXOFF;
-    // Without HUPCL: DTR stays up when we close, devices that reset on it are left alone.
+    // Without HUPCL, DTR stays up when we close the port. Some devices reset when DTR drops.
     line.c_cflag = CREAD | CLOCAL;
     constexpr std::array<tcflag_t, 4> sizes{CS5, CS6, CS7, CS8};
     line.c_cflag |= sizes.at(settings.data_bits - 5);
@@ -85,7 +85,7 @@ unique_fd open_serial(const std::string& device, const line_settings& settings, 
         problem = device + ": can't be set up: " + error_text(errno);
         return {};
     }
-    // Keeps other programs off the line. Root passes it, and a driver may not know it.
+    // Keeps other programs off the line. It does not stop root, and a driver may not support it.
     ::ioctl(fd.get(), TIOCEXCL);
     ::tcflush(fd.get(), TCIOFLUSH);
     return fd;

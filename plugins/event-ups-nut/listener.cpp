@@ -18,7 +18,7 @@ namespace mainstay::ups_nut {
 
 namespace {
 
-// As /proc/net/tcp6 writes an address. That table has IPv4 addresses behind this beginning.
+// /proc/net/tcp6 writes an IPv4 address with this prefix.
 constexpr std::string_view mapped = "0000000000000000FFFF0000";
 
 std::string in_hex(unsigned number, int digits) {
@@ -51,7 +51,7 @@ std::optional<end_of_connection> end_of(int socket, bool own) {
     return out;
 }
 
-// In doubt it is.
+// In doubt, returns true.
 bool is_on_this_machine(const end_of_connection& server, const end_of_connection& own) {
     ifaddrs* list = nullptr;
     if (::getifaddrs(&list) != 0) return true;
@@ -64,7 +64,7 @@ bool is_on_this_machine(const end_of_connection& server, const end_of_connection
     return from == host || from == std::string(mapped) + in_hex(htonl(INADDR_LOOPBACK), 8);
 }
 
-// Nothing until a process has accepted the connection: before that, some kernels call root its owner.
+// Returns nothing until a process has accepted the connection. Before that, some kernels show root as its owner.
 std::optional<uid_t> owner_of(const end_of_connection& server, const end_of_connection& own) {
     for (const auto& [table, begin] : {std::pair{"/proc/thread-self/net/tcp", std::string(mapped)},
                                        std::pair{"/proc/thread-self/net/tcp6", std::string()}}) {
@@ -91,7 +91,7 @@ bool may_be_upsd(uid_t user) {
 
 }  // namespace
 
-// The other end of this very connection is looked at. Who listens on the port now may be somebody else.
+// Checks the other end of this connection, because a different process may be listening on the port by now.
 std::string against_listener(int socket, std::chrono::steady_clock::time_point deadline) {
     auto server = end_of(socket, false);
     auto own = end_of(socket, true);

@@ -79,7 +79,7 @@ bool nut_client::ask(std::string_view line, std::string& answer, clock::time_poi
     if (!socket_) return lose("not connected");
     const auto request = std::string(line) + "\n";
     if (!wait(POLLOUT, deadline)) return false;
-    // A few dozen bytes on an idle connection: they go at once or never.
+    // The request is a few dozen bytes on an idle connection, so it is sent at once or never.
     if (::send(socket_.get(), request.data(), request.size(), MSG_NOSIGNAL) != static_cast<ssize_t>(request.size()))
         return lose("can't be written: " + kit::error_text(errno));
     while (true) {

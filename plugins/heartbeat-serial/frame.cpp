@@ -37,7 +37,7 @@ void append(std::string& out, std::uint32_t value, int octets) {
     for (int i = 0; i < octets; ++i, value >>= 8U) out.push_back(static_cast<char>(value & 0xFFU));
 }
 
-// Catches a flipped length at once, before its bytes have been waited for.
+// Detects a corrupted length at once, so that the reader does not wait for that many bytes.
 std::uint8_t length_check(std::uint32_t length) {
     return static_cast<std::uint8_t>(0x5AU ^ (length & 0xFFU) ^ (length >> 8U) * 29U);
 }

@@ -1,5 +1,5 @@
-// heartbeat-serial: one serial line, one peer. Bytes are given to the kernel only as fast as the
-// line takes them, so that what waits can still be replaced: a beat by a newer beat.
+// heartbeat-serial: one serial line, one peer. The kernel gets bytes only as fast as the line takes them, so that a
+// newer beat can still replace a waiting one.
 #include <mainstay/plugin.hpp>
 
 #include <unistd.h>
@@ -27,7 +27,7 @@ namespace serial = mainstay::heartbeat_serial;
 constexpr std::int64_t never = std::numeric_limits<std::int64_t>::max();
 constexpr std::int64_t first_back_off_us = 100'000;
 constexpr std::int64_t last_back_off_us = 5'000'000;
-// Log frames that wait may take the line for so long; more are dropped, their sender repeats them.
+// Waiting log frames may fill the line for this long. Further frames are dropped, and their sender repeats them.
 constexpr std::int64_t queue_time_us = 2'000'000;
 constexpr std::size_t received_limit = 256;
 
@@ -210,7 +210,7 @@ private:
 
     void read_all(std::int64_t now) {
         std::array<std::uint8_t, 4096> buffer{};
-        take_datagrams(now);  // first: what is fed now hides how long it was silent before
+        take_datagrams(now);  // do this first, because new bytes hide how long the line was silent
         while (port_) {
             auto size = ::read(port_.get(), buffer.data(), buffer.size());
             if (size < 0 && errno == EINTR) continue;
@@ -237,11 +237,11 @@ private:
     std::int64_t retry_at_ = 0;
     std::int64_t opened_at_ = 0;
 
-    std::optional<std::string> beat_;  // the newest one that waits
+    std::optional<std::string> beat_;  // the newest waiting beat
     std::deque<std::string> logs_;
     std::size_t queued_bytes_ = 0;  // of logs_
     std::string sending_;           // what the kernel has not taken of the present frame
-    bool stuck_ = false;            // it took less than it was given
+    bool stuck_ = false;            // the kernel took less than it was given
     std::int64_t line_free_at_ = 0;
 
     serial::frame_reader reader_;

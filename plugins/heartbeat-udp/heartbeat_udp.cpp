@@ -123,7 +123,7 @@ public:
     }
 
     std::size_t receive(std::int64_t /*now*/, std::span<std::uint8_t> buffer) {
-        // What can't be taken is passed over, a bounded number of them per call.
+        // Skip unusable datagrams, but only a limited number per call.
         for (int i = 0; socket_ && i < 64; ++i) {
             sockaddr_storage from{};
             socklen_t length = sizeof from;
@@ -165,11 +165,11 @@ private:
         std::string name;
         sockaddr_storage address{};
         int last_error = 0;         // of the newest send to it
-        kit::unique_fd own_socket;  // once the common one was full
+        kit::unique_fd own_socket;  // opened when the common socket was full
     };
 
-    // With every beat: a node that is silent because of its own interface must not take the others for dead. Returns
-    // when to come back.
+    // Checks the interface at every beat, because a node whose own interface is down must not take the others for dead.
+    // Returns when to check again.
     std::int64_t look_at_interface(std::int64_t now) {
         if (finding_.valid() && finding_.wait_for(std::chrono::seconds(0)) == std::future_status::ready)
             carrier_ = finding_.get();
@@ -208,7 +208,7 @@ private:
                                                   static_cast<socklen_t>(interface_.size())) == 0;
     }
 
-    // It has our address and port. It is connected to itself, so all that comes in still goes to the common socket.
+    // This socket has our address and port. It is connected to itself, so all input still goes to the common socket.
     [[nodiscard]] kit::unique_fd sending_socket() const {
         const auto* own = reinterpret_cast<const sockaddr*>(&peers_[own_].address);
         auto size = udp::size_of(peers_[own_].address);
@@ -247,7 +247,7 @@ private:
             set(socket_, SOL_SOCKET, SO_RCVBUF, queue_bytes);
         std::vector<sockaddr_storage> hosts;
         for (const auto& each : peers_) hosts.push_back(each.address);
-        // Before it is bound: strangers may not fill the queue.
+        // Set the filter before the bind, so that strangers can't fill the queue.
         if (!udp::prefer(socket_.get(), hosts)) return drop("can't filter: " + kit::error_text(errno));
         if (!use_interface(socket_)) return drop("can't use interface " + interface_ + ": " + kit::error_text(errno));
         if (::bind(socket_.get(), reinterpret_cast<const sockaddr*>(&own), udp::size_of(own)) != 0)
@@ -273,7 +273,7 @@ private:
         // peer's matter.
         if (errno == EAGAIN || errno == ENOBUFS || errno == EHOSTUNREACH) return false;
         to.last_error = errno;
-        // The device is another one than the socket was bound to, or the address has gone.
+        // The interface that the socket was bound to has been replaced, or the address is gone.
         if (errno == ENODEV || errno == EADDRNOTAVAIL || errno == EINVAL || errno == ENXIO) {
             problem_ = "can't send: " + kit::error_text(errno);
             host_.log(sdk::severity::warning, problem_);

@@ -93,7 +93,7 @@ bool prefer(int socket, std::span<const sockaddr_storage> hosts) {
     constexpr std::uint32_t source_v6 = 8;
     const sock_filter accept = BPF_STMT(BPF_RET | BPF_K, 0xffffffffU);
     const sock_filter refuse = BPF_STMT(BPF_RET | BPF_K, 0);
-    // An empty datagram would wake the reader for nothing, and a link that does so often is made to rest.
+    // An empty datagram would wake the reader for nothing, and the daemon pauses a link that does so often.
     constexpr std::uint32_t udp_header = 8;
     std::vector<sock_filter> program{BPF_STMT(BPF_LD | BPF_W | BPF_LEN, 0),
                                      BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, udp_header, 1, 0), refuse};

@@ -120,9 +120,9 @@ private:
         const auto deadline = clock::now() + node->params.duration("timeout");
         auto end = run(*node, action, deadline);
         if (pattern(*node, "status").empty()) return without_read_back(*node, action, end);
-        // Only the state counts, and devices switch with a delay. But a command that can't be run at all often ends
-        // with 2 as well, whatever it was asked. So after an off that failed the state is a proof only where this
-        // command has told "on" for the node before, and where the off did not end with 2 itself.
+        // Only the state counts, and devices switch with a delay. But if the `off` command failed, don't simply trust
+        // `status`: exit code 2 may also mean "could not run". Then the state is a proof only if `status` has said "on"
+        // for this node before, and `off` itself did not exit with 2.
         bool tells = tells_on_.count(node->name) > 0 && !end.exited_with(2);
         bool believed = action != "off" || end.exited_with(0) || tells;
         for (auto pause = 20ms;; pause = std::min<milliseconds>(pause * 2, 500ms)) {
@@ -145,7 +145,7 @@ private:
     }
 
     sdk::setup setup_;
-    std::set<std::string> tells_on_;  // nodes that a status has called on
+    std::set<std::string> tells_on_;  // nodes for which a status has said "on"
 };
 
 }  // namespace

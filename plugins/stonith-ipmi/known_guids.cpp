@@ -15,7 +15,7 @@ namespace mainstay::ipmi {
 
 namespace {
 
-// Empty if it is not known. A fence never fails for that.
+// Returns an empty string if the GUID is not known. That never makes a fence fail.
 std::string guid_in(const std::filesystem::path& file) {
     std::error_code none;
     if (!guard::other_writer(file.parent_path()).empty() || !std::filesystem::is_regular_file(file, none)) return {};

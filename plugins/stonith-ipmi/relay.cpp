@@ -26,8 +26,8 @@ kit::unique_fd udp_socket(int family) {
     return kit::unique_fd(::socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 }
 
-// For the calling thread and its children. No user of this machine can reach the relay there. Where namespaces are
-// forbidden, the machine's own loopback has to do.
+// Moves the calling thread and its children into a new network namespace, where no user of this machine can reach the
+// relay. If namespaces are forbidden, the relay uses the machine's own loopback.
 void enter_own_network() {
     if (::unshare(CLONE_NEWNET) != 0) return;
     ifreq loopback{};

@@ -17,7 +17,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// How long a BMC may be silent at first. A person waits for a status; a fence must not fail for a busy moment.
+// How long a BMC may be silent at first. A status is short because a person waits; a fence must survive a busy BMC.
 constexpr std::chrono::milliseconds status_patience = 1500ms;
 constexpr std::chrono::milliseconds switch_patience = 4s;
 constexpr std::chrono::milliseconds long_silence = 250ms;
@@ -147,7 +147,7 @@ private:
     }
 
     std::map<std::string, bmc, std::less<>> bmcs_;
-    std::map<std::string, clock::time_point> out_of_reach_;  // by node: when its BMC last was
+    std::map<std::string, clock::time_point> out_of_reach_;  // by node: when its BMC was last out of reach
 };
 
 }  // namespace

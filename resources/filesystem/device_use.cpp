@@ -53,7 +53,7 @@ std::string block_device_of(const std::string& source) {
 }
 
 bool is_in_use(const std::string& device) {
-    // Of a block device O_EXCL without O_CREAT asks the kernel for it alone.
+    // On a block device, O_EXCL without O_CREAT asks the kernel for exclusive use.
     int fd = ::open(device.c_str(), O_RDONLY | O_EXCL | O_CLOEXEC | O_NONBLOCK);
     if (fd >= 0) ::close(fd);
     return fd < 0 && errno == EBUSY;

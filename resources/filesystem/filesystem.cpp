@@ -29,8 +29,8 @@ namespace kit = mainstay::kit;
 namespace fs = mainstay::filesystem;
 using namespace std::chrono_literals;
 
-constexpr std::chrono::milliseconds never_killed = 7 * 24h;  // the package's time limit ends it before
-// Without it mount and umount wait for the lock of /run/mount/utab, which any user can hold.
+constexpr std::chrono::milliseconds never_killed = 7 * 24h;  // the package's time limit comes first
+// Without this option, mount and umount wait for the lock of /run/mount/utab, which any user can hold.
 constexpr const char* no_table = "-n";
 
 class filesystem {
@@ -80,8 +80,8 @@ public:
         if (directory_ == "/") throw sdk::refused("a package can't mount something on /");
     }
 
-    // The check before the mount, of all file systems of a package before the first is mounted. What is still to come
-    // into sight, as an image in another of them, is checked when it is mounted.
+    // Runs fsck. All file systems of a package are prepared before the first is mounted. A source that is not visible
+    // yet, such as an image inside another of them, is checked when it is mounted.
     sdk::answer prepare() {
         checked_ = false;
         std::error_code wrong;
@@ -119,19 +119,19 @@ public:
 
     sdk::answer stop() {
         auto retries = params_.integer("umount_retries");
-        bool was_own = false;  // then what is at its place now may be another package's
+        bool was_own = false;  // if true, a mount at this place may now be another package's
         for (std::int64_t tried = 0;; ++tried) {
             auto own = fs::moved_from(directory_);
             if (!own && was_own) return released(sdk::outcome::ok, {});
             was_own = own.has_value();
             auto now = own ? own : mounted();
             if (!now) return released(sdk::outcome::ok, {});
-            // Where a start found it in its way: that is nobody's to take away, nor whoever works there to end.
+            // A different file system is mounted there. We must neither unmount it nor end the processes that use it.
             if (!own && is_ours(*now) == fs::same_source::no)
                 return released(sdk::outcome::not_running,
                                 now->source + " is mounted on " + directory_ + ", and stays");
             auto wrong = unmount(now->directory);
-            if (wrong.empty()) continue;  // something may be mounted below it still
+            if (wrong.empty()) continue;  // another mount may still lie below
             auto busy = fs::holders_of(now->directory);
             if (tried >= retries)
                 return {sdk::outcome::failed,
@@ -185,15 +185,15 @@ private:
         kit::end_processes(find, 1s);
     }
 
-    // Why it has failed, or an empty text.
+    // Returns why the unmount has failed, or an empty text.
     [[nodiscard]] std::string unmount(const std::string& path) const {
         if (!fs::has_mount_helper(type_) && !fs::mover_of(path).empty()) return fs::unmount_exactly(path);
         auto end = run("umount", params_.text("umount_options"), {no_table}, {path}, params_.duration("timeout"));
         return end.exited_with(0) ? std::string() : end.text();
     }
 
-    // Who may write an image can put a set-user-id shell into it. Who may replace the source of a bind mount can name
-    // any directory.
+    // A user who may write an image can put a set-user-id shell into it. A user who may replace the source of a bind
+    // mount can point it at any directory.
     [[nodiscard]] std::string against_source() const {
         if (!source_.starts_with('/') || (source_.starts_with("/dev/") && !source_.starts_with("/dev/shm/"))) return {};
         std::error_code none;
@@ -204,7 +204,7 @@ private:
         return who.empty() ? who : source_ + " is not mounted, because " + who + " may replace it (namei -l shows how)";
     }
 
-    // The cache of this machine knows nothing of what another node has written since, and would write over it.
+    // This machine's cache does not know what another node has written since, and would overwrite it.
     [[nodiscard]] std::string mounted_by_others() const {
         return source_ + " is mounted on " + directory_ +
                " already, and not by this package. If it ran elsewhere since, this node has old data, and an unmount "
@@ -212,13 +212,14 @@ private:
                "fence";
     }
 
-    // Of a failure to unmount. `directory`: as the kernel has it, since nobody may touch what a dead server has.
+    // Explains a failed unmount. `directory` must be spelled as the kernel lists it: resolving a path on a dead server
+    // would hang.
     [[nodiscard]] static std::string inside_of(const std::string& directory) {
         auto below = fs::mounted_below(directory);
         return below.empty() ? std::string() : "; mounted inside of it: " + below;
     }
 
-    // What stop() answers once nothing of it is mounted there, unless the disk is in use all the same.
+    // Makes the answer of stop() once the file system is unmounted. The stop still fails if the disk is in use.
     sdk::answer released(sdk::outcome outcome, std::string text) {
         fs::forget_mount(directory_);
         constexpr auto patience = 3s;  // the kernel may take a moment after the unmount
@@ -235,10 +236,12 @@ private:
         return {outcome, std::move(text)};
     }
 
-    // Not made for several machines at once: gfs2 and its like may well be mounted elsewhere on this one.
+    // True if the file system is not made for several machines at once. gfs2 and the like may be mounted elsewhere
+    // here.
     [[nodiscard]] bool is_local() const { return type_ != "gfs2" && type_ != "ocfs2" && type_ != "none"; }
 
-    // Somebody wants it so, it can't be otherwise, or it is a part of another file system.
+    // Read-only is no fault if the options ask for it, if nothing else is possible, or if this is part of another file
+    // system.
     [[nodiscard]] bool may_be_read_only() const {
         auto options = ',' + params_.text("mount_options") + ',';
         for (char& each : options)
@@ -254,13 +257,13 @@ private:
         return fs::mounted_from(source_, type_, entry, directory_);
     }
 
-    // The kernel lists the place without symbolic links. What it lists as it is written is not touched: a dead
-    // server would hold whoever does.
+    // The kernel lists the place without symbolic links. If it lists the directory as written, don't touch the path,
+    // because that would hang on a dead server.
     [[nodiscard]] std::optional<fs::mount_entry> mounted() const {
         if (auto found = fs::mounted_at(directory_)) return found;
         std::error_code wrong;
         if (auto point = fs::find_mount_point(directory_)) return fs::mounted_at(point->path);
-        // It is missing, or behind a user's link. After any other error nobody knows.
+        // The directory is missing, or behind a user's link. After any other error the state is unknown.
         (void)std::filesystem::exists(directory_, wrong);
         if (wrong && fs::mover_of(directory_).empty()) throw std::runtime_error(directory_ + ": " + wrong.message());
         return std::nullopt;
@@ -284,7 +287,7 @@ private:
              .timeout = limit});
     }
 
-    // Only what lives on a local device and has a checker that repairs without asking.
+    // Checks only file systems on a local device whose fsck can repair without asking.
     [[nodiscard]] std::string check() const {
         if (auto wrong = against_source(); !wrong.empty()) return wrong;
         bool wanted = type_ == "ext2" || type_ == "ext3" || type_ == "ext4" || type_ == "vfat";
@@ -301,7 +304,7 @@ private:
     std::string type_;
     std::string source_;
     bool checked_ = false;  // by prepare(), for the start that comes next
-    bool started_ = false;  // and not stopped since
+    bool started_ = false;  // started and not stopped since
 };
 
 }  // namespace

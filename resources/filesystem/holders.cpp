@@ -9,7 +9,7 @@ namespace mainstay::filesystem {
 namespace {
 
 using clock = std::chrono::steady_clock;
-constexpr std::chrono::milliseconds maps_patience{500};  // long paths make gigabytes of that list
+constexpr std::chrono::milliseconds maps_patience{500};  // with long paths, that list can have gigabytes
 
 bool below(const std::string& path, const std::string& directory) {
     if (path.compare(0, directory.size(), directory) != 0) return false;
@@ -57,7 +57,7 @@ std::vector<kit::process> holders_of(const std::string& directory) {
 std::vector<kit::process> hidden_by_mount(const std::string& directory) {
     constexpr std::size_t dots = 2;
     if (kit::entries_of(directory).size() != dots) return holders_of(directory);
-    // Not by descriptors: any user can pass one to a daemon of root's.
+    // Open descriptors don't count, because any user can pass one to a daemon of root's.
     return kit::processes_that([&](const std::string& process) {
         return kit::is_of_root(process) && !lives_elsewhere(process) && kit::link_target(process + "/cwd") == directory;
     });

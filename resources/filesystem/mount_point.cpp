@@ -15,15 +15,15 @@ namespace mainstay::filesystem {
 
 namespace {
 
-// A name for the open directory that nobody can turn to another one.
+// Returns a path for the open directory that nobody can redirect.
 std::string fixed_name(const guard::unique_fd& directory) { return "/proc/self/fd/" + std::to_string(directory.get()); }
 
-// Not below /run/mainstay: whoever empties that must not find a package's data there.
+// This is not below /run/mainstay, because emptying that directory must not delete a package's data.
 std::string own_folder(const std::string& directory) {
     return "/run/mainstay-mount-" + std::to_string(std::hash<std::string>()(directory));
 }
 
-// The kernel uses an id again, so more is compared.
+// The kernel reuses mount ids, so we compare more than the id.
 std::string identity_of(const mount_entry& item) {
     return item.id + ' ' + item.device + ' ' + item.source + ' ' + item.root;
 }
@@ -45,7 +45,7 @@ std::string mount_exactly(const std::string& directory, const mount_point& point
     forget_mount(directory);
     auto own = own_folder(directory);
     auto first = own + "/mount";
-    // The kernel moves a mount only from below a private one.
+    // The kernel moves a mount only if its parent mount is private.
     if (::mkdir(own.c_str(), 0700) != 0 || ::mkdir(first.c_str(), 0700) != 0 ||
         ::mount(own.c_str(), own.c_str(), nullptr, MS_BIND, nullptr) != 0 ||
         ::mount(nullptr, own.c_str(), nullptr, MS_PRIVATE, nullptr) != 0)
@@ -70,7 +70,7 @@ std::optional<mount_entry> moved_from(const std::string& directory) {
 
 void forget_mount(const std::string& directory) {
     auto own = own_folder(directory);
-    (void)::umount2(own.c_str(), MNT_DETACH);  // of a start that was broken off
+    (void)::umount2(own.c_str(), MNT_DETACH);  // left by an aborted start
     (void)::unlink((own + "/identity").c_str());
     (void)::rmdir((own + "/mount").c_str());
     (void)::rmdir(own.c_str());

@@ -71,7 +71,7 @@ same_source mounted_from(const std::string& source, const std::string& type, con
     bool network = type.starts_with("nfs") || type == "cifs";
     if (network) return entry.type == type || entry.type.starts_with("nfs") ? same_source::unknown : same_source::no;
     auto path = device_path(source);
-    // Neither a path nor a name of a device. Of these the kernel lists the very word.
+    // The source is neither a path nor a device. For these types the kernel lists the source exactly as given.
     bool word = type == "tmpfs" || type == "overlay";
     if (!path.starts_with('/')) return entry.type == type && !word ? same_source::unknown : same_source::no;
     auto wanted = look_at(path);
@@ -84,7 +84,7 @@ same_source mounted_from(const std::string& source, const std::string& type, con
     auto listed = look_at(entry.source);
     if (!listed || !S_ISBLK(listed->st_mode)) return same_source::unknown;
     if (S_ISBLK(wanted->st_mode)) {
-        // Of several devices the kernel lists any one.
+        // If the file system has several devices, the kernel lists any one of them.
         bool several = entry.type == "btrfs" || entry.type == "bcachefs";
         if (listed->st_rdev == wanted->st_rdev) return same_source::yes;
         return several && entry.type == type ? same_source::unknown : same_source::no;
@@ -97,7 +97,7 @@ same_source mounted_from(const std::string& source, const std::string& type, con
 std::vector<mount_entry> mounts_in(const std::string& mountinfo) {
     std::vector<mount_entry> found;
     std::ifstream in(mountinfo);
-    // Not having looked is not "nothing is mounted": an exception is answered as unknown.
+    // If the mount table can't be read, answer "unknown", not "not mounted". An exception does that.
     if (!in) throw std::runtime_error(mountinfo + " can't be read: " + std::strerror(errno));
     for (std::string line; std::getline(in, line);) {
         std::istringstream words(line);

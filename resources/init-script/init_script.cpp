@@ -1,5 +1,5 @@
-// init-script: exit codes of `status`: 0 running; 1, 2 and 3 not running (1 and 2 left a file
-// behind); anything else says nothing. Those of start and stop are believed only together with it.
+// init-script: the exit codes of `status` are 0 = running; 1, 2 and 3 = not running (1 and 2 left a file behind);
+// others = unknown. The exit codes of start and stop are believed only if `status` agrees.
 #include <mainstay/plugin.hpp>
 
 #include <sys/stat.h>
@@ -73,7 +73,7 @@ public:
         auto seen = wait_for(sdk::outcome::ok, params_.duration("settle_time"));
         if (seen.outcome == sdk::outcome::not_running)
             return {sdk::outcome::failed, script_ + " start succeeded, but its status says: " + seen.text};
-        // A script without a usable status is taken at its word.
+        // If the script has no usable status, we believe its start.
         return {sdk::outcome::ok, seen.outcome == sdk::outcome::ok ? "" : "not verified: " + seen.text};
     }
 

@@ -1,5 +1,5 @@
-// lvm: what start, stop and status of a volume group do. Its parameters come from vg and the keywords beside it. Whose
-// the group is stands in a tag of its own, on its disks: see README.md.
+// lvm: start, stop and status of a volume group. The parameters come from vg and the keywords beside it. A tag on the
+// group's disks names its owner: see README.md.
 #include <mainstay/plugin.hpp>
 
 #include <algorithm>
@@ -20,7 +20,7 @@ namespace kit = mainstay::kit;
 namespace lvm = mainstay::lvm;
 using namespace std::chrono_literals;
 
-// vgchange -a y -> /sbin/vgchange -a y: no PATH decides which tools these are.
+// vgchange -a y -> /sbin/vgchange -a y, so that PATH does not decide which tools run.
 std::vector<std::string> activation_of(const std::string& command) {
     std::istringstream words(command);
     std::vector<std::string> list;
@@ -80,7 +80,7 @@ public:
         auto before = inactive();
         if (ours && before.trouble.empty() && before.value.empty())
             return {sdk::outcome::ok, group_ + " was active already"};
-        // What was activated here by somebody else may be as the group was before another node changed it.
+        // If somebody else activated the group here, the kernel may have it as it was before another node changed it.
         if (auto wrong = ours ? std::string() : deactivate(); !wrong.empty()) return failed(wrong);
         if (auto wrong = ours ? std::string() : take(now.value); !wrong.empty()) return failed(wrong);
         if (auto wrong = tools_.activate(); !wrong.empty()) return failed(wrong + lacks(now.value));
@@ -97,12 +97,12 @@ public:
         begin();
         auto now = tools_.group();
         if (auto wrong = deactivate(); !wrong.empty()) return failed(wrong);
-        // What can't be told now was told before by the kernel: nothing of it is active here.
+        // LVM can't find the group, but the kernel has no volume of it active, so the stop has worked.
         if (!now.value.found) return {sdk::outcome::ok, now.trouble};
         auto owners = lvm::owners_of(now.value.tags);
         if (std::find(owners.begin(), owners.end(), self_) == owners.end()) return {sdk::outcome::ok, {}};
         auto wrong = tools_.tag({lvm::tag_of(self_)}, {});
-        // It is free for whoever starts it: a tag that stays is replaced there.
+        // The group is free even if the tag stays, because the next start replaces the tag.
         return {sdk::outcome::ok, wrong.empty() ? wrong : "its tag stays: " + wrong};
     }
 
@@ -156,7 +156,7 @@ private:
         return {};
     }
 
-    // That no other node of the cluster has it is why it is started here: its tag is what that one left.
+    // The cluster starts the group here only if no other node has it. So another node's tag is only a leftover.
     [[nodiscard]] std::string take(const lvm::group_report& now) {
         std::vector<std::string> away;
         for (const auto& item : lvm::owners_of(now.tags))

@@ -22,7 +22,7 @@ std::string block(const std::string& sys, const std::string& kernel) {
     return std::string(sys).append("/block/").append(kernel);
 }
 
-// `a--b-data`: where the single dash is that parts group and volume.
+// Finds the single dash between group and volume, as in `a--b-data`.
 std::size_t parting(std::string_view name) {
     for (std::size_t i = 0; i < name.size(); ++i) {
         if (name[i] != '-') continue;
@@ -68,7 +68,7 @@ std::vector<std::string> mounts_of(const std::string& number) {
     return list;
 }
 
-// What is opened is looked at only where its name is a device's: a dead file server would hold whoever does more.
+// Examine an open file only if its name is that of a device. Touching other files could hang on a dead file server.
 bool opens(const std::string& process, const std::vector<mapped_volume>& volumes) {
     const auto folder = process + "/fd/";
     for (const auto& fd : kit::entries_of(folder)) {
@@ -83,7 +83,7 @@ bool opens(const std::string& process, const std::vector<mapped_volume>& volumes
     return false;
 }
 
-// Devices built upon it, but for those of the group itself.
+// Returns the devices that are built on this volume, except those of the group itself.
 std::vector<std::string> built_on(const mapped_volume& item, const std::vector<mapped_volume>& group,
                                   const std::string& sys) {
     std::vector<std::string> list;
@@ -118,7 +118,7 @@ std::vector<mapped_volume> mapped_volumes(const std::string& group, const std::s
     return list;
 }
 
-// A directory that can be read lists itself.
+// /sys/block is never empty if it can be read.
 bool mapped_known(const std::string& sys) { return !kit::entries_of(sys + "/block").empty(); }
 
 std::vector<kit::process> openers_of(const std::vector<mapped_volume>& volumes) {

@@ -18,8 +18,8 @@ namespace {
 using namespace std::chrono_literals;
 // Pauses before the second, third, ... announcement; one second in all.
 constexpr std::array repetitions{20ms, 50ms, 130ms, 300ms, 500ms};
-// Then for as long as the address is here: a former owner that was cut off may have told the neighbours otherwise when
-// it came back.
+// After that, announce at this interval while the address is here. A former owner that was cut off may have announced
+// the address itself when it came back.
 constexpr auto refresh = 10s;
 }  // namespace
 

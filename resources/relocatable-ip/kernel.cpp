@@ -22,14 +22,14 @@ namespace mainstay::relocatable_ip {
 namespace {
 
 using clock = std::chrono::steady_clock;
-// Since Linux 5.18; older kernels pass over it. Not in the headers of every build machine.
+// This attribute exists since Linux 5.18; older kernels ignore it. The headers of some build machines lack it.
 constexpr int attribute_protocol = 11;
 
 constexpr std::string_view own_label = ":ms";
 
 struct address_dump {
     std::vector<assigned_address> found;
-    bool protocols = false;  // this kernel tells them: some of its own addresses always have one
+    bool protocols = false;  // this kernel reports protocols; some of its own addresses always have one
 };
 
 int take_address(nl_msg* raw, void* out) {
@@ -117,7 +117,7 @@ void drain(int fd) {
 
 std::string words(int code) { return nl_geterror(code); }
 
-// Otherwise Linux takes the other addresses of the same prefix away with the one that came first.
+// Without this setting, removing the first address of a prefix also removes all others of that prefix.
 void keep_others(const std::string& link_name) {
     std::ofstream("/proc/sys/net/ipv4/conf/" + link_name + "/promote_secondaries") << "1\n";
 }
@@ -152,7 +152,7 @@ std::vector<link> kernel::links() {
 std::vector<assigned_address> kernel::addresses(int family) {
     address_dump dump;
     int wrong = -NLE_DUMP_INTR;
-    // The kernel says so when an address changed while it listed them: it is asked again.
+    // This error means that an address changed while the kernel listed them, so ask again.
     for (int tries = 0; wrong == -NLE_DUMP_INTR && tries < 10; ++tries) {
         dump = {};
         ifaddrmsg body{};
@@ -162,10 +162,10 @@ std::vector<assigned_address> kernel::addresses(int family) {
         wrong = nl_send_simple(socket_.get(), RTM_GETADDR, NLM_F_DUMP, &body, sizeof body);
         if (wrong >= 0) wrong = nl_recvmsgs(socket_.get(), calls.get());
     }
-    // Not having looked is not "it has none": an exception is answered as unknown.
+    // If the addresses can't be read, answer "unknown", not "no address". An exception does that.
     if (wrong < 0) throw std::runtime_error(std::string("the addresses can't be read: ") + nl_geterror(wrong));
     std::erase_if(dump.found, [family](const auto& item) { return item.local.family != family; });
-    // An older kernel does not say whose an IPv6 address is.
+    // An older kernel does not say who added an IPv6 address.
     if (!dump.protocols && family == AF_INET6)
         for (auto& item : dump.found) item.foreign = false;
     return std::move(dump.found);
@@ -188,8 +188,8 @@ std::string kernel::add(const assigned_address& what, const std::string& link_na
     nlmsg_append(request.get(), &body, sizeof body, NLMSG_ALIGNTO);
     put(request.get(), IFA_LOCAL, what.local);
     put(request.get(), IFA_ADDRESS, what.local);
-    // Duplicate address detection would keep an IPv6 address tentative for a second or two; whether
-    // somebody else has it was the probe's question.
+    // Duplicate address detection would keep an IPv6 address tentative for a second or two. Our probe has already
+    // checked for a duplicate.
     if (what.local.family == AF_INET6) {
         nla_put_u32(request.get(), IFA_FLAGS, IFA_F_NODAD);
         // Linux takes the newest address as the source of new connections. Connections of other programs on this node
@@ -247,11 +247,11 @@ void fill_default(nl_msg* request, const route& what) {
 }
 }  // namespace
 
-// Each package has a route of its own, with the next free metric: the halt of one takes no other's away.
+// Each package has its own route with the next free metric, so that halting one package keeps the others' routes.
 std::string kernel::add_default(route what) {
     const auto there = own_defaults(what.gateway.family);
     if (std::any_of(there.begin(), there.end(), [&](const auto& item) { return is_same(item, what); })) return {};
-    constexpr std::uint32_t metric_of_ipv6 = 1024;  // what the kernel makes of none
+    constexpr std::uint32_t metric_of_ipv6 = 1024;  // the kernel's default
     if (what.metric == 0 && what.gateway.family == AF_INET6) what.metric = metric_of_ipv6;
     while (std::any_of(there.begin(), there.end(), [&](const auto& item) { return item.metric == what.metric; }))
         ++what.metric;

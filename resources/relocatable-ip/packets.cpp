@@ -140,7 +140,7 @@ std::optional<mac> arp_owner(std::span<const std::uint8_t> packet, const address
 std::optional<mac> advertised_owner(std::span<const std::uint8_t> message, const address& who, const mac& own) {
     if (message.size() < 24 || message[0] != advertisement) return std::nullopt;
     if (!std::equal(who.octets.begin(), who.octets.end(), message.begin() + 8)) return std::nullopt;
-    // Without a link-layer option the owner is there all the same, only nameless.
+    // Without a link-layer option, an owner exists but its hardware address is unknown.
     if (message.size() < 32 || message[24] != 2) return mac{};
     const auto sender = read_mac(message.subspan(26));
     if (sender == own) return std::nullopt;

@@ -91,7 +91,7 @@ public:
         if (gateway_) {
             if (auto text = kernel_.add_default(make_route(link->index)); !text.empty()) return failed(text);
         }
-        // An address that nobody was told of still works for those who ask: a warning, no failure.
+        // An unannounced address still works for hosts that ask for it, so this is only a warning.
         if (auto text = announcer_.start(address_, link->index, link->hardware); !text.empty())
             host_.log(sdk::severity::warning, describe(text));
         started_ = true;
@@ -101,7 +101,7 @@ public:
     sdk::answer stop() {
         announcer_.stop();
         if (gateway_) {
-            // Before the address, whose removal would take a route with it as source along anyway.
+            // Remove the route first. Removing the address would also remove a route that has it as source.
             for (const auto& link : kernel_.links())
                 if (auto text = remove_route(link); !text.empty()) return failed(text);
         }
@@ -120,7 +120,7 @@ public:
             there = find_address();
         }
         if (!there || there->foreign) return {sdk::outcome::not_running, {}};
-        started_ = true;  // by the process before this one, if the daemon was replaced
+        started_ = true;  // an earlier process started it, if the daemon was replaced
         for (const auto& link : kernel_.links()) {
             if (link.index != there->link_index) continue;
             if (!link.up) return failed("its interface " + link.name + " is down");
@@ -133,8 +133,8 @@ public:
         return {sdk::outcome::unknown, describe("its interface just went away")};
     }
 
-    // Somebody has put it back by hand, in maintenance for example. It has to bear our mark, or the halt of the package
-    // would leave it here and in everybody's way.
+    // Somebody has put the address back by hand, in maintenance for example. It must get our mark; otherwise the halt
+    // of the package would leave it here, where it conflicts with the next node.
     std::string take_over(const ip::assigned_address& there) {
         auto name = name_of(there.link_index);
         auto text = kernel_.remove(there, name);
@@ -187,7 +187,8 @@ private:
         return best;
     }
 
-    // Ours before one that the machine has by itself: that is never taken away, and no sign of the package.
+    // Prefers our address to one that the machine has by itself. We never remove that one, and it is no sign of the
+    // package.
     std::optional<ip::assigned_address> find_address() {
         std::optional<ip::assigned_address> found;
         for (const auto& item : kernel_.addresses(address_.family))
@@ -217,7 +218,7 @@ private:
     ip::address address_;
     ip::subnet subnet_;
     std::optional<ip::address> gateway_;
-    bool started_ = false;  // and not stopped since: what is there of the address is the package's
+    bool started_ = false;  // started and not stopped since, so the address here is the package's
     ip::kernel kernel_;
     ip::frame_sender sender_;
     ip::announcer announcer_{sender_};

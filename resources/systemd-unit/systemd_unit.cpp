@@ -56,7 +56,7 @@ public:
         unit_manager systemd;
         auto before = systemd.look_at(unit_);
         if (before.load != "loaded") return {sdk::outcome::not_running, unit_ + " is " + before.load + " on this node"};
-        // Two would run after the next boot of a node that does not run the package.
+        // After a boot of a node that does not run the package, the unit would run twice.
         if (before.file == "enabled")
             host_.log(sdk::severity::warning, unit_ + " is started at boot as well: systemctl disable " + unit_);
         if (!systemd.let_cluster_stop(unit_))
@@ -90,8 +90,8 @@ public:
             }
             auto end = systemd.stop(unit, limit("stop_timeout"));
             if (end != "done") return {sdk::outcome::failed, unit + " did not stop: " + why(end)};
-            // systemd calls the job done. But without a process of its own, only ExecStop= ends what the unit has
-            // begun.
+            // systemd reports the job as done. But if the unit has no process of its own, only ExecStop= ends what it
+            // has started.
             if (now.detail == "exited" && systemd.look_at(unit).active == "failed")
                 return {sdk::outcome::failed, "the stop command of " + unit + " has failed: journalctl says why"};
             if (!end_leftovers(systemd, unit))
@@ -118,8 +118,8 @@ public:
     }
 
 private:
-    // The unit is down. Its server may run all the same: as a part, or because somebody has started it by hand. That
-    // is neither well nor halted.
+    // The unit is down, but its server may still run: as a part, or because somebody has started it by hand. Then the
+    // resource is neither healthy nor halted.
     [[nodiscard]] std::string runs_without_unit(unit_manager& systemd,
                                                 const mainstay::systemd_unit::unit_state& now) const {
         bool only_a_name = now.type == "oneshot" || unit_.ends_with(".target");
@@ -132,7 +132,8 @@ private:
         return {};
     }
 
-    // In a file, because this process ends with the daemon. The next boot starts what is enabled.
+    // The list is kept in a file, because this process ends with the daemon. After a boot, systemd starts enabled
+    // units.
     static std::string dependents_file(const std::string& unit) {
         return "/run/systemd/system/" + unit + ".d/mainstay-stopped";
     }
@@ -142,8 +143,8 @@ private:
         std::ofstream(dependents_file(with), std::ios::app) << dependent << '\n';
     }
 
-    // As after `systemctl restart`. Nothing is started that would start the unit of another package: that one may run
-    // elsewhere. The start does not wait for them.
+    // Starts the dependent units, as `systemctl restart` would, and does not wait for them. It skips a unit that would
+    // start the unit of another package, because that package may run elsewhere.
     void start_dependents(unit_manager& systemd) {
         std::ifstream stopped(dependents_file(unit_));
         (void)std::remove(dependents_file(unit_).c_str());
@@ -168,7 +169,7 @@ private:
                (often && (now.active == "active" || now.active == "activating"));
     }
 
-    // Only of a unit without a process of its own. A part of Type=oneshot that is inactive has done its work.
+    // This applies only to a unit without a process of its own. An inactive part of Type=oneshot has done its work.
     [[nodiscard]] std::string dead_part(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole) const {
         if (whole.active != "active" || (whole.detail != "exited" && !unit_.ends_with(".target"))) return {};
         auto parts = parts_of(systemd, unit_);
@@ -196,7 +197,7 @@ private:
         auto given = params_.duration(name);
         return given == 0ms ? no_limit : given;
     }
-    // The job says that it failed, the unit why.
+    // The job only says that it failed; the unit's state says why.
     [[nodiscard]] std::string why(const std::string& job) const {
         if (job.empty()) return "it takes too long";
         auto now = unit_manager().look_at(unit_);

@@ -34,7 +34,7 @@ void collect(unit_manager& systemd, const std::string& unit, std::set<std::strin
     out.push_back(unit);
 }
 
-// Takes `unit` out of `left`, behind all of them that are ordered after it.
+// Moves `unit` from `left` to `out`, behind all units of `left` that are ordered after it.
 void put_in_order(unit_manager& systemd, const std::string& unit, std::set<std::string>& left,
                   std::vector<std::string>& out) {
     if (left.erase(unit) == 0) return;
@@ -46,7 +46,7 @@ void put_in_order(unit_manager& systemd, const std::string& unit, std::set<std::
 std::optional<std::time_t> start_of(pid_t pid) {
     std::string line;
     std::getline(std::ifstream("/proc/" + std::to_string(pid) + "/stat"), line);
-    // Its name may hold anything. The state is field 3, the start field 22.
+    // The process name may contain any character. The state is field 3, the start time field 22.
     std::istringstream fields(line.substr(line.rfind(')') + 1));
     std::string word;
     if (!(fields >> word) || word == "Z") return std::nullopt;
@@ -82,7 +82,7 @@ std::string idle_unit_behind(unit_manager& systemd, const std::string& unit) {
         auto name = std::move(left.back());
         left.pop_back();
         if (unit_manager::is_of_cluster(name) && systemd.is_down_for_good(name)) {
-            // A part belongs where its whole is active.
+            // A part belongs on the node where its parent unit is active.
             auto wholes = systemd.related(name, {"PartOf", "BindsTo"});
             auto has_it = [&](const std::string& whole) {
                 auto parts = parts_of(systemd, whole);
@@ -98,7 +98,8 @@ std::string idle_unit_behind(unit_manager& systemd, const std::string& unit) {
 
 pid_t server_outside(const unit_state& now) {
     constexpr std::time_t rounding_s = 2;
-    // The server's user may lead the path to a device, and opening one may already act. So it is looked at first.
+    // The server's user could point the path at a device, and opening a device can have effects. So check the type
+    // first.
     const kit::unique_fd place(::open(now.pid_file.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
     struct stat info {};
     if (!place || ::fstat(place.get(), &info) != 0 || !S_ISREG(info.st_mode)) return 0;
@@ -108,13 +109,13 @@ pid_t server_outside(const unit_state& now) {
     if (!file || ::read(file.get(), text.data(), text.size()) <= 0) return 0;
     pid_t pid = 0;
     std::from_chars(text.data(), text.data() + text.size(), pid);
-    // The server's user may write any number, and where all may write, anybody may.
+    // The server's user can write any pid into the file. In a world-writable directory, any user can.
     struct stat process {};
     struct stat folder {};
     bool is_his = ::stat(("/proc/" + std::to_string(pid)).c_str(), &process) == 0 && process.st_uid == info.st_uid &&
                   ::stat(std::filesystem::path(now.pid_file).parent_path().c_str(), &folder) == 0 &&
                   (folder.st_mode & S_IWOTH) == 0;
-    // A process that is younger than the file has only got the same number.
+    // A process that is younger than the file has only reused the pid.
     auto start = pid > 1 && (info.st_uid == 0 || is_his) ? start_of(pid) : std::nullopt;
     return start && *start <= info.st_mtime + rounding_s ? pid : 0;
 }

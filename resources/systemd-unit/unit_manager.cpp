@@ -105,7 +105,7 @@ std::string unit_manager::run(const char* method, const std::string& unit, const
     const char* path = nullptr;
     check(sd_bus_message_read(answer.get(), "o", &path), unit);
     item.path = path;
-    // What has come meanwhile waits in the queue: the end of this job is not missed.
+    // Signals that arrived meanwhile wait in the queue, so we don't miss the end of this job.
     auto end = clock::now() + limit;
     auto look_at_cluster = std::string_view(method) == "StartUnit" ? clock::now() + cluster_look_period : end;
     while (item.result.empty()) {
@@ -133,7 +133,7 @@ bool unit_manager::waits_for_cluster(const std::string& unit) {
 }
 
 bool unit_manager::comes_after_cluster(const std::string& unit) {
-    // Mainstay itself comes after these, and so after all that they wait for.
+    // Mainstay itself is ordered after these targets, and so after all units that they wait for.
     std::set<std::string> seen{unit, "sysinit.target", "basic.target"};
     for (std::vector<std::string> left{unit}; !left.empty() && !seen.contains(cluster_unit);) {
         auto earlier = related(left.back(), {"After"});
@@ -171,7 +171,7 @@ bool unit_manager::let_cluster_stop(const std::string& unit) {
     return true;
 }
 
-// While the machine shuts down systemd would let the stop wait for mainstay, which waits for it.
+// Ignore dependencies: during a shutdown, systemd would make the stop wait for Mainstay, which waits for the stop.
 std::string unit_manager::stop(const std::string& unit, std::chrono::milliseconds limit) {
     return over_upgrades([&] { return run("StopUnit", unit, "ignore-dependencies", limit); });
 }
