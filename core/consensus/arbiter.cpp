@@ -54,7 +54,7 @@ tie_answer grant(arbiter_record& record, const tie_request& request) {
     auto at = std::lower_bound(record.grants.begin(), record.grants.end(), request.version,
                                [](const arbiter_grant& item, std::uint64_t version) { return item.version < version; });
     if (at != record.grants.end() && at->version == request.version) {
-        // Two sets of one version can exist, uncommitted both: a grant is for the one that asked first.
+        // Two uncommitted sets of one version can exist. The grant is for the set that asked first.
         bool same = at->half == half && at->set_term == request.set_term;
         if (same || mutated(mutation::arbitrator_forgets_grant)) return {true, false, {}};
         return refuse(version_text(request.version) + " was granted to the half with the nodes " + list_of(at->half));

@@ -1,5 +1,5 @@
-// Life of one raft: construction, time, durability, what leaves. Elections, the log and snapshots are
-// in raft_election.cpp, raft_replication.cpp and raft_snapshot.cpp.
+// The basics of raft: construction, time, durability and output. Elections, the log and snapshots are in
+// raft_election.cpp, raft_replication.cpp and raft_snapshot.cpp.
 #include "consensus/raft.hpp"
 
 #include <algorithm>
@@ -85,7 +85,7 @@ void raft::tick(time_point now) {
             auto& known = progress_[peer];
             if (known.match < last_index() && now >= repeat_at(known)) {
                 ++known.tries;
-                // By a serial cable nothing is sent ahead of an answer.
+                // Over a serial cable, the next request waits for the answer to the last one.
                 if (!is_narrow(peer)) known.next = log_index{known.match.value + 1};
                 replicate(peer, now);
             }
@@ -138,7 +138,7 @@ std::optional<log_index> raft::propose(entry_body body, time_point now) {
     // R2: a new set only when base is the newest set in the log and an own entry is committed.
     if (const auto* set = std::get_if<voter_set>(&body))
         if (!may_change_voters() || set->version != active_.back().set.version + 1) return std::nullopt;
-    // One that can't be sent would stand before all that comes after it, for ever.
+    // An entry that is too large to send would block all later entries for ever.
     if (const auto* data = std::get_if<payload>(&body))
         if (data->data.size() > limits::entry_bytes) return std::nullopt;
     append(std::move(body), now);
@@ -194,7 +194,7 @@ time_point raft::contact(node_id node) const {
     return found == contact_.end() ? time_point::min() : found->second.when;
 }
 
-// R6: dated by our own send time of what was answered in our term.
+// A contact is dated by our own send time of the message that was answered in our term (R6).
 void raft::touched(node_id node, store_id store, time_point sent, time_point now) {
     if (sent > now || !store) return;
     auto& known = contact_[node];
@@ -223,7 +223,7 @@ bool raft::of_two_at_most(node_id node) const {
 time_point raft::deadline() const {
     if (log_.empty()) return never;
     if (role_ == role::leader) {
-        auto due = never;  // alone it is always its own quorum
+        auto due = never;  // a single voter is always its own quorum
         auto newest = quorum_contact(time_point::max());
         if (newest != time_point::max()) due = std::max(elected_at_, newest) + times_.member_timeout + duration{1};
         for (node_id peer : peers()) {
@@ -265,7 +265,7 @@ void raft::note_write() {
     auto keep = last_index();
     auto commit = std::max(stored_commit_, std::min(wanted_commit_, last_index()));
     if (incoming_ && incoming_->write > 0) {
-        // The disk is ahead of us: it has the snapshot already, or will have when this arrives there.
+        // The disk is ahead of us: it has the snapshot already, or will have it before this write.
         bool same = log_.term_at(incoming_->about.index) == incoming_->about.term;
         keep = same ? std::max(keep, incoming_->about.index) : incoming_->about.index;
         commit = std::max(commit, incoming_->about.index);
@@ -282,7 +282,7 @@ void raft::set_commit(log_index target) {
     auto before = commit_;
     while (commit_ < wanted_commit_) {
         log_index next{commit_.value + 1};
-        // The mark of a voter set is durable before the set is acted on or told (R2, U3).
+        // The commit mark of a voter set must be durable before we act on the set or tell others (R2, U3).
         bool marked = stable_commit_ >= next || mutated(mutation::forget_commit_mark);
         if (std::holds_alternative<voter_set>(at(next).body) && !marked) {
             if (stored_commit_ < next) note_write();
@@ -311,7 +311,7 @@ void raft::refresh_active() {
     active_ = log_.active(commit_);
     if (mutated(mutation::newest_set_alone) && active_.size() > 1) active_ = {active_.back()};
     if (active_.empty() || active_.front().index == base || active_.front().index > commit_) return;
-    // A newer set is committed: what was collected for the former one is of no use, and a certificate ends.
+    // A newer set is committed. Grants for the former set are now useless, and a certificate ends.
     means_.certificate.reset();
     std::erase_if(means_.grants, [this](const auto& item) { return item.version < active_.front().set.version; });
 }

@@ -1,5 +1,5 @@
-// Who leads: ranked patience, pre-vote, votes, tie-breaks, check-quorum, transfer (architecture.md
-// section 4; R1 to R6).
+// Elects the leader: ranked patience, pre-vote, votes, tie-breaks, check-quorum, transfer (architecture.md section 4;
+// R1 to R6).
 #include <algorithm>
 
 #include "base/assert.hpp"
@@ -36,8 +36,8 @@ std::int64_t raft::rank() const {
                          [this](node_id peer) { return peer < self_.node && peer != leader_; });
 }
 
-// First in line waits T, each next one rank_step more; after a failed try a random share of T/2
-// per failure on top, so that two who collide once do not collide for ever.
+// The first node in line waits T, and each next one rank_step more. Each failed try adds a random share of T/2, so that
+// two candidates that collide once do not collide for ever.
 duration raft::patience() {
     auto wait = times_.member_timeout + rank() * times_.rank_step;
     if (failed_tries_ > 0) {
@@ -52,9 +52,9 @@ void raft::rearm(time_point now) { stand_at_ = now + patience(); }
 
 bool raft::up_to_date(log_index index, const mainstay::term& term) const {
     if (mutated(mutation::vote_for_shorter_log)) return true;
-    // R3: who is in no active set (any more) is asked only by those who do not know yet that it left. What it may hold
-    // beyond its commit is nothing that its vote could protect: whoever stored it has a vote in the sets without it.
-    // Its own tail would deny its former set an election for ever.
+    // A node that is in no active set is asked only by nodes that don't know yet that it has left (R3). Its vote need
+    // not protect its uncommitted entries, because the other nodes that stored them vote in the sets without it. If it
+    // compared those entries, it could block the election in its former set for ever.
     bool left = !active_.empty() && std::none_of(active_.begin(), active_.end(), [this](const active_set& item) {
         return item.set.contains(self_.node);
     });
@@ -62,8 +62,8 @@ bool raft::up_to_date(log_index index, const mainstay::term& term) const {
     return std::pair{term, index} >= std::pair{log_.term_at(known).value_or(log_.last_term()), known};
 }
 
-// A member of any active set stands: the only node that holds a pending set may be one that the set
-// leaves out. Never while a snapshot is on its way to the disk.
+// A member of any active set may stand, because the only node that holds a pending set may be one that the set leaves
+// out. A node never stands while a snapshot is being written.
 bool raft::may_stand() const {
     if (mute_ || barred_ || (incoming_ && incoming_->write > 0)) return false;
     return std::any_of(active_.begin(), active_.end(), [this](const auto& item) {
@@ -72,20 +72,20 @@ bool raft::may_stand() const {
     });
 }
 
-// A voter that hears its leader helps nobody to depose it. A little less than T, so that voters
-// who got the last beat a moment later than the candidate don't cost it a round.
+// A voter that hears its leader does not help to replace it. The limit is a little less than T, so that voters that got
+// the last beat a moment after the candidate don't cost it a round.
 bool raft::hears_leader(time_point now) const {
     if (role_ == role::leader) return now - elected_at_ <= times_.member_timeout || hears_quorum(now);
     return leader_ && now - leader_heard_ < times_.member_timeout - times_.member_timeout / 8;
 }
 
-// R6: after any pause this is checked before anything else is done.
+// A leader without a quorum steps down (R6). After any pause, this check comes before everything else.
 bool raft::check_quorum(time_point now) {
     if (role_ != role::leader || now - elected_at_ <= times_.member_timeout) return true;
     if (mutated(mutation::lead_without_quorum) || hears_quorum(now)) return true;
     bool tied = half_answers(now);
     step_down(now);
-    // The other half sees the tie by now: whoever is to go on must not see it a patience later.
+    // The other half sees the tie by now. Stand at once, so that the half that should win does not see it later.
     if (tied) stand_at_ = now;
     return false;
 }
@@ -106,8 +106,8 @@ void raft::leader_gave_up(time_point now) {
     stand_at_ = std::min(stand_at_, now + (rank() + 1) * times_.rank_step);
 }
 
-// Somebody knows of a decision that this log lacks. No vote of a majority is to be had without it. Our own may be the
-// majority all the same, where the disk went back to a time when no other node had a vote (seed 4025189379843).
+// Another node knows of a decision that this log lacks. Normally we can't win a majority without it. But our own vote
+// may be the majority, if the disk went back to a time when no other node had a vote (seed 4025189379843).
 void raft::leave_it_to_others(time_point now) {
     if (role_ == role::leader) return;
     if (role_ != role::follower) become_follower(term_, node_id{}, now);
@@ -138,7 +138,7 @@ void raft::stand(bool pre, bool transfer, time_point now) {
         votes_[self_.node] = {self_.store, settled_};
     } else {
         role_ = role::candidate;
-        term_ = standing_for_;  // R1: stored before the first request, which send() sees to
+        term_ = standing_for_;  // send() holds the first request until this term is stored (R1)
         verified_ = commit_;
         note_write();
     }
@@ -195,13 +195,13 @@ void raft::lead(bool limited, std::optional<death_proof> proof, bool by_certific
     if (mutated(mutation::limited_leader_unlimited)) limited_ = false;
 }
 
-// R3: the one entry a limited leader may append. Its voters are those of the newest set that elected
-// it; all who elected it have to store it.
+// Appends the one entry that a limited leader may append (R3). The new voters are those members of the newest set that
+// elected this leader. All nodes that elected it must store the entry.
 void raft::append_tie_set(std::optional<death_proof> proof, bool by_certificate, time_point now) {
     const auto& newest = active_.back().set;
     voter_set next;
     next.version = newest.version + 1;
-    next.kind = newest.kind;  // R4: it never changes under R3
+    next.kind = newest.kind;  // a tie-break never changes its own kind (R3, R4)
     next.arbitrator = newest.arbitrator;
     next.proof = std::move(proof);
     next.when = wall_;
@@ -222,8 +222,8 @@ void raft::append_tie_set(std::optional<death_proof> proof, bool by_certificate,
     append(std::move(next), now);
 }
 
-// A voter leaves a tie to a candidate before it in line while that one is at it, but not for ever:
-// its device may be out of its reach.
+// A voter leaves a tie to a candidate before it in line while that candidate is trying. It does not wait for ever,
+// because the candidate may not reach its device.
 void raft::yield(node_id candidate, time_point now) {
     if (!(candidate < self_.node) || role_ == role::candidate || role_ == role::leader) return;
     if (yielding_to_ != candidate) {
@@ -259,7 +259,7 @@ void raft::handle(node_id from, const vote_request& request, time_point now) {
     answer.own_term = term_;
     answer.granted = up_to_date(request.last_index, request.last_term);
     if (answer.granted) rearm(now);
-    send(from, answer);  // leaves when the term is durable: that is the vote
+    send(from, answer);  // sent only when the term is durable; the stored term is the vote
 }
 
 void raft::handle(node_id from, const vote_answer& answer, time_point now) {

@@ -1,4 +1,4 @@
-// What is in the log: appending, matching, committing (R2, R3).
+// Fills the log: appending, matching, committing (R2, R3).
 #include <algorithm>
 
 #include "base/assert.hpp"
@@ -76,11 +76,11 @@ void raft::replicate(node_id to, time_point now) {
     }
     known.next = log_index{known.next.value + request.entries.size()};
     if (size > 2 * append_bytes_max) {
-        // Byte for byte as before: the repetition fills the gaps that losses have left in it (node/peers/fragment.hpp).
+        // Repeat the same bytes, so that the repetition can fill the gaps of lost fragments (node/peers/fragment.hpp).
         auto last = log_index{known.next.value - 1};
         if (known.large != last) known.large_first = now;
         request.sent = known.large_first;
-        // At a megabyte a second it is there by then. Copies of it would keep both ends from everything else.
+        // At a megabyte per second the request has arrived by then. Earlier copies would only block both ends.
         known.large = last;
         known.large_until = now + times_.resend + duration{static_cast<std::int64_t>(size)};
     }
@@ -110,7 +110,7 @@ void raft::advance_commit(time_point now) {
     };
     auto target = commit_;
     if (limited_) {
-        // R3: committed when all who elected us have stored it, not before.
+        // The entry is committed only when all nodes that elected us have stored it (R3).
         if (stored_by_all_limited(limited_index_)) target = limited_index_;
     } else {
         for (auto i = last_index(); i > commit_ && (at(i).term == term_ || mutated(mutation::commit_former_term));
@@ -150,7 +150,7 @@ void raft::handle(node_id from, const append_request& request, time_point now) {
     }
     MAINSTAY_ASSERT(!(request.term == term_ && role_ == role::leader));
     follow(from, request.term, now);
-    if (incoming_ && incoming_->write > 0) return;  // asked again when the snapshot is on the disk
+    if (incoming_ && incoming_->write > 0) return;  // the leader asks again after the snapshot is stored
     auto previous = request.previous_index;
     if (previous > last_index()) {
         send(from, append_answer{term_, false, last_index(), request.sent, self_.store});
@@ -158,7 +158,7 @@ void raft::handle(node_id from, const append_request& request, time_point now) {
     }
     auto here = log_.term_at(previous);
     bool differs = here && *here != request.previous_term;
-    if (differs && previous <= commit_) return;  // contradicts what is final: no leader of ours asks that
+    if (differs && previous <= commit_) return;  // no valid leader contradicts a committed entry
     if (differs) {
         log_index retry{std::max(commit_.value, previous.value - 1)};
         send(from, append_answer{term_, false, retry, request.sent, self_.store});
@@ -189,14 +189,14 @@ void raft::handle(node_id from, const append_answer& answer, time_point now) {
     if (role_ != role::leader || answer.term != term_) return;
     touched(from, answer.store, answer.sent, now);
     auto& known = progress_[from];
-    if (known.store != answer.store) {  // R7: another store is another voter; nothing is known of it
+    if (known.store != answer.store) {  // a new store is a new voter, of which we know nothing (R7)
         auto next = known.store ? log_index{1} : known.next;
         known = progress{};
         known.store = answer.store;
         known.next = next;
     }
     if (known.had.value > 0) return;
-    // Asked for after it had told that it has as much: an answer that was late on its way says nothing.
+    // Count the answer only if its request was sent after the follower confirmed `match`. A late answer proves nothing.
     bool lost = !answer.ok && answer.match < known.match && answer.sent > known.match_since;
     if (lost && !mutated(mutation::voter_with_less)) {
         auto had = known.match;
@@ -207,7 +207,7 @@ void raft::handle(node_id from, const append_answer& answer, time_point now) {
     }
     if (answer.ok && answer.match >= known.large) known.large_until = time_point::min();
     if (!answer.ok) {
-        // What was sent after a large entry got there before it.
+        // A later request has overtaken a large entry that is still on its way.
         if (now < known.large_until && answer.match < known.large) return;
         known.next = log_index{std::max(known.match.value + 1, std::min(answer.match, last_index()).value + 1)};
         replicate(from, now);
@@ -224,13 +224,13 @@ void raft::handle(node_id from, const append_answer& answer, time_point now) {
 
 void raft::handle(node_id from, const store_went_back& word, time_point now) {
     if (word.term.node != from || word.term < term_) return;  // R1, as with what is appended
-    // A store that begins anew hears nothing else of its leader: its answer has to be of that term.
+    // A store that starts anew gets no other message from its leader. So follow it now, to answer in its term.
     follow(from, word.term, now);
     if (word.store == self_.store) {
         lost_end_ = true;
         return;
     }
-    // It goes by another name already, and may be fed.
+    // Our store already has a new id, so the leader may send entries again.
     send(from, append_answer{term_, false, last_index(), time_point::min(), self_.store});
 }
 

@@ -10,12 +10,12 @@ namespace mainstay::consensus {
 namespace {
 
 constexpr std::size_t piece_bytes = 16 * 1024;
-// A claim of more than this is not believed: no state of any size we support comes near it.
+// A larger size is not believed, because no supported state comes near it.
 constexpr std::uint64_t snapshot_bytes_max = 256U << 20;
 
 }  // namespace
 
-// What is kept for followers that are a little behind: so many entries, and no more than they would take as a snapshot.
+// Keeps up to `keep` entries for followers that are a little behind, within a limit on their total size.
 log_index raft::kept_from(log_index index, std::uint64_t keep) const {
     auto last = last_index().value;
     auto before = std::max(last > keep ? last - keep : 0, log_.before().value);
@@ -61,7 +61,7 @@ void raft::send_snapshot(node_id to, progress& known, time_point now) {
     request.piece = whole.data.substr(request.offset, narrow ? narrow_bytes_max : piece_bytes);
     request.sent = now;
     if (narrow) {
-        // Byte for byte as before, as with entries.
+        // Repeat the same bytes, as for large entries.
         if (known.large_offset != request.offset) known.large_first = now;
         known.large_offset = request.offset;
         request.sent = known.large_first;
@@ -113,10 +113,10 @@ void raft::accept_snapshot(bool readable) {
     auto keep = log_.term_at(about.index) == about.term ? std::max(last_index(), about.index) : about.index;
     push_write(write{term_, std::max(stored_commit_, about.index), keep, {}, about, about.index, about.term});
     incoming_->write = writes_made_;
-    send(incoming_->from, answer);  // leaves when it is durable
+    send(incoming_->from, answer);  // sent when the snapshot is durable
 }
 
-// The disk has it: now it is our log.
+// The snapshot is on the disk, so it now becomes our log.
 void raft::install_stored() {
     if (!incoming_ || incoming_->write == 0 || writes_stored_ < incoming_->write) return;
     auto about = std::move(incoming_->about);

@@ -12,7 +12,7 @@ bool votes_for(const ballots& votes, const voter& member) {
     return found != votes.end() && (found->second.store == member.store || mutated(mutation::lost_store_votes));
 }
 
-// R5: all of the set that is not certified must vote; more than half of it only when abandoned.
+// All voters that are not certified down must vote. Certifying more than half of the set needs `abandon` (R5).
 bool carried_by_certificate(const voter_set& set, const ballots& votes, const certificate& paper) {
     std::size_t certified = 0;
     for (const auto& member : set.voters) {

@@ -30,8 +30,8 @@ bool counts(const voter_wish& wish, const voter& member) {
     return stays(wish, member) || (known != nullptr && known->who == member && member.node == wish.leader);
 }
 
-// Whether nobody is in it whom the configuration does not know any more, and anybody stays; what it survives, with the
-// tie-break and without; last whether it can't be split in two halves.
+// Rates a set, by these criteria in order: it has no member that was removed from the configuration; some member stays;
+// the losses that it survives with the tie-break; those without it; it can't be split into two halves.
 std::tuple<bool, bool, int, int, bool> worth(const std::vector<voter>& set, const voter_wish& wish) {
     auto alive = static_cast<std::size_t>(
         std::count_if(set.begin(), set.end(), [&](const auto& item) { return counts(wish, item); }));
@@ -42,8 +42,8 @@ std::tuple<bool, bool, int, int, bool> worth(const std::vector<voter>& set, cons
             set.size() % 2 == 1 || wish.tie_works};
 }
 
-// More than half of it would store it now. A set that waits for somebody who may never come again can't be taken
-// back once it is in the log, and the present one can then no longer do without it either.
+// True if more than half of the set would store it now. A set in the log can't be taken back. If it waits for a node
+// that never returns, the present set is blocked too.
 bool would_commit(const std::vector<voter>& set, const voter_wish& wish) {
     auto there = std::count_if(set.begin(), set.end(), [&](const auto& item) {
         const auto* known = find(wish, item.node);
@@ -63,8 +63,8 @@ void fill(std::vector<voter>& set, const voter_wish& wish) {
     std::sort(set.begin(), set.end());
 }
 
-// Without the last one that is not needed: an even number without a tie-break survives no more than one less. Never
-// of two: the other one would have no vote that an administrator could certify.
+// Drops the last voter that is not needed, because without a tie-break an even number survives no more than one voter
+// less. A set of two is never reduced: the other node would have no vote that an administrator could certify.
 std::vector<voter> made_odd(std::vector<voter> set, const voter_wish& wish) {
     if (set.size() % 2 == 1 || set.size() <= 2) return set;
     for (auto i = set.size(); i-- > 0;)

@@ -16,7 +16,8 @@ using cluster::package_phase;
 
 namespace {
 
-// The command that switches it on; of a multi-node package only this instance, when the others are on.
+// Returns the command that enables the package. For a multi-node package it names only this instance, if the others are
+// enabled.
 std::string enabling(const cluster::state& state, const std::string& instance) {
     auto command = "hactl package enable " + cluster::package_of(instance);
     const auto* config = state.find_package(instance);
@@ -28,7 +29,7 @@ std::string enabling(const cluster::state& state, const std::string& instance) {
     return others ? command + " --node " + instance.substr(instance.find('@') + 1) : command;
 }
 
-// What it needs may be switched off as well, and comes first.
+// The packages that it needs may be disabled too, and must be enabled first.
 std::string enabling_needs(const cluster::state& state, const package_config& config) {
     std::string out;
     for (const auto& link : config.dependencies) {
@@ -44,7 +45,7 @@ std::string enabling_needs(const cluster::state& state, const package_config& co
     return out;
 }
 
-// Why nothing of it runs, or where it is going.
+// Says why the package does not run, or where it is going.
 std::string why_down(const cluster::state& state, const plan& made, const std::string& package) {
     const auto& now = state.packages.at(package);
     if (state.halted) return "the cluster is halted by " + flag_text(state.halted_by) + "; hactl cluster run starts it";
@@ -78,13 +79,13 @@ std::string why_down(const cluster::state& state, const plan& made, const std::s
             return "waits on " + state.node_name(item->where) + " for " + link.package + ", which is not up there yet";
     auto other = made.in_the_way_now(*item, item->where);
     if (!other.empty()) return "waits until " + other + ", which excludes it, has halted";
-    // Room that others still take, until they have left or are proven gone.
+    // Other packages still use the room, until they have left or are proven gone.
     if (auto wrong = state.against_start(package, item->where); !wrong.empty())
         return "waits for " + state.node_name(item->where) + ": " + wrong;
     return "starts on " + state.node_name(item->where) + ": " + made.reason(*item);
 }
 
-// What stands against a node that is fit by itself: other packages.
+// Says which other packages keep this one from a node that could otherwise run it.
 std::string refusal_of(const plan& made, const std::string& package, node_id node) {
     const auto* item = made.find(package);
     if (item == nullptr) return {};
@@ -130,7 +131,7 @@ void since_and_remedy(candidate& out, obstacle what, const cluster::state& state
     }
 }
 
-// Nobody knows then whether it still runs there. Who is detached is not watched at all.
+// If the owner is lost, nobody knows whether the package still runs there. A detached node is not watched at all.
 bool owner_lost(const cluster::state& state, const cluster::package_state& item) {
     auto owner = state.nodes.find(item.owner);
     return item.active() && !state.is_detached(item.owner) && owner != state.nodes.end() &&
@@ -154,7 +155,7 @@ std::string headline(const cluster::state& state, const plan& made, const std::s
     switch (now.phase) {
         case package_phase::running:
             told = package + (lost || silent || past ? " ran on " : " runs on ") + owner;
-            // What is said there of other nodes was so then. "That node" below is this one.
+            // The reason describes other nodes as they were at the start. "That node" below means the owner.
             if (!lost) told += " (at its start: " + now.phase_by.reason + ")";
             if (now.failing) told = package + " has failed on " + owner + ": " + now.phase_by.reason;
             break;
@@ -183,7 +184,7 @@ std::string headline(const cluster::state& state, const plan& made, const std::s
     if (now.maintained)
         told += "; in maintenance by " + now.maintained->by.actor +
                 (now.maintained->by.reason.empty() ? "" : " (" + now.maintained->by.reason + ")");
-    // Its start may have been for that reason.
+    // The reason of its start may mention the pin already.
     const auto* pin = state.find_pin(package);
     if (pin != nullptr && told.find(pin_text(state, *pin)) == std::string::npos) told += "; " + pin_text(state, *pin);
     if (pin != nullptr && now.active() && pin->node != now.owner)
@@ -224,8 +225,8 @@ explanation explain(const cluster::state& state, const std::string& package, std
         if (found.eligible && !now.switching && !now.maintained)
             found.reason = "in the cluster; it starts there by command only";
         if (found.eligible && config->by_site()) found.reason += ", at site " + state.site_of(node);
-        // Where it is not needed the plan has not tried it. Were its own node lost, what is in the way might be as
-        // well.
+        // The plan has not tried nodes that the package does not need. If its own node were lost, the packages in the
+        // way might be lost as well.
         bool untried = found.eligible && others.empty() && node != next && node != now.owner && !now.maintained;
         if (auto wrong = untried ? state.against_start(package, node) : std::string(); !wrong.empty())
             found.reason += "; not as things are: " + wrong;

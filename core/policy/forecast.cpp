@@ -17,7 +17,7 @@ using cluster::node_status;
 
 namespace {
 
-// What only time brings later than this is no consequence that anybody asks about.
+// The forecast looks this far ahead. A timer that fires later is not shown as a consequence.
 constexpr duration horizon{3'600'000'000};
 constexpr int rounds_max = 20'000;
 
@@ -97,7 +97,7 @@ forecaster::forecaster(const cluster::state& now, const outset& from)
         if (item.status == node_status::lost) set_lost_for_sure(id, from.now - since);
     }
     for (const auto& [name, item] : state_.packages) {
-        // What ran on a node that is lost runs nowhere, as far as anybody knows.
+        // A package on a lost node counts as running nowhere.
         before_[name] = item.active() && !is_lost(item) ? item.owner : node_id{};
         gaps_[name].serving = serves(item);
         if (auto part = cluster::failed_to_add(state_, name); !part.empty()) doubtful_[name] = std::move(part);
@@ -239,7 +239,7 @@ cluster::applied forecaster::say(cluster::command_body body, const std::string& 
 cluster::applied forecaster::write(consensus::entry_body body) {
     consensus::entry item{{}, std::move(body)};
     auto outcome = cluster::apply(state_, log_index{state_.applied.value + 1}, item);
-    state_.former_links.reset();  // that the new ones work is taken for granted
+    state_.former_links.reset();  // assume that the new links work
     auto what = cluster::describe(state_, item, outcome);
     out_.entries.push_back(
         {out_.happenings.size() - 1, at_, what.event, what.severity, what.text, what.package, what.node});
@@ -249,7 +249,7 @@ cluster::applied forecaster::write(consensus::entry_body body) {
     return outcome;
 }
 
-// What nobody writes down.
+// Adds a line to the forecast that the real log would not contain.
 void forecaster::tell(std::string text, std::string event, std::string severity, node_id node) {
     auto name = node ? state_.node_name(node) : std::string();
     out_.entries.push_back(
@@ -261,7 +261,7 @@ bool forecaster::is_lost(const cluster::package_state& item) const {
     return item.phase == cluster::package_phase::running && !item.failing && !serves(item);
 }
 
-// Who serves and who does not, after each step.
+// Notes after each step which packages serve clients.
 void forecaster::follow_services() {
     auto current = out_.happenings.size() - 1;
     for (const auto& [name, item] : state_.packages) {

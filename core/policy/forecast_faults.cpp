@@ -1,4 +1,4 @@
-// What befalls nodes, links, packages and scripts in a forecast.
+// The faults of nodes, links, packages and scripts in a forecast.
 #include <algorithm>
 
 #include "cluster/configuration.hpp"
@@ -24,7 +24,7 @@ void forecaster::die(node_id node, const std::string& resets_because) {
     // A node that resets itself says so to nobody.
     auto how = resets_because.empty() ? " is gone" : " resets itself: " + resets_because;
     tell("node " + state_.node_name(node) + how, "node_gone", "alarm", node);
-    // Nobody has acknowledged anything since, or it was the one who did.
+    // From now on no lease of this node is acknowledged, whether it was a follower or the leader.
     set_lost_for_sure(node, seen_.now);
     pending next{pending::kind::node_silent, later(times_.member_timeout), node, {}, {}, 0};
     schedule(std::move(next));
@@ -151,7 +151,7 @@ std::set<std::string> forecaster::subnets_gone(node_id node) const {
     return out;
 }
 
-// R2, R3: the side without a quorum, or without the preferred half.
+// The losers are the side without a quorum, or the half that is not preferred (R2, R3).
 std::vector<node_id> forecaster::losers(node_id node) const {
     auto votes = [this](node_id of) {
         return std::any_of(voters_.voters.begin(), voters_.voters.end(),
@@ -176,7 +176,7 @@ void forecaster::cut_off(node_id node) {
     tell("node " + state_.node_name(node) + " is heard no more", "node_cut_off", "alarm", node);
     set_lost_for_sure(node, seen_.now);
     schedule({pending::kind::node_silent, later(times_.member_timeout), node, {}, {}, 0});
-    // "Two voters": its lease has no end while nobody can lead without it.
+    // The node's lease does not end while no other node can lead without it ("Two voters").
     bool endless = voters_.voters.size() <= 2 && voters_.kind == consensus::tie_break::proof &&
                    std::any_of(voters_.voters.begin(), voters_.voters.end(),
                                [node](const auto& item) { return item.node == node; });

@@ -1,4 +1,4 @@
-// What nodes, devices and voters do in a forecast.
+// The actions of nodes, devices and voters in a forecast.
 #include <algorithm>
 
 #include "cluster/configuration.hpp"
@@ -33,7 +33,7 @@ void forecaster::nodes_act() {
     fences();
 }
 
-// SG 7.4: who was asked to, and is there, says so.
+// Each living node that was asked to attach reports that it has done so (SG 7.4).
 void forecaster::attach() {
     auto all = state_.detached;
     for (const auto& [id, item] : all) {
@@ -43,7 +43,7 @@ void forecaster::attach() {
     }
 }
 
-// SG 3.5, 3.7: the node that runs it says that something it relies on is gone. One at a time.
+// A node reports that a subnet or resource of its package is gone, one at a time (SG 3.5, 3.7).
 bool forecaster::report_lacks() {
     for (const auto& [name, item] : state_.packages) {
         bool known = item.failing || item.maintained || !item.stop_asked_by.empty();
@@ -63,7 +63,7 @@ bool forecaster::report_lacks() {
     return false;
 }
 
-// Begins what the log wants of a node and what it has not begun yet.
+// Begins the work that the log asks of a node, unless it has begun already.
 void forecaster::work(const std::string& name, const cluster::package_state& item) {
     if (!alive(item.owner)) return;
     const auto& config = *state_.find_package(name);
@@ -82,7 +82,7 @@ void forecaster::work(const std::string& name, const cluster::package_state& ite
                      "package_failed", "warning", item.owner);
         } else {
             if (!config.run_script_timeout) return;
-            // Looked at again when it is over; not the end of the start.
+            // This schedules the timeout, not the end of the start. The start is looked at again then.
             if (!begun_.emplace(name, item.generation, package_phase::down).second) return;
             next.what = pending::kind::start_timeout;
             next.when = later(*config.run_script_timeout);
@@ -169,7 +169,7 @@ void forecaster::work_ends(const pending& item) {
     auto found = state_.packages.find(item.package);
     if (found == state_.packages.end() || found->second.generation != item.number || !alive(item.node)) return;
     bool starting = found->second.phase == package_phase::starting;
-    // What took no time here only because nobody knows how long it takes is no record of it.
+    // Don't record a duration that was zero here only because it is unknown.
     auto start_took = found->second.start_took;
     auto halt_took = found->second.halt_took;
     if (item.what == pending::kind::halt_done) {
@@ -184,7 +184,7 @@ void forecaster::work_ends(const pending& item) {
     found->second.halt_took = halt_took;
 }
 
-// As it should, or as script_ends wants it.
+// Ends the script normally, or as script_ends says.
 void forecaster::ends(const std::string& package, report as_it_should) {
     auto wanted = script_ends_.extract({package, as_it_should == report::running});
     auto unfit = cluster::why_unfit(state_, package, state_.packages.at(package).owner);
@@ -200,7 +200,7 @@ void forecaster::ends(const std::string& package, report as_it_should) {
     says(package, how, detail);
 }
 
-// ---- who is heard, votes and leads -----------------------------------------------------------------
+// ---- hearing, votes and leaders ----
 
 void forecaster::set_lost_for_sure(node_id node, time_point acknowledged) {
     auto age = acknowledged - from_.times_since.value_or(acknowledged);
@@ -263,7 +263,7 @@ bool forecaster::tie_works(consensus::tie_break kind) const {
 bool forecaster::break_tie(const std::vector<consensus::voter>& here) {
     if (!tie_works(voters_.kind)) return false;
     auto leader = alive(seen_.self) ? seen_.self : here.front().node;
-    // SG 7.4: who is detached shoots nobody, and nobody shoots it.
+    // A detached node fences no other node, and is not fenced (SG 7.4).
     if (voters_.kind == consensus::tie_break::proof && state_.is_detached(leader)) return false;
     std::vector<node_id> half;
     std::vector<node_id> silent;
@@ -295,14 +295,14 @@ bool forecaster::break_tie(const std::vector<consensus::voter>& here) {
     return false;
 }
 
-// Who has just been elected does not know until when the former leader acknowledged leases.
+// A new leader does not know until when the former leader acknowledged leases.
 void forecaster::lead(node_id node) {
     if (std::exchange(seen_.self, node) == node) return;
     auto lost = seen_.lost_for_sure;
     for (const auto& item : lost) set_lost_for_sure(item.first, seen_.now);
 }
 
-// D6: what runs has ended when the leases have.
+// Without a quorum, all running packages end when the leases end (D6).
 void forecaster::no_quorum(std::size_t here) {
     out_.stopped =
         "no quorum: " + std::to_string(here) + " of " + std::to_string(voters_.voters.size()) + " voters are left";
@@ -311,7 +311,7 @@ void forecaster::no_quorum(std::size_t here) {
     bool halts = state_.config.cluster.on_quorum_loss == cluster_config::quorum_loss::halt;
     to({times_.lease, {}});
     stopped_ = true;
-    // SG 7.4: what is detached needs none.
+    // Detached packages need no lease (SG 7.4).
     tell(std::string("the leases end: what still runs is ") + (halts ? "halted" : "ended by a reset of its node") +
              (state_.detached.empty() ? "" : "; detached packages run on"),
          "lease_ended", "alarm");

@@ -42,7 +42,7 @@ std::optional<std::size_t> layout::find(const std::string& name) const {
 }
 
 std::size_t layout::slot(node_id node) const {
-    // Ids are given once, from 1: mostly each node is where the guess is.
+    // Ids count from 1 and are not reused, so this guess is usually right.
     auto guess = static_cast<std::size_t>(node.value) - 1;
     if (guess < nodes_.size() && nodes_[guess] == node) return guess;
     auto found = std::lower_bound(nodes_.begin(), nodes_.end(), node);
@@ -119,7 +119,7 @@ void layout::connect(const cluster::state& state) {
         for (const auto& item : state.config.packages[units_[i].package].dependencies) {
             auto targets = by_package.find(item.package);
             if (targets == by_package.end()) continue;
-            // SG 7.2: what it needs is bypassed; nothing else may rely on it.
+            // The needs of a package in maintenance are ignored, and no other package may rely on it (SG 7.2).
             if (maintained[i] && item.up) continue;
             need link{item.package, item.location, targets->second};
             std::erase_if(link.targets, [&](auto target) { return maintained[target] && (item.up || maintained[i]); });

@@ -8,7 +8,7 @@ namespace mainstay::policy {
 
 namespace {
 
-// What needs it is halted for the move, and comes back only if it may start by itself.
+// The move halts the packages that need this one. They come back only if they may start automatically.
 std::string against_leaving_down(const cluster::state& state, const std::string& moved) {
     auto found = state.packages.find(moved);
     if (found == state.packages.end() || !found->second.active()) return {};
@@ -23,7 +23,7 @@ std::string against_leaving_down(const cluster::state& state, const std::string&
     return {};
 }
 
-// What keeps it from starting keeps it from starting on every node, one after the other.
+// The cause that keeps the package from starting would make it fail on every node in turn.
 std::string against_start_in_doubt(const cluster::state& state, const std::string& moved) {
     auto found = state.packages.find(moved);
     if (found == state.packages.end() || !found->second.active()) return {};
@@ -72,7 +72,7 @@ std::string against_sending(const cluster::state& state, const cluster::command_
     auto node = state.find_node(move != nullptr ? move->node : start->node);
     auto found = state.packages.find(name);
     if (!node || found == state.packages.end() || !found->second.switching) return {};
-    // As it will be when it runs there.
+    // Plan with the state as it will be when the package runs there.
     auto then = state;
     auto& item = then.packages.at(name);
     item.phase = cluster::package_phase::running;

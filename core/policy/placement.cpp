@@ -47,7 +47,7 @@ verdict judge(const cluster::state& state, const package_config& config, const c
     }
     if (found.halted) return {false, "halted by " + flag_text(found.halted_by), obstacle::halted};
     if (state.lacks_power(node)) return {false, "on battery", obstacle::battery};
-    // What runs there may stay: its daemon does not read that it should halt.
+    // A package that runs there may stay, because that daemon could not read an order to halt.
     if (state.too_old(node))
         return {false, "too old for the cluster's feature level: install the newer version", obstacle::too_old, true};
     auto off = item.node_off.find(node);

@@ -30,7 +30,7 @@ bool has_address_in(const plugin_instance& item, const ip_subnet& subnet) {
                                            [&](const auto& own) { return any(own.second); });
 }
 
-// What would be gone with the fault that is looked at; empty = nothing of that kind.
+// The things that the fault under study would take away; empty = nothing of that kind.
 struct missing {
     std::string stonith;
     std::string arbitrator;
@@ -79,7 +79,7 @@ private:
         }
     }
 
-    // Two that hear each other by way of a third alone are two parts without it.
+    // Two nodes that hear each other only through a third one are separated when it fails.
     [[nodiscard]] std::string why_apart(const std::set<node_id>& left) const {
         auto links = counting(effective_links(state_.config.cluster));
         for (node_id node : left) {
@@ -179,7 +179,7 @@ private:
                std::any_of(cluster.arbitrators.begin(), cluster.arbitrators.end(), fed);
     }
 
-    // What runs on a detached node; its own service may be stopped.
+    // The loss of a detached node would go unnoticed, because Mainstay may be stopped there. Names its packages.
     [[nodiscard]] std::string unmissed(node_id node) const {
         if (!state_.is_detached(node)) return {};
         std::string names;
@@ -188,7 +188,7 @@ private:
         return names.empty() ? names : state_.node_name(node) + " is detached, " + names + " would not be missed";
     }
 
-    // One that is not gone answers a voter that would be left, as far as is known.
+    // True if the arbitrator is not gone and, as far as we know, answers one of the remaining voters.
     [[nodiscard]] bool answers(const arbitrator_config& item, const std::set<node_id>& left) const {
         return !without_.takes(item, without_.arbitrator) && std::any_of(left.begin(), left.end(), [&](node_id id) {
             return now_.voters.contains(id) &&
@@ -200,7 +200,7 @@ private:
         return std::any_of(list.begin(), list.end(), [&](const auto& item) { return answers(item, left); });
     }
 
-    // As with a device of its own: what must work at the next fault, and nothing would stand in for it.
+    // Returns which device would be missing at the next fault, with nothing to replace it.
     [[nodiscard]] std::string why_unguarded(const std::set<node_id>& left) const {
         if (state_.config.cluster.fencing == cluster_config::fencing_mode::none) return {};
         std::string alone;
@@ -216,7 +216,7 @@ private:
         return {};
     }
 
-    // R4(a): any other refuses until a quorum has named it.
+    // Only the named arbitrator counts. Any other refuses until a quorum has named it (R4a).
     [[nodiscard]] bool named_arbitrator_works(const std::set<node_id>& left) const {
         if (now_.no_arbitrator_named) return false;
         const auto& list = state_.config.cluster.arbitrators;
@@ -231,13 +231,13 @@ private:
         if (cluster.fencing == cluster_config::fencing_mode::none) return true;
         auto id = state_.find_node(name);
         auto known = state_.nodes.find(id);
-        // "Two voters": there a lease may have no end.
+        // With two voters a lease may never end, so a watchdog proves nothing ("Two voters").
         bool endless = now_.tie == cluster_config::tie::proof && now_.voters.size() <= 2 && now_.voters.contains(id);
         if (known != state_.nodes.end() && known->second.watchdog.count() > 0 && !endless) return true;
         return can_switch_off(name);
     }
 
-    // It could not switch off some other node, and has not been seen to work since.
+    // The device has failed to switch off some node, and has not been seen working since.
     [[nodiscard]] bool has_failed(const stonith_device& device) const {
         if (cluster::fences_in_vain(state_, device)) return true;
         auto seen = now_.devices_seen.find(device.name);
@@ -248,7 +248,7 @@ private:
         });
     }
 
-    // Somebody who would be left can use it, as far as is known: who can't has said so.
+    // As far as we know, a remaining node can use the device. A node that can't use it has reported that.
     [[nodiscard]] bool works_against(const stonith_device& device, node_id target) const {
         if (has_failed(device)) return false;
         return std::any_of(now_.present.begin(), now_.present.end(), [&](node_id id) {
@@ -257,7 +257,7 @@ private:
         });
     }
 
-    // It has been repaired since.
+    // The device has been repaired since that failure.
     [[nodiscard]] bool seen_since(const std::string& node, wall_time failure) const {
         const auto& devices = state_.config.cluster.stonith;
         return std::any_of(devices.begin(), devices.end(), [&](const auto& device) {
@@ -266,7 +266,7 @@ private:
         });
     }
 
-    // R4(b): what breaks a tie is power seen off; a watchdog that must have fired does not.
+    // Only a confirmed power-off breaks a tie; an expired watchdog does not (R4b).
     [[nodiscard]] bool can_switch_off(const std::string& name) const {
         const auto& cluster = state_.config.cluster;
         auto id = state_.find_node(name);
@@ -299,7 +299,7 @@ private:
         return std::to_string(here) + " of " + std::to_string(all) + " voters would be left";
     }
 
-    // Of what runs on the others now, what could not go on with these alone.
+    // Says which package that now runs on another node could not go on with only the nodes in `left`.
     [[nodiscard]] std::string why_packages_stay(const std::set<node_id>& left) const {
         auto after = state_;
         std::set<std::string> moving;
@@ -310,7 +310,8 @@ private:
             item.phase = cluster::package_phase::down;
             for (node_id id : left)
                 if (cluster::is_unfit(after, name, id)) item.node_off[id].reason = "it is unfit";
-            // An instance of a multi-node package belongs to its node; what waits already is not this fault's doing.
+            // An instance of a multi-node package belongs to its node. A package that waits already is not this fault's
+            // doing.
             if (name.find('@') != std::string::npos || !now_.present.contains(item.owner)) continue;
             auto owner = state_.node_name(item.owner);
             if (auto runs = unmissed(item.owner); !runs.empty()) return runs;
@@ -333,13 +334,13 @@ private:
             if (item != nullptr && !item->where) return name + " has nowhere to go";
         }
         for (const auto& item : made.all())
-            // Also one whose switching is off: it runs now, and would start nowhere else.
+            // This includes a package whose switching is off: it runs now, and would start nowhere else.
             if (item.may_stay() && !item.where && !moving.contains(item.name()))
                 return item.name() + " would have to make room, and has nowhere to go";
         return why_unreachable(made);
     }
 
-    // What goes over the switch that is gone, at the node.
+    // True if the node reaches this subnet over the failed switch.
     [[nodiscard]] bool cut(node_id node, const std::string& subnet) const {
         if (without_.network_switch.empty()) return false;
         for (const auto& config : state_.config.cluster.nodes) {
@@ -390,13 +391,13 @@ private:
 
     // ---- links ----
 
-    // Nobody is heard over it: its loss would be nothing new.
+    // No node is heard over this link, so its loss would change nothing.
     [[nodiscard]] bool is_down(const plugin_instance& link) const {
         auto heard = now_.heard_on.find(link.name);
         return heard != now_.heard_on.end() && heard->second.size() < 2 && now_.present.size() > 1;
     }
 
-    // As heard here; of a link between others nothing is known, and the best is assumed.
+    // Judged by what this node hears. For a link between other nodes we assume that it works.
     [[nodiscard]] bool joins(const plugin_instance& link, node_id one, node_id other) const {
         const auto& gone = without_.network_switch;
         for (node_id node : {one, other}) {
@@ -438,13 +439,13 @@ private:
         return "the only one that joins the nodes: " + why;
     }
 
-    // The links by which others are heard; a slow one only keeps a node from being shot.
+    // Keeps the links that count for hearing a node. A slow link only keeps a node from being fenced.
     [[nodiscard]] std::vector<plugin_instance> counting(std::vector<plugin_instance> links) const {
         std::erase_if(links, [this](const auto& link) { return !timing_of(state_.config.cluster, link).counts; });
         return links;
     }
 
-    // Joined by these links alone, no part of the nodes could go on: why; empty = one can.
+    // Returns why no group of nodes could go on with only these links; empty = one group can.
     [[nodiscard]] std::string why_split(const std::vector<plugin_instance>& links) const {
         std::string why;
         std::set<node_id> seen;
@@ -500,7 +501,7 @@ std::vector<std::string> protection_lost(const cluster::state& state, const stan
     if (!outcome.accepted) return {};
     auto then = now;
     then.tie = after.times().tie_break;
-    then.heard_on.clear();  // of links that may be others: what is right now says nothing
+    then.heard_on.clear();  // the links may change, so their present state says nothing
     for (auto* list : {&then.present, &then.voters, &then.without_store})
         std::erase_if(*list, [&after](node_id node) { return !after.nodes.contains(node); });
     std::set<std::pair<fault::kind, std::string>> survived;

@@ -20,8 +20,8 @@ std::string listed(const std::vector<std::string>& names) {
     return out;
 }
 
-// A leader that reaches nobody has the wrong address itself, most likely; else whom it does not reach; else those who
-// do not reach somebody. Of two nodes nobody can tell.
+// Names the suspects. If the leader reaches no node, its own address is most likely wrong. Otherwise they are the nodes
+// that it does not reach, or else the nodes that miss some other node. With only two nodes we can't tell.
 std::string who_is_not_reached(const cluster::state& state, const view& seen) {
     std::vector<std::string> silent;
     std::vector<std::string> others;
@@ -46,7 +46,7 @@ std::optional<cluster::links_back> take_links_back(const cluster::state& state, 
     if (!state.former_links) return std::nullopt;
     const auto& former = *state.former_links;
     auto patience = std::max(patience_min, timeouts * state.config.cluster.member_timeout);
-    // On the leader's own clock: two machines' times of day may lie far apart.
+    // Use the leader's own clock, because the wall clocks of two machines may differ a lot.
     auto since = seen.links_changed == never ? seen.now : seen.links_changed;
     auto left = patience - (seen.now - since);
     if (left.count() > 0) {
