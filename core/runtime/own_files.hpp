@@ -18,7 +18,7 @@ using guard::unique_fd;
 [[nodiscard]] named_text read_text(const std::string& path);
 // cluster.conf, then packages/*.conf in the order of their names.
 [[nodiscard]] std::vector<named_text> read_own_files(const std::string& config_dir);
-// For a file that no command has named: returns why we can't trust that the administrator wrote it; or empty.
+// For a file that no command has named: returns an error text if a user other than root may change it; else empty.
 [[nodiscard]] std::string against_own_file(const std::string& path);
 
 // Writes atomically; the file is on the disk when this returns. Only root may read it, because it may hold passwords.

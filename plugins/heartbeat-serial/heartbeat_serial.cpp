@@ -93,7 +93,7 @@ public:
         if (now - opened_at_ > last_back_off_us) back_off_ = first_back_off_us;
         flush(now);
         if (!port_) return retry_at_;
-        // A read side with half a frame wants to be looked at when the silence has lasted.
+        // A tick is needed only while frames wait to be sent.
         return sending_.empty() && !beat_ && logs_.empty() ? never : std::max(line_free_at_, now + 1000);
     }
 
