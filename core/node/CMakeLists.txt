@@ -1,33 +1,38 @@
 mainstay_library(node
   admission.cpp
-  conditions.cpp
-  detach.cpp
   formation.cpp
-  join.cpp
-  leave.cpp
-  lost_end.cpp
-  new_links.cpp
+  inputs.cpp
+  journal.cpp
+  machine_alarms.cpp
   node.cpp
+  node_clock.cpp
   operations.cpp
   posted.cpp
-  programs.cpp
-  scripts.cpp
+  questions.cpp
+  replica.cpp
+  requests.cpp
   snapshots.cpp
   submissions.cpp
   survey.cpp
+  turn.cpp
   validation.cpp
   waiting.cpp
   fencing/device_probes.cpp
-  fencing/devices.cpp
   fencing/fencer.cpp
-  lead/certify.cpp
+  fencing/fencing.cpp
+  fencing/ties.cpp
+  lead/arbitrators.cpp
+  lead/certifier.cpp
   lead/leader.cpp
-  lead/membership.cpp
+  lead/members.cpp
+  lead/notices.cpp
   lead/on_its_way.cpp
-  lead/ties.cpp
+  packages/conditions.cpp
   packages/exit_text.cpp
   packages/health.cpp
   packages/lease.cpp
+  packages/lease_dates.cpp
+  packages/leaving.cpp
   packages/packages.cpp
   packages/part_list.cpp
   packages/record.cpp

@@ -1,14 +1,13 @@
-// Before there is a cluster: nodes with empty stores say hello; one founds the cluster when every
-// node of the configuration has answered with its store's name, and hands the founding entries to
-// exactly those stores. A node that lost its store later is not let in this way (R7).
-//
-// Administrators may ask several nodes at once. A founder needs the word of each other node that it founds none, and
-// who founds one itself gives it only by leaving that to the other. Then of two founders each would have given its word
-// before it began its attempt, and after the other had begun: that can't be.
+#include "node/formation.hpp"
+
 #include <algorithm>
 
 #include "cluster/configuration.hpp"
-#include "node/node.hpp"
+#include "consensus/voters.hpp"
+#include "node/journal.hpp"
+#include "node/packages/lease.hpp"
+#include "node/peers/transport.hpp"
+#include "node/replica.hpp"
 
 namespace mainstay::node {
 
@@ -19,23 +18,65 @@ bool is_named(const cluster_config& cluster, const std::string& node) {
                        [&node](const auto& item) { return item.name == node; });
 }
 
+// A node that was cut off with the lost store may know lives of it that nobody here has heard of, and is deaf to a
+// number below theirs. No machine starts this often unheard.
+constexpr std::uint32_t unheard_lives = 1000;
+void offer_membership(turn& now, node_id id, const form_hello& item, boot_id heard, boot_id written) {
+    if (!now.raft.may_decide() || now.replicated.stopped_applying()) return;
+    join_offer offer;
+    offer.cluster = now.state.cluster;
+    offer.node = id;
+    offer.store = item.store;
+    for (const auto& [other, known] : now.state.nodes) offer.names.emplace_back(other, known.name);
+    const auto& known = now.state.nodes.at(id);
+    offer.machine = std::max(known.boot.machine, heard.machine);
+    const auto* peer = now.heard.find(id);
+    if (peer != nullptr) offer.machine = std::max(offer.machine, peer->boot.machine);
+    // A life that never was in the log was heard by others: who knows a newer one is deaf to what comes with this
+    // number.
+    for (const auto& [other, witness] : now.heard.all())
+        for (const auto& entry : witness.last.heard)
+            if (entry.node == id) offer.machine = std::max(offer.machine, entry.boot.machine);
+    // And it may have had its say in the log all the same.
+    offer.machine = std::max(offer.machine, written.machine);
+    offer.machine += unheard_lives;
+    // A store can be lost while the machine, and packages on it, live on. Only a new life of the kernel shows
+    // that they do not.
+    if (known.boot && known.kernel == item.kernel)
+        offer.refusal = "the store of " + item.name + " was lost while the machine kept running: restart the machine";
+    // A machine that has booted was silent for longer than that. Whose former life still speaks is another machine, and
+    // its packages run there.
+    if (known.boot && known.kernel != item.kernel && !now.is_silent(id, known.boot))
+        offer.refusal = "another machine is in the cluster under the name " + item.name +
+                        ": switch one of the two off, or give it another name";
+    if (item.feature_level < now.state.feature_level)
+        offer.refusal = "the cluster is at feature level " + std::to_string(now.state.feature_level) + ", " +
+                        item.name + " reads " + std::to_string(item.feature_level) + ": install the newer version";
+    now.wire.transmit(now, item.name, std::move(offer));
+}
+
 }  // namespace
 
-void node::form(const admin_call& call, const form_cluster& asked) {
-    auto refuse = [&](std::string why) { out_.add(admin_done{call.id, admin_result::refused, std::move(why)}); };
-    if (state_.formed()) return refuse("this node is in a cluster already");
-    if (has_founded()) return refuse("this node is being taken into a cluster: ask it again in a moment");
+void formation::finish_turn(turn& now) {
+    keep_forming(now);
+    answer_founder(now);
+}
+
+void formation::form(turn& now, const admin_call& call, const form_cluster& asked) {
+    auto refuse = [&](std::string why) { now.out.add(admin_done{call.id, admin_result::refused, std::move(why)}); };
+    if (now.state.formed()) return refuse("this node is in a cluster already");
+    if (has_founded(now)) return refuse("this node is being taken into a cluster: ask it again in a moment");
     if (forming_) return refuse("this node is forming a cluster already");
     auto parsed = cluster::parse_canonical(asked.text);
     if (!parsed) return refuse(parsed.error().message);
     forming_cluster item;
     item.admin = call.id;
     item.text = asked.text;
-    item.deadline = at_.now + call.patience;
+    item.deadline = now.at + call.patience;
     bool own = false;
     std::string others;
     for (const auto& name : asked.absent) {
-        if (!is_named(parsed->cluster, name) || name == name_)
+        if (!is_named(parsed->cluster, name) || name == now.self.name)
             return refuse("--certify-down: " + name + " is no other node of this configuration");
         if (hellos_.contains(name))
             return refuse("--certify-down: " + name +
@@ -44,152 +85,156 @@ void node::form(const admin_call& call, const form_cluster& asked) {
     }
     for (const auto& member : parsed->cluster.nodes) {
         if (std::count(asked.absent.begin(), asked.absent.end(), member.name) > 0) continue;
-        own = own || member.name == name_;
-        item.stores[member.name] = member.name == name_ ? store_ : store_id{};
-        if (member.name != name_) others += (others.empty() ? "" : ", ") + member.name;
+        own = own || member.name == now.self.name;
+        item.stores[member.name] = member.name == now.self.name ? now.self.store : store_id{};
+        if (member.name != now.self.name) others += (others.empty() ? "" : ", ") + member.name;
     }
-    if (!own) return refuse("this node is called " + name_ + ", which is not in the configuration");
+    if (!own) return refuse("this node is called " + now.self.name + ", which is not in the configuration");
     for (const auto& [name, store] : hellos_) {
         auto found = item.stores.find(name);
-        if (found != item.stores.end() && name != name_) found->second = store;
+        if (found != item.stores.end() && name != now.self.name) found->second = store;
     }
     forming_ = std::move(item);
-    begin_attempt();
-    if (!others.empty()) out_.add(admin_progress{call.id, "waiting for " + others});
-    form_if_complete();
+    begin_attempt(now);
+    if (!others.empty()) now.out.add(admin_progress{call.id, "waiting for " + others});
+    form_if_complete(now);
 }
 
-void node::on_hello(const form_hello& item, boot_id boot) {
-    if (item.name == name_) return;
-    if (!state_.formed()) {
+void formation::on_hello(turn& now, const form_hello& item, boot_id boot, boot_id written) {
+    if (item.name == now.self.name) return;
+    if (!now.state.formed()) {
         constexpr std::size_t hellos_max = 256;
         if (hellos_.size() < hellos_max) hellos_[item.name] = item.store;
         if (!forming_) return;
         auto found = forming_->stores.find(item.name);
         if (found == forming_->stores.end()) return;
-        if (!found->second) out_.add(admin_progress{forming_->admin, item.name + " answered"});
+        if (!found->second) now.out.add(admin_progress{forming_->admin, item.name + " answered"});
         found->second = item.store;
-        form_if_complete();
+        form_if_complete(now);
         return;
     }
-    auto id = state_.find_node(item.name);
+    auto id = now.state.find_node(item.name);
     bool voter = false;
-    for (const auto& set : raft_.active())
+    for (const auto& set : now.raft.active())
         for (const auto& member : set.set.voters) voter = voter || (member.node == id && member.store == item.store);
     if (!id) {
-        ++dropped_;
+        now.out.drop();
         return;
     }
-    if (!voter || raft_.log().before().value > 0) return offer_membership(id, item, boot);
+    if (!voter || now.raft.log().before().value > 0) return offer_membership(now, id, item, boot, written);
     form_log founding;
-    for (std::uint64_t i = 1; i <= 2 && i <= raft_.last_index().value; ++i)
-        founding.entries.push_back(raft_.at(log_index{i}));
-    transmit(item.name, std::move(founding));
+    for (std::uint64_t i = 1; i <= 2 && i <= now.raft.last_index().value; ++i)
+        founding.entries.push_back(now.raft.at(log_index{i}));
+    now.wire.transmit(now, item.name, std::move(founding));
 }
 
 // Or belongs to one, which its store does not know yet.
-bool node::has_founded() const { return state_.formed() || local_.joined || raft_.last_index().value > 0; }
-
-void node::begin_attempt() {
-    forming_->attempt = std::uint64_t{boot_.incarnation} << 32U | ++founding_attempts_;
-    forming_->promised.clear();
-    forming_->founder.clear();
-    forming_->ask_at = at_.now;
+bool formation::has_founded(const turn& now) const {
+    return founding_ || now.state.formed() || now.disk.record().joined || now.raft.last_index().value > 0;
 }
 
-void node::keep_forming() {
+void formation::begin_attempt(const view& now) {
+    forming_->attempt = std::uint64_t{now.self.boot.incarnation} << 32U | ++founding_attempts_;
+    forming_->promised.clear();
+    forming_->founder.clear();
+    forming_->ask_at = now.at;
+}
+
+void formation::keep_forming(turn& now) {
     if (!forming_) return;
-    if (state_.formed()) return end_forming();
+    if (now.state.formed()) return end_forming(now);
     constexpr duration founder_silent{3'000'000};
-    if (forming_->deadline <= at_.now) {
+    if (forming_->deadline <= now.at) {
         std::string missing;
-        for (const auto& name : waiting_to_form()) missing += (missing.empty() ? "" : ", ") + name;
+        for (const auto& name : not_heard()) missing += (missing.empty() ? "" : ", ") + name;
         auto why = missing +
                    " did not answer. There the service has to run, with the same key, and the heartbeat "
                    "addresses of this configuration. If a machine is off and stays off until it is reset: "
                    "hactl cluster apply --certify-down NODE";
         if (missing.empty()) {
             for (const auto& [name, store] : forming_->stores)
-                if (name != name_ && !forming_->promised.contains(name))
+                if (name != now.self.name && !forming_->promised.contains(name))
                     missing += (missing.empty() ? "" : ", ") + name;
             why = "nothing says that " + missing + " makes none of its own; look at hactl status there";
         }
-        out_.add(admin_done{forming_->admin, admin_result::failed, "no cluster was made: " + why});
+        now.out.add(admin_done{forming_->admin, admin_result::failed, "no cluster was made: " + why});
         return forming_.reset();
     }
-    if (!forming_->founder.empty() && at_.now - forming_->founder_heard > founder_silent) begin_attempt();
-    if (at_.now < forming_->ask_at) return;
-    forming_->ask_at = at_.now + times_.heartbeat_interval;
-    if (!forming_->founder.empty() || has_founded()) return;
+    if (!forming_->founder.empty() && now.at - forming_->founder_heard > founder_silent) begin_attempt(now);
+    if (now.at < forming_->ask_at) return;
+    forming_->ask_at = now.at + now.times.heartbeat_interval;
+    if (!forming_->founder.empty() || has_founded(now)) return;
     for (const auto& [name, store] : forming_->stores)
-        if (name != name_ && !forming_->promised.contains(name))
-            transmit(name, founding_question{name_, store_, forming_->attempt});
+        if (name != now.self.name && !forming_->promised.contains(name))
+            now.wire.transmit(now, name, founding_question{now.self.name, now.self.store, forming_->attempt});
 }
 
-void node::on_founding_question(const founding_question& item) {
-    if (has_founded()) return;
+void formation::on_founding_question(turn& now, const founding_question& item) {
+    if (has_founded(now)) return;
     if (forming_) {
         bool first = forming_->founder.empty();
-        if (first && !(item.store < store_)) return;  // that node leaves it to this one
+        if (first && !(item.store < now.self.store)) return;  // that node leaves it to this one
         if (first)
-            out_.add(
+            now.out.add(
                 admin_progress{forming_->admin, item.name + " forms the cluster at the same time: it goes on there"});
         forming_->founder = item.name;
-        forming_->founder_heard = at_.now;
+        forming_->founder_heard = now.at;
     }
-    transmit(item.name, founding_promise{name_, item.store, item.attempt});
+    now.wire.transmit(now, item.name, founding_promise{now.self.name, item.store, item.attempt});
 }
 
-void node::on_founding_promise(const founding_promise& item) {
-    bool ours = forming_ && forming_->founder.empty() && item.store == store_ && item.attempt == forming_->attempt;
+void formation::on_founding_promise(turn& now, const founding_promise& item) {
+    bool ours =
+        forming_ && forming_->founder.empty() && item.store == now.self.store && item.attempt == forming_->attempt;
     if (!ours) return;
     forming_->promised.insert(item.name);
-    form_if_complete();
+    form_if_complete(now);
 }
 
 // Another node has founded the cluster that this one belongs to.
-void node::end_forming() {
-    if (state_.configuration_text == forming_->text) {
+void formation::end_forming(turn& now) {
+    if (now.state.configuration_text == forming_->text) {
         founding_admin_ = forming_->admin;
         founding_until_ = forming_->deadline;
     } else {
-        out_.add(admin_done{forming_->admin, admin_result::refused,
-                            "another node has formed the cluster at the same time, from other files: hactl cluster get "
-                            "shows what is in force"});
+        now.out.add(
+            admin_done{forming_->admin, admin_result::refused,
+                       "another node has formed the cluster at the same time, from other files: hactl cluster get "
+                       "shows what is in force"});
     }
     forming_.reset();
 }
 
 // With the first entry of a leader a majority has the founding ones: it outlives whoever founded it.
-void node::answer_founder() {
+void formation::answer_founder(turn& now) {
     constexpr std::uint64_t founding_entries = 2;
     if (founding_admin_ == 0) return;
-    bool led = state_.applied.value > founding_entries;
-    if (!led && at_.now < founding_until_) return;
-    auto name = "cluster " + state_.config.cluster.name;
-    out_.add(led ? admin_done{founding_admin_, admin_result::done, name + " formed"}
-                 : admin_done{founding_admin_, admin_result::failed,
-                              name + " is formed and has no leader yet: hactl status says what it waits for"});
+    bool led = now.state.applied.value > founding_entries;
+    if (!led && now.at < founding_until_) return;
+    auto name = "cluster " + now.state.config.cluster.name;
+    now.out.add(led ? admin_done{founding_admin_, admin_result::done, name + " formed"}
+                    : admin_done{founding_admin_, admin_result::failed,
+                                 name + " is formed and has no leader yet: hactl status says what it waits for"});
     founding_admin_ = 0;
     founding_until_ = never;
 }
 
-void node::form_if_complete() {
-    if (!forming_ || !forming_->founder.empty() || has_founded()) return;
+void formation::form_if_complete(turn& now) {
+    if (!forming_ || !forming_->founder.empty() || has_founded(now)) return;
     for (const auto& [name, store] : forming_->stores)
-        if (!store || (name != name_ && !forming_->promised.contains(name))) return;
+        if (!store || (name != now.self.name && !forming_->promised.contains(name))) return;
     auto parsed = cluster::parse_canonical(forming_->text);
     consensus::voter_set voters;
     voters.version = 1;
     cluster::command first;
-    first.when = at_.wall;
-    first.actor = "founder " + name_;
+    first.when = now.wall;
+    first.actor = "founder " + now.self.name;
     cluster::found_cluster founding;
-    founding.cluster = cluster_id{seed_ | 1U};
+    founding.cluster = cluster_id{now.self.seed | 1U};
     founding.first.text = forming_->text;
     std::uint32_t next = 1;
     voters.kind = cluster::kind_of(tie_break_of(parsed->cluster));
-    voters.when = at_.wall;
+    voters.when = now.wall;
     for (const auto& member : parsed->cluster.nodes) {
         node_id id{next++};
         // R8: the rest are learners, taken in one by one.
@@ -205,13 +250,11 @@ void node::form_if_complete() {
     founding_admin_ = forming_->admin;
     founding_until_ = forming_->deadline;
     forming_.reset();
-    adopt_log(std::move(entries));
-    raft_.stand_at_once(at_.now);
-    founded_at_ = at_.now;
+    founding_ = first_entries{std::move(entries), true};
 }
 
-void node::on_form_log(const form_log& item) {
-    if (has_founded() || item.entries.size() != 2) return;
+void formation::on_form_log(turn& now, const form_log& item) {
+    if (has_founded(now) || item.entries.size() != 2) return;
     const auto* voters = std::get_if<consensus::voter_set>(&item.entries[0].body);
     const auto* data = std::get_if<consensus::payload>(&item.entries[1].body);
     if (voters == nullptr || data == nullptr) return;
@@ -219,33 +262,42 @@ void node::on_form_log(const form_log& item) {
     const auto* founding = first ? std::get_if<cluster::found_cluster>(&first->body) : nullptr;
     if (founding == nullptr || !cluster::parse_canonical(founding->first.text)) return;
     for (const auto& [name, id] : founding->first.ids) {
-        if (name != name_) continue;
-        bool ours = std::any_of(voters->voters.begin(), voters->voters.end(), [this, id = id](const auto& member) {
-            return member.node == id && member.store == store_;
+        if (name != now.self.name) continue;
+        bool ours = std::any_of(voters->voters.begin(), voters->voters.end(), [&, id = id](const auto& member) {
+            return member.node == id && member.store == now.self.store;
         });
-        if (ours) adopt_log(item.entries);
+        if (ours) founding_ = first_entries{item.entries, false};
         return;
     }
 }
 
-void node::adopt_log(std::vector<consensus::entry> entries) {
-    const auto* data = std::get_if<consensus::payload>(&entries[1].body);
-    auto first = decode<cluster::command>(data->data);
-    const auto& founding = std::get<cluster::found_cluster>(first->body);
-    for (const auto& [name, id] : founding.first.ids)
-        if (name == name_) self_ = id;
-    auto parsed = cluster::parse_canonical(founding.first.text);
-    times_ = timings_of(parsed->cluster);
-    raft_ = consensus::raft({self_, store_}, {}, raft_timing(times_), seed_, at_.now);
-    raft_.adopt(std::move(entries), at_.now);
-}
-
-std::vector<std::string> node::waiting_to_form() const {
+std::vector<std::string> formation::not_heard() const {
     std::vector<std::string> names;
     if (!forming_) return names;
     for (const auto& [name, store] : forming_->stores)
         if (!store) names.push_back(name);
     return names;
+}
+
+void formation::on_offer(turn& now, const join_offer& item, bool has_processes) {
+    if (now.state.formed() || now.disk.record().joined || now.raft.last_index().value > 0 ||
+        item.store != now.self.store || !item.node)
+        return;
+    if (!item.refusal.empty()) {
+        if (join_refused_ != item.refusal) now.out.say("error", item.refusal);
+        join_refused_ = item.refusal;
+        return;
+    }
+    if (!now.lease.guard_known()) return;
+    if (has_processes) {
+        join_refused_ = "processes of packages still run here and the store knows nothing of them: restart the machine";
+        return;
+    }
+    join_refused_.clear();
+    now.disk.record().joined = cluster_membership{item.cluster, item.node, item.names};
+    boot_id given{item.machine, now.self.boot.incarnation};
+    now.disk.write_record(now.out, given);
+    now.disk.then(take_membership{given});
 }
 
 }  // namespace mainstay::node

@@ -107,14 +107,14 @@ public:
     void look_at_programs(const std::map<std::string, std::vector<std::string>>& where, looks_handler done) override {
         std::vector<std::string> silent;
         for (const auto& [name, paths] : where)
-            if (!node_->hears(name, boot_now())) silent.push_back(name);
+            if (!hears(node_->look(boot_now()), name)) silent.push_back(name);
         surveys_->begin(where, silent, std::move(done));
     }
     void validate_scripts(const std::vector<script_to_validate>& scripts, validations_handler done) override {
         std::map<std::string, std::string> left_out;
         for (const auto& script : scripts)
             for (const auto& name : script.nodes)
-                if (!node_->hears(name, boot_now())) left_out[name] = "it is not heard";
+                if (!hears(node_->look(boot_now()), name)) left_out[name] = "it is not heard";
         validations_->begin(scripts, left_out, std::move(done));
     }
     [[nodiscard]] std::string files_trouble() const override {
@@ -220,7 +220,9 @@ private:
     }
 
     // SG 7.4: what is detached goes on without all of us.
-    [[nodiscard]] bool has_bound_packages() const { return node_ && !node_->runners().empty() && !node_->unbound(); }
+    [[nodiscard]] bool has_bound_packages() const {
+        return node_ && !node_->here().runners().empty() && !node_->lease().is_unbound(node_->look());
+    }
 
     // D9: without its guard nobody ends in time what runs here; the node fails on purpose.
     void fail_node(const std::string& why) const {
@@ -302,7 +304,7 @@ private:
     // A package that is detached, or not yet taken over from the former daemon, has no runner.
     [[nodiscard]] std::set<std::string> packages_begun() const {
         std::set<std::string> begun;
-        for (const auto& [name, item] : node_->runners()) begun.insert(cluster::package_of(name));
+        for (const auto& [name, item] : node_->here().runners()) begun.insert(cluster::package_of(name));
         auto self = node_->state().find_node(options_.node);
         for (const auto& [name, item] : node_->state().packages)
             if (item.active() && item.owner == self) begun.insert(cluster::package_of(name));
@@ -322,7 +324,7 @@ private:
     // A restart of the network takes addresses away. Their plugins are asked at once then, and not after 30 s.
     void look_for_lost_addresses(const std::vector<host_address>& here) {
         std::set<std::string> running;
-        for (const auto& [name, item] : node_->runners())
+        for (const auto& [name, item] : node_->here().runners())
             if (item.phase() == node::runner_phase::running) running.insert(name);
         for (auto& instance : lost_addresses(node_->state().config, running, here))
             take_event({std::move(instance), "resource_ended", "info", {}});
@@ -413,7 +415,8 @@ private:
                               log_line("error", "the store failed: " + why);
                               // SG 7.4: what is detached needs no store, and the next daemon finds out whether it
                               // works.
-                              if (!node_ || !node_->unbound()) guard_->reset("the store failed: " + why);
+                              if (!node_ || !node_->lease().is_unbound(node_->look()))
+                                  guard_->reset("the store failed: " + why);
                               stop(4);
                           });
                       });
@@ -609,7 +612,7 @@ private:
         if (admin_) admin_->happened(item);
     }
     void act(const node::links_wanted& item) {
-        wanted_links wanted{node_->link_configurations(), item.since};
+        wanted_links wanted{node_->links().configurations(node_->look()), item.since};
         // Not by its name: a node that joins may read entries from before the cluster was renamed.
         if (item.own_file && own_file_) wanted.configurations.push_back(*own_file_);
         links_->configure(std::move(wanted));

@@ -304,7 +304,7 @@ void world::check_may_act(machine& where, const std::string& package, const std:
         return violated("invariant 2: " + where.name + " runs " + what + " of " + package + " by a log it can't read");
     if (!decided && !too_old)
         return violated("invariant 2: " + where.name + " runs " + what + " of " + package + " without a decision");
-    if (!daemon.lease_holds(clock(where).now))
+    if (!daemon.lease().holds(daemon.look(clock(where).now)))
         violated("invariant 2: " + where.name + " runs " + what + " of " + package + " without a lease");
 }
 

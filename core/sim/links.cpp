@@ -72,7 +72,7 @@ bool world::joined(const machine& from, const machine& to) {
 }
 
 void world::act(machine& where, const node::links_wanted& item) {
-    auto configurations = where.daemon->link_configurations();
+    auto configurations = where.daemon->links().configurations(where.daemon->look());
     if (item.own_file) configurations.push_back(where.own_file);
     use_links(where, configurations);
     bool probes = item.since && item.since != where.links_since;

@@ -58,10 +58,9 @@ void device_probes::tick(const cluster::state& state, const std::string& self, b
     for (const auto& device : cluster.stonith) {
         auto& seen = devices_[device.name];
         auto ask = [&](const std::string& node) {
-            auto request = out.new_request();
+            auto request = out.call(asker::device_probe, device.name, "status", {{"node", node}}, device.timeout);
             seen.open[request] = node;
             seen.asked = now;
-            out.add(call_plugin{request, device.name, "status", {{"node", node}}, device.timeout});
         };
         // It has just switched a node off: whoever has called it broken looks again at once.
         auto fence = newest_fence_by(state, device.name);

@@ -89,13 +89,10 @@ void fencer::ask(const cluster::state& state, std::uint64_t number, const std::s
         return failed(state, number, name, time_point{}, out);
     }
     item.asked = item.asked || !item.powering_on;
-    auto request = out.new_request();
+    auto request =
+        out.call(asker::fencer, name, item.powering_on ? "on" : "off", {{"node", state.node_name(item.request.node)}},
+                 found == nullptr ? duration{1'000'000} : found->timeout);
     calls_[request] = {number, name};
-    out.add(call_plugin{request,
-                        name,
-                        item.powering_on ? "on" : "off",
-                        {{"node", state.node_name(item.request.node)}},
-                        found == nullptr ? duration{1'000'000} : found->timeout});
 }
 
 bool fencer::answered(const cluster::state& state, const plugin_answer& answer, const still_wanted& wanted,

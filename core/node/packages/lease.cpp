@@ -1,17 +1,157 @@
 #include "node/packages/lease.hpp"
 
+#include <algorithm>
+
+#include "base/mutation.hpp"
+#include "node/replica.hpp"
+
 namespace mainstay::node {
 
-void node_lease::acknowledged(const term& by, time_point sent, duration length, log_index newest_package_entry) {
-    if (by < term_ || sent < since_) return;
-    if (term_ < by) {
-        term_ = by;
-        required_ = log_index{};
-        acknowledged_ = time_point::min();  // of a former leader: good for running on, not for starting
+void node_lease::guard_says(const view& now, const guard_hello& hello) {
+    guard_known_ = true;
+    guard_detached_ = hello.detached;
+    if (hello.detached || hello.lease_end == time_point::min()) return;
+    // The guard was told the end and the time to halt on top. A lease without end counts only while the voter sets make
+    // it so; it is inherited as one that has just ended.
+    dates_.inherited(hello.lease_end >= lease_without_end ? now.at : hello.lease_end - now.times.halt_timeout);
+}
+
+lease_news node_lease::check(turn& now, bool has_packages) {
+    // Until the guard has said what it was last told, it watches that end itself.
+    if (!guard_known_) return lease_news::none;
+    if (is_detached(now)) {
+        lost_ = lapsed_ = holds_told_ = false;
+        if (std::exchange(told_detached_, true)) return lease_news::none;
+        told_packages_ = false;
+        told_end_ = lease_without_end;
+        now.out.add(set_lease{lease_without_end, false, true});
     }
-    required_ = std::max(required_, newest_package_entry);
-    acknowledged_ = std::max(acknowledged_, sent);
-    end_ = std::max(end_, sent + length);
+    if (is_unbound(now)) return lease_news::none;
+    auto news = lease_news::none;
+    if (holds(now)) {
+        lost_ = lapsed_ = false;
+    } else {
+        if (dates_.end() != time_point::min() && !std::exchange(lapsed_, true)) news = lease_news::lapsed;
+        if (has_packages && !std::exchange(lost_, true)) {
+            now.out.say("error", "the lease has ended: no quorate leader acknowledged this node in time");
+            if (now.state.config.cluster.on_quorum_loss == cluster_config::quorum_loss::reset)
+                now.out.reset_node("lease ended");
+            if (!now.out.resets_node()) news = lease_news::halt;
+        }
+    }
+    if (lost_ && has_packages && !lease_is_endless(now) && now.at >= dates_.end() + now.times.halt_timeout)
+        now.out.reset_node("packages did not halt within lease_halt_timeout");
+    tell_guard(now, has_packages);
+    return news;
+}
+
+void node_lease::tell_guard(turn& now, bool has_packages) {
+    if (dates_.end() == time_point::min()) return;
+    // With on_quorum_loss halt, the guard waits until the halt has had its time.
+    auto end = lease_is_endless(now) ? lease_without_end : dates_.end() + now.times.halt_timeout;
+    bool bound_again = told_detached_ || (holds_for_ && !holds_told_);
+    bool is_news = end < told_end_ || has_packages != told_packages_ || told_end_ == time_point::min() || bound_again ||
+                   end - told_end_ >= now.times.heartbeat_interval / 2;
+    if (!is_news) return;
+    told_detached_ = false;
+    holds_told_ = static_cast<bool>(holds_for_);
+    told_packages_ = has_packages;
+    told_end_ = end;
+    now.out.add(set_lease{end, has_packages, false});
+}
+
+time_point node_lease::deadline(const view& now, bool has_packages) const {
+    return guard_known_ && has_packages && !lost_ && !lease_is_endless(now) && !is_unbound(now) ? dates_.end() : never;
+}
+
+void node_lease::have_let_go(turn& now) {
+    const auto& detachment = now.state.detached.at(now.self.id);
+    if (told_detached_ && !detachment.let_go) say_of_detachment(now, detachment.since, false);
+}
+
+// "Two voters": one of two at most, with proof as the tie-break, can't be passed by: whoever would lead needs its
+// vote or its power-off, or an administrator who promises that it is off. Evaluated on every turn, before a stored
+// entry is answered.
+bool lease_is_endless(const view& now) {
+    if (now.replicated.foreign_lineage() != 0) return false;  // somebody did promise that
+    const auto& active = now.raft.active();
+    if (mutated(mutation::endless_lease_of_three)) return true;
+    return now.raft.of_two_at_most(now.self.id) && std::all_of(active.begin(), active.end(), [&](const auto& item) {
+               const auto* own = item.set.find(now.self.id);
+               return item.set.kind == consensus::tie_break::proof && own->store == now.self.store;
+           });
+}
+
+bool node_lease::holds(const view& now) const {
+    if (mutated(mutation::run_past_lease)) return true;
+    if (is_detached(now)) return true;
+    return dates_.valid(now.at) || (dates_.end() != time_point::min() && lease_is_endless(now));
+}
+
+// By its own log, and not before that is as far as when this daemon began: what the daemon before this one has promised
+// may stand in what is still to come.
+bool node_lease::is_detached(const view& now) const {
+    auto found = now.state.detached.find(now.self.id);
+    return now.settled() && found != now.state.detached.end() && holds_for_ != found->second.since;
+}
+
+// The others have gone on without this node, and start elsewhere what runs here.
+void node_lease::give_way(turn& now) {
+    if (!dates_.valid(now.at)) return;
+    now.out.say("error", "the others have gone on without this node: what runs here ends now");
+    dates_.revoked(now.at);
+}
+
+// A fencing device, or an administrator, has said that this machine is off, and it runs packages. The others start them
+// as soon as it is silent. So there is no time for a halt: it ends as the proof says that it has, and says so before.
+void node_lease::end_if_proven_dead(turn& now, bool has_packages) {
+    auto own = now.state.nodes.find(now.self.id);
+    bool dead = own != now.state.nodes.end() && own->second.status == cluster::node_status::fenced &&
+                own->second.boot.machine == now.self.boot.machine && has_packages;
+    if (!dead) dead_since_.reset();
+    if (!dead || now.out.resets_node()) return;
+    if (!dead_since_) {
+        dead_since_ = now.at;
+        cluster::cluster_event event;
+        event.node = now.self.id;
+        event.event = cluster::lived_on_event;
+        event.severity = "alarm";
+        event.details = {{"target", now.self.name}, {"said", own->second.status_by.reason}};
+        now.submit(std::move(event));
+    }
+    if (now.at < *dead_since_ + now.times.member_timeout / 2) return;
+    now.out.reset_node("it is written down that this machine is off, and it runs packages: " +
+                       own->second.status_by.reason);
+}
+
+bool node_lease::tend_detachment(turn& now) {
+    if (!now.settled()) return false;
+    auto found = now.state.detached.find(now.self.id);
+    if (found == now.state.detached.end()) {
+        guard_detached_ = holds_told_ = false;
+        holds_for_ = log_index{};
+        return false;
+    }
+    const auto& detachment = found->second;
+    if (holds_for_ == detachment.since) {
+        // The guard has been told before the cluster is.
+        if (holds_told_) say_of_detachment(now, detachment.since, true);
+        return false;
+    }
+    holds_told_ = false;
+    bool asked = !detachment.attach_asked_by.empty() && !now.self.leaves && guard_known_;
+    if (asked && now.may_start()) {
+        holds_for_ = detachment.since;
+        guard_detached_ = false;
+        now.out.say("info", "holds to its lease again: attaches");
+        return false;
+    }
+    return true;
+}
+
+void node_lease::say_of_detachment(turn& now, log_index which, bool attached) {
+    if (std::exchange(said_of_detachment_, {which, attached}) == std::pair{which, attached}) return;
+    now.submit(cluster::detachment_report{now.self.id, now.self.boot, which, attached});
 }
 
 }  // namespace mainstay::node

@@ -1,52 +1,71 @@
-// A node may run packages only while a quorate leader acknowledged it (D6, R6, "Packages").
+// Whether this node may run packages, and what follows when it may not any more (invariant 2, D6). The guard is told
+// the end of the lease, so that it holds without a daemon too. A detached node has no lease (SG 7.4).
 #pragma once
 
-#include <algorithm>
+#include <optional>
 
-#include "base/ids.hpp"
-#include "base/mutation.hpp"
-#include "base/time.hpp"
+#include "node/packages/lease_dates.hpp"
+#include "node/turn.hpp"
 
 namespace mainstay::node {
 
+// What the packages have to do about the lease.
+enum class lease_news : std::uint8_t {
+    none,
+    lapsed,  // all generations that were given to this node so far are over
+    halt,    // the same, and they are to be halted
+};
+
 class node_lease {
 public:
-    // A beat of the leader of `term` acknowledges what we sent at `sent`; `length` is its L.
-    void acknowledged(const term& by, time_point sent, duration length, log_index newest_package_entry);
-    // What the guard was told last, after a daemon restart: it still binds us.
-    void inherited(time_point end) { end_ = std::max(end_, end); }
-
-    // Others have gone on without us: what was acknowledged counts no more.
-    void revoked(time_point now) { end_ = std::min(end_, now); }
-
-    // This machine was paused for `pause`, and its clock did not count that time: the lease ends earlier by as much.
-    // The sign of it may be false (somebody has set the hardware clock), so the lease lasts for `grace` at least: a
-    // leader that still counts on this node renews it in that time. Answers to what was sent before the pause renew
-    // nothing.
-    void stood_still(time_point now, duration pause, duration grace) {
-        if (end_ != time_point::min()) end_ = std::min(end_, std::max(end_ - pause, now + grace));
-        acknowledged_ = time_point::min();
-        since_ = now;
+    [[nodiscard]] const lease_dates& dates() const { return dates_; }
+    [[nodiscard]] lease_dates& dates() { return dates_; }
+    // What the guard still knows from the daemon before this one.
+    void guard_says(const view& now, const guard_hello& hello);
+    [[nodiscard]] bool guard_known() const { return guard_known_; }
+    // Looks whether the lease has ended, and tells the guard its end. It may reset the node.
+    [[nodiscard]] lease_news check(turn& now, bool has_packages);
+    [[nodiscard]] time_point deadline(const view& now, bool has_packages) const;
+    [[nodiscard]] bool has_lapsed() const { return lapsed_; }
+    [[nodiscard]] bool is_lost() const { return lost_; }
+    // The log says that this machine is off, and it runs packages.
+    [[nodiscard]] bool is_called_dead() const { return dead_since_.has_value(); }
+    // The daemon before this one was detached, and this one does not know yet whether it still is.
+    [[nodiscard]] bool was_detached() const { return guard_detached_; }
+    [[nodiscard]] bool is_unbound(const view& now) const {
+        return is_detached(now) || (guard_detached_ && !now.settled());
     }
+    void have_let_go(turn& now);
+    [[nodiscard]] bool holds(const view& now) const;
+    // SG 7.4: no lease binds this node, and it watches nothing of what runs here.
+    [[nodiscard]] bool is_detached(const view& now) const;
+    void give_way(turn& now);
+    void end_if_proven_dead(turn& now, bool has_packages);
+    // True if the packages are to be let go of. The caller then says with have_let_go() that all of them are.
+    bool tend_detachment(turn& now);
 
-    [[nodiscard]] time_point end() const { return end_; }
-    [[nodiscard]] bool valid(time_point now) const { return now < end_; }
-    // Starting needs more than running: an acknowledgement younger than T, and everything applied
-    // up to the package entry it named.
-    [[nodiscard]] bool may_start(time_point now, duration member_timeout, log_index applied) const {
-        if (mutated(mutation::start_under_old_lease)) return acknowledged_ != time_point::min();
-        return valid(now) && acknowledged_ != time_point::min() && now - acknowledged_ <= member_timeout &&
-               applied >= required_;
-    }
-
-    MAINSTAY_FIELDS(end_, acknowledged_, term_, required_, since_)
+    MAINSTAY_FIELDS(dates_, lapsed_, lost_, dead_since_, guard_known_, told_end_, told_packages_, told_detached_,
+                    guard_detached_, holds_for_, holds_told_, said_of_detachment_)
 
 private:
-    time_point end_ = time_point::min();
-    time_point acknowledged_ = time_point::min();
-    term term_;
-    log_index required_;
-    time_point since_ = time_point::min();  // only what was sent from then on
+    void tell_guard(turn& now, bool has_packages);
+    void say_of_detachment(turn& now, log_index which, bool attached);
+
+    lease_dates dates_;
+    bool lapsed_ = false;  // it has ended since it was last valid
+    bool lost_ = false;    // the same, with packages here
+    std::optional<time_point> dead_since_;
+    bool guard_known_ = false;
+    time_point told_end_ = time_point::min();  // to the guard
+    bool told_packages_ = false;
+    bool told_detached_ = false;
+    bool guard_detached_ = false;
+    log_index holds_for_;      // an attach was asked for this detachment, so the lease binds again
+    bool holds_told_ = false;  // the guard knows that
+    std::pair<log_index, bool> said_of_detachment_;
 };
+
+// D6, "Two voters": the lease has no end while this node is one of two voters at most, and proof breaks ties.
+[[nodiscard]] bool lease_is_endless(const view& now);
 
 }  // namespace mainstay::node

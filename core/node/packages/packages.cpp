@@ -1,12 +1,16 @@
-// What runs on this node: starts only by committed decisions under a fresh lease, ends with it
-// (invariant 2, D6, "Packages").
-#include <algorithm>
-#include <utility>
+#include "node/packages/packages.hpp"
 
+#include <algorithm>
+
+#include "base/assert.hpp"
 #include "base/mutation.hpp"
+#include "cluster/plan_id.hpp"
+#include "model/address.hpp"
 #include "model/rules/validations.hpp"
-#include "node/node.hpp"
+#include "node/packages/lease.hpp"
+#include "node/requests.hpp"
 #include "policy/next_nodes.hpp"
+#include "policy/plan.hpp"
 
 namespace mainstay::node {
 
@@ -15,7 +19,10 @@ using cluster::report;
 
 namespace {
 
-// Of which another one says that it needs them to be up: mostly none, and that is quickly seen.
+// The subject of a report that is on its way into the log.
+std::string report_on(const std::string& package) { return "report on " + package; }
+
+// The packages that others need to be up. Mostly there are none.
 std::set<std::string> needed_packages(const configuration& config) {
     std::set<std::string> names;
     for (const auto& package : config.packages)
@@ -24,63 +31,269 @@ std::set<std::string> needed_packages(const configuration& config) {
     return names;
 }
 
+// The package as its instance here runs it: NAME@NODE is what processes and plugins are called by.
+std::optional<package_config> config_of(const view& now, const std::string& instance) {
+    const auto* found = now.state.find_package(instance);
+    if (found == nullptr) return std::nullopt;
+    auto config = *found;
+    config.name = instance;
+    return config;
+}
+
+// What a Serviceguard script expects (SG 3.10), and the same under names of our own.
+string_pairs environment_of(const view& now, const package_config& package, generation number) {
+    auto name = cluster::package_of(package.name);
+    std::string addresses;
+    for (const auto& item : package.addresses) addresses += (addresses.empty() ? "" : " ") + item.address;
+    string_pairs list{{"SG_PACKAGE", name},
+                      {"SG_PACKAGE_NAME", name},
+                      {"SG_NODE", now.self.name},
+                      {"SG_CLUSTER", now.state.config.cluster.name},
+                      {"SG_SCRIPT_LOG_FILE", package.script_log_file},
+                      {"SG_LOG_LEVEL", std::to_string(package.log_level)},
+                      {"MAINSTAY_PACKAGE", name},
+                      {"MAINSTAY_NODE", now.self.name},
+                      {"MAINSTAY_CLUSTER", now.state.config.cluster.name},
+                      {"MAINSTAY_GENERATION", std::to_string(number.value)},
+                      {"MAINSTAY_ADDRESSES", addresses}};
+    for (const auto& [variable, value] : package.variables) list.emplace_back(environment_name(variable), value);
+    return list;
+}
+
+local_record::active record_of(const view& now, const runner& item, runner_phase phase) {
+    return {item.generation(), now.self.boot.machine, phase, item.recorded(), item.taken_only()};
+}
+
 }  // namespace
 
-void node::reconcile() {
-    if (record_is_lost() || !state_.formed() || resets_itself()) return;
-    bool waits = waits_to_begin_ || lease_lapsed_ || !recovered_.empty();
-    if (!parts_busy_ && !waits && reconciled_ == state_.applied) return;
-    parts_busy_ = true;
+// ---- what comes in -------------------------------------------------------------------------------
+
+void packages::recover(std::map<std::string, local_record::active> recorded, bool lost) {
+    recovered_ = std::move(recorded);
+    record_lost_ = lost;
+}
+
+void packages::guard_says(turn& now, const guard_hello& hello) {
+    living_ = hello.living;
+    // The store was replaced by an old copy if a service runs here that it does not know. A node whose store is empty
+    // is not let in by the others, so it need not be reset.
+    bool unknown = std::any_of(living_.begin(), living_.end(), [&now](const auto& process) {
+        return process.label.starts_with("service:") && !now.disk.record().packages.contains(process.package);
+    });
+    record_lost_ = record_lost_ || (unknown && now.raft.last_index().value > 0);
+    adopt_recovered(now);
+}
+
+void packages::process_ended(turn& now, const process_exited& exit) {
+    if (now.out.resets_node()) return;
+    for (auto& [name, item] : runners_)
+        if (item.process_ended(exit, now.at, now.out)) return;
+    // No runner has taken it over yet, or it is detached.
+    std::erase_if(living_, [&exit](const auto& process) { return process.request == exit.request; });
+}
+
+void packages::plugin_answered(turn& now, const plugin_answer& answer) {
+    for (auto& [name, item] : runners_)
+        if (item.plugin_answered(answer, now.out)) return;
+}
+
+void packages::probe_answered(const view& now, const plugin_answer& answer) {
+    auto probe = probes_.extract(answer.request);
+    if (!probe.empty() && answer.outcome == call_outcome::ok) free_[probe.mapped()] = now.at;
+}
+
+void packages::cleared(turn& now, const package_cleared& answer) {
+    for (auto& [name, item] : runners_)
+        if (item.cleared(answer, now.out)) return;
+}
+
+bool packages::takes_event(const view& now, const plugin_event& event) {
+    auto slash = event.instance.find('/');  // the instance of a resource is PACKAGE/NAME
+    if (event.event != "resource_ended" || slash == std::string::npos) return false;
+    auto found = runners_.find(event.instance.substr(0, slash));
+    if (found != runners_.end()) found->second.resource_ended(event.instance.substr(slash + 1), now.at);
+    return true;
+}
+
+// The record is durable. The first step is taken if the lease still allows it.
+void packages::stored(turn& now, const begin_package& due) {
+    auto item = runners_.find(due.package);
+    if (item == runners_.end() || item->second.generation() != due.generation || unbegun_.erase(due.package) == 0)
+        return;
+    auto found = now.state.packages.find(due.package);
+    bool wanted = found != now.state.packages.end() && found->second.generation == due.generation &&
+                  found->second.phase == package_phase::starting && !is_over(due.package, due.generation);
+    if (wanted && !now.lease.is_lost() && !now.self.leaves && now.may_start()) {
+        item->second.start(now.out);
+    } else {
+        runners_.erase(item);  // reconcile() tries again, or says that it is over
+    }
+}
+
+void packages::stored(turn& now, const go_on_with_package& due) {
+    auto item = runners_.find(due.package);
+    if (item != runners_.end() && item->second.generation() == due.generation) item->second.record_stored(now.out);
+}
+
+void packages::stored(turn& now, const report_package_over& due) {
+    unreported_.erase(due.report.package);
+    now.ask.submit_about(now, report_on(due.report.package), due.report);
+}
+
+void packages::stored(turn& now, const answer_script& due) {
+    auto item = runners_.find(due.asked.package);
+    if (item != runners_.end()) return item->second.script_recorded(due.asked, due.admin, now.out);
+    now.out.add(admin_done{due.admin, admin_result::refused, "package " + due.asked.package + " is halted"});
+}
+
+void packages::applied(turn& now, const applied_entry& done) {
+    if (done.record) tell_dependents(now, *done.record);
+    if (!done.command || !done.outcome.accepted) return;
+    if (const auto* request = std::get_if<cluster::fence_request>(&done.command->body)) probe_addresses(now, *request);
+    auto asked = cluster::asked_of(done.command->body);
+    const auto* reset = std::get_if<cluster::restarts_reset>(&asked);
+    if (reset == nullptr || (!reset->node.empty() && reset->node != now.self.name)) return;
+    for (auto& [name, item] : runners_)
+        if (cluster::package_of(name) == reset->package) item.reset_restarts(reset->service);
+}
+
+void packages::configuration_is_new(turn& now) {
+    for (auto& [name, item] : runners_)
+        if (auto config = config_of(now, name))
+            item.take_config(*config, environment_of(now, *config, item.generation()), now.out);
+}
+
+void packages::put_configurations_back(const view& now) {
+    for (auto& [name, item] : runners_)
+        if (auto config = config_of(now, name)) item.set_config(*config);
+}
+
+// ---- each turn -----------------------------------------------------------------------------------
+
+void packages::collect_results(turn& now) {
+    if (!busy_) return;
+    for (auto& [name, item] : runners_) runner_says(now, name, item);
+}
+
+void packages::finish_turn(turn& now) {
+    bool due = now.at >= due_;
+    if (!busy_ && !due) return;
+    for (auto& [name, item] : runners_) item.tick(now.at, now.out);
+    record_phases(now);
+    due_ = conditions_.deadline(now.at);
+    for (const auto& [name, item] : runners_) due_ = std::min(due_, item.deadline());
+    busy_ = due;  // the next turn has to see what the timers have changed
+}
+
+std::vector<std::string> packages::active(const local_record& record) const {
+    std::vector<std::string> list;
+    for (const auto& [name, item] : runners_) {
+        // What has ended well is off the record; a halt that has failed stays on it.
+        if (!unbegun_.contains(name) && (item.phase() != runner_phase::over || record.packages.contains(name)))
+            list.push_back(name);
+    }
+    for (const auto& [name, item] : recovered_) list.push_back(name);
+    return list;
+}
+
+bool packages::any(const local_record& record) const {
+    return !unbegun_.empty() || are_at_work() || !active(record).empty();
+}
+
+bool packages::are_at_work() const {
+    return std::any_of(runners_.begin(), runners_.end(),
+                       [](const auto& item) { return item.second.phase() != runner_phase::over; });
+}
+
+bool packages::reconcile(turn& now) {
+    if (record_is_lost(now) || !now.state.formed() || now.out.resets_node()) return false;
+    bool waits = waits_to_begin_ || now.lease.has_lapsed() || !recovered_.empty();
+    if (!busy_ && !waits && reconciled_ == now.state.applied) return false;
+    busy_ = true;
     waits_to_begin_ = false;
-    reconciled_ = state_.applied;
-    adopt_recovered();
-    for (const auto& [name, item] : state_.packages) reconcile(name, item);
-    auto needed = needed_packages(state_.config);
+    reconciled_ = now.state.applied;
+    adopt_recovered(now);
+    for (const auto& [name, item] : now.state.packages) follow_log(now, name, item);
+    auto needed = needed_packages(now.state.config);
     // A generation that the log knows to be over must not run on here.
     for (auto& [name, runner] : runners_) {
-        auto found = state_.packages.find(name);
-        runner.needed_by_others(needed.contains(cluster::package_of(name)) && !state_.active_dependents(name).empty());
-        if (settled()) {
-            bool newest = found != state_.packages.end() && found->second.generation == runner.generation();
+        auto found = now.state.packages.find(name);
+        runner.needed_by_others(needed.contains(cluster::package_of(name)) &&
+                                !now.state.active_dependents(name).empty());
+        if (now.settled()) {
+            bool newest = found != now.state.packages.end() && found->second.generation == runner.generation();
             if (newest && runner.is_behind()) runner.restarts_counted(found->second.restarts);
-            runner.resume_asking(state_);
-            runner.caught_up(at_.now, out_);
+            runner.resume_asking(now.state);
+            runner.caught_up(now.at, now.out);
         }
-        bool over = found == state_.packages.end() || found->second.generation != runner.generation() ||
-                    !found->second.active() || found->second.owner != self_;
-        bool behind = found != state_.packages.end() && found->second.generation < runner.generation();
-        if (!over || behind || runner.phase() == runner_phase::over || start_after_store_.contains(name)) continue;
-        if (found != state_.packages.end() && found->second.generation > runner.generation()) say_active_twice(name);
-        runner.halt(out_);
+        bool over = found == now.state.packages.end() || found->second.generation != runner.generation() ||
+                    !found->second.active() || found->second.owner != now.self.id;
+        bool behind = found != now.state.packages.end() && found->second.generation < runner.generation();
+        if (!over || behind || runner.phase() == runner_phase::over || unbegun_.contains(name)) continue;
+        if (found != now.state.packages.end() && found->second.generation > runner.generation())
+            say_active_twice(now, name);
+        runner.halt(now.out);
     }
-    tell_repairs();
-    tell_parts_gone();
-    tell_conditions();
-    forget_ended();
-    keep_event_sources();
-    report_subnets();
-    report_links();
-    report_strays();
-    report_clocks();
+    tell_repairs(now);
+    tell_parts_gone(now);
+    tell_conditions(now);
+    forget_ended(now);
+    conditions_.report(now, runners_);
+    return true;
+}
+
+void packages::follow_log(turn& now, const std::string& name, const cluster::package_state& item) {
+    bool this_life = item.owner_boot.machine == now.self.boot.machine || mutated(mutation::start_for_any_boot);
+    if (item.owner != now.self.id || !this_life || !item.active()) return;
+    if (recovered_.contains(name) || now.ask.is_open(report_on(name)) || unreported_.contains(name)) return;
+    auto found = runners_.find(name);
+    // A restarted daemon has not applied as far yet as the one before it: this generation is over long since.
+    if (found != runners_.end() && found->second.generation() > item.generation) return;
+    bool here = found != runners_.end() && found->second.generation() == item.generation;
+    if (item.phase == package_phase::starting && !here) {
+        waits_to_begin_ = true;
+        return begin_generation(now, name, item);
+    }
+    if (here && item.phase == package_phase::halting) {
+        if (unbegun_.erase(name) > 0) {
+            // Asked to halt before its first step: nothing has begun.
+            runners_.erase(found);
+            here = false;
+        } else {
+            return found->second.halt(now.out, item.phase_by.reason);
+        }
+    }
+    bool unsaid = here && item.phase == package_phase::starting && found->second.phase() == runner_phase::running;
+    if (unsaid && now.settled()) {
+        // The daemon before this one died with the word of it on its way: nobody else would ever say it.
+        now.ask.submit_about(now, report_on(name),
+                             cluster::package_report{name, item.generation, now.self.id, report::running, ""});
+        return;
+    }
+    if (!here && item.phase != package_phase::starting && now.lease.guard_known()) {
+        // Nothing of it was ever begun in this life of the machine.
+        ended_[name] = item.generation;
+        report_over(now, {name, item.generation, now.self.id, report::halted, "nothing of it runs here"});
+    }
 }
 
 // systemd stops the units that require the one which is restarted, whatever package they belong to.
-void node::tell_repairs() {
+void packages::tell_repairs(const view& now) {
     std::vector<std::string> repairing;
     for (const auto& [name, item] : runners_)
         if (item.repairs()) repairing.push_back(cluster::package_of(name));
     for (auto& [name, item] : runners_) {
         auto is_needed = [&config = item.config()](const std::string& other) { return config.needs(other); };
-        item.needed_repairs(std::any_of(repairing.begin(), repairing.end(), is_needed), at_.now);
+        item.needed_repairs(std::any_of(repairing.begin(), repairing.end(), is_needed), now.at);
     }
 }
 
 // What was taken out of a running package may go to another one now.
-void node::tell_parts_gone() {
+void packages::tell_parts_gone(turn& now) {
     std::set<std::pair<std::string, log_index>> told;
-    for (const auto& [name, leaving] : state_.leaving) {
+    for (const auto& [name, leaving] : now.state.leaving) {
         auto runner = runners_.find(name);
-        if (!settled() || runner == runners_.end() || runner->second.generation() != leaving.generation) continue;
+        if (!now.settled() || runner == runners_.end() || runner->second.generation() != leaving.generation) continue;
         for (const auto& [part, entry] : leaving.parts) {
             if (runner->second.parts().has(part)) continue;
             auto known = name;
@@ -89,8 +302,7 @@ void node::tell_parts_gone() {
             if (parts_told_.contains(item)) continue;
             string_pairs details{
                 {"package", name}, {"said", part}, {"part", part}, {"entry", std::to_string(entry.value)}};
-            submit_command(cluster::cluster_event{self_, "", cluster::part_gone_event, "info", std::move(details)},
-                           name_);
+            now.submit(cluster::cluster_event{now.self.id, "", cluster::part_gone_event, "info", std::move(details)});
         }
     }
     parts_told_ = std::move(told);
@@ -98,156 +310,116 @@ void node::tell_parts_gone() {
 
 // Its lease should have ended it before another node could start it: the clock of this machine stood still, or what was
 // taken for a proof was none. Whoever looks at the data has to know, also next week.
-void node::say_active_twice(const std::string& name) {
+void packages::say_active_twice(turn& now, const std::string& name) {
     const auto& item = runners_.at(name);
-    const auto& other = state_.packages.at(name);
-    if (!settled() || item.phase() != runner_phase::running || other.owner == self_) return;
-    auto text = "it still ran on " + name_ + " when " + state_.node_name(other.owner) +
+    const auto& other = now.state.packages.at(name);
+    if (!now.settled() || item.phase() != runner_phase::running || other.owner == now.self.id) return;
+    auto text = "it still ran on " + now.self.name + " when " + now.state.node_name(other.owner) +
                 " had taken it over: compare what both have written";
-    submit_command(cluster::cluster_event{self_, name, "active_twice", "alarm", {{"said", std::move(text)}}}, name_);
+    now.submit(cluster::cluster_event{now.self.id, name, "active_twice", "alarm", {{"said", std::move(text)}}});
 }
 
-void node::reconcile(const std::string& name, const cluster::package_state& item) {
-    bool this_life = item.owner_boot.machine == boot_.machine || mutated(mutation::start_for_any_boot);
-    if (item.owner != self_ || !this_life || !item.active()) return;
-    if (recovered_.contains(name) || reports_open_.contains(name) || reports_after_store_.contains(name)) return;
-    auto found = runners_.find(name);
-    // A restarted daemon has not applied as far yet as the one before it: this generation is over long since.
-    if (found != runners_.end() && found->second.generation() > item.generation) return;
-    bool here = found != runners_.end() && found->second.generation() == item.generation;
-    if (item.phase == package_phase::starting && !here) {
-        waits_to_begin_ = true;
-        return begin_generation(name, item);
-    }
-    if (here && item.phase == package_phase::halting) {
-        if (start_after_store_.erase(name) > 0) {
-            // Asked to halt before its first step: nothing has begun.
-            runners_.erase(found);
-            here = false;
-        } else {
-            return found->second.halt(out_, item.phase_by.reason);
-        }
-    }
-    bool unsaid = here && item.phase == package_phase::starting && found->second.phase() == runner_phase::running;
-    if (unsaid && settled()) {
-        // The daemon before this one died with the word of it on its way: nobody else would ever say it.
-        reports_open_[name] =
-            submit_command(cluster::package_report{name, item.generation, self_, report::running, ""}, name_);
-        return;
-    }
-    if (!here && item.phase != package_phase::starting && guard_known_) {
-        // Nothing of it was ever begun in this life of the machine.
-        ended_[name] = item.generation;
-        report_over({name, item.generation, self_, report::halted, "nothing of it runs here"});
-    }
-}
-
-bool node::is_over_here(const std::string& name, generation number) const {
+bool packages::is_over(const std::string& name, generation number) const {
     auto ended = ended_.find(name);
     return ended != ended_.end() && ended->second >= number && !mutated(mutation::restart_ended_generation);
 }
 
 // The network was asked while the fence ran: the start need not wait for that again.
-bool node::was_free(const std::string& address) {
+bool packages::was_free(const view& now, const std::string& address) {
     constexpr duration good_for{60'000'000};
     auto asked = free_.find(address);
     if (asked == free_.end()) return false;
-    bool lately = at_.now - asked->second < good_for;
+    bool lately = now.at - asked->second < good_for;
     free_.erase(asked);
     return lately;
 }
 
-void node::begin_generation(const std::string& name, const cluster::package_state& item) {
-    if (is_over_here(name, item.generation)) {
-        return report_over({name, item.generation, self_, report::lease_ended, "the lease was lost"});
+void packages::begin_generation(turn& now, const std::string& name, const cluster::package_state& item) {
+    if (is_over(name, item.generation)) {
+        return report_over(now, {name, item.generation, now.self.id, report::lease_ended, "the lease was lost"});
     }
     // A generation names the life it is meant for; only that life, settled, may obey.
-    bool this_life = item.owner_boot.machine == boot_.machine || mutated(mutation::start_for_any_boot);
-    if (!this_life || !settled() || stopped_applying_ || reset_asked_ || lease_lost_ || leaving_) return;
-    if (!lease_.may_start(at_.now, times_.member_timeout, state_.applied)) return;
+    bool this_life = item.owner_boot.machine == now.self.boot.machine || mutated(mutation::start_for_any_boot);
+    if (!this_life || !now.settled() || now.replicated.stopped_applying() || now.out.resets_node() ||
+        now.lease.is_lost() || now.self.leaves)
+        return;
+    if (!now.may_start()) return;
     auto former = runners_.find(name);
     if (former != runners_.end() && former->second.phase() != runner_phase::over) return;
-    auto config = config_of(name);
+    auto config = config_of(now, name);
     if (!config) return;
-    runner fresh(*config, item.generation, name_, environment_of(*config, item.generation));
-    if (const auto* partly = state_.runs_partly(name)) fresh.take_only(partly->steps);
+    runner fresh(*config, item.generation, now.self.name, environment_of(now, *config, item.generation));
+    if (const auto* partly = now.state.runs_partly(name)) fresh.take_only(partly->steps);
     runners_.insert_or_assign(name, std::move(fresh));
     // Nothing has switched its former node off. If a station answers it is that node's kernel, whose programs hang:
     // here the address is announced again and again.
     bool still_answered =
         item.proof == cluster::proof_kind::assumed || item.proof == cluster::proof_kind::lease_expired;
     for (const auto& address : config->addresses)
-        if (!was_free(address.address) && !still_answered) runners_.at(name).doubt(address.address);
+        if (!was_free(now, address.address) && !still_answered) runners_.at(name).doubt(address.address);
     for (const auto& resource : config->resources)
         if (auto address = address_of(resource); !address.empty() && !still_answered) runners_.at(name).doubt(address);
-    local_.packages[name] = record_of(runners_.at(name), runner_phase::starting);
-    persist_local();
-    start_after_store_[name] = stores_made_;
-    if (mutated(mutation::start_before_record)) start_after_store_[name] = 0, start_stored();
+    now.disk.record().packages[name] = record_of(now, runners_.at(name), runner_phase::starting);
+    now.disk.write_record_after_log(now.log, now.out);
+    unbegun_.insert(name);
+    if (mutated(mutation::start_before_record)) return stored(now, begin_package{name, item.generation});
+    now.disk.then(begin_package{name, item.generation});
 }
 
-// The record is durable: the first step may be taken, if the lease still allows it.
-void node::start_stored() {
-    for (auto next = start_after_store_.begin(); next != start_after_store_.end();) {
-        auto [name, number] = *next;
-        if (number > stores_done_) {
-            ++next;
-            continue;
-        }
-        auto& item = runners_.at(name);
-        auto found = state_.packages.find(name);
-        bool wanted = found != state_.packages.end() && found->second.generation == item.generation() &&
-                      found->second.phase == package_phase::starting && !is_over_here(name, item.generation());
-        next = start_after_store_.erase(next);
-        if (wanted && !lease_lost_ && !leaving_ && lease_.may_start(at_.now, times_.member_timeout, state_.applied)) {
-            item.start(out_);
-        } else {
-            runners_.erase(name);  // reconcile() tries again or says that it is over
-        }
-    }
-}
-
-void node::adopt_recovered() {
-    if (!guard_known_ || recovered_.empty() || !state_.formed()) return;
+void packages::adopt_recovered(turn& now) {
+    if (!now.lease.guard_known() || recovered_.empty() || !now.state.formed()) return;
     // The log does not yet say all that the daemon before this one knew of it.
-    if ((guard_detached_ || state_.is_detached(self_)) && !settled()) return;
+    if ((now.lease.was_detached() || now.state.is_detached(now.self.id)) && !now.settled()) return;
     for (auto next = recovered_.begin(); next != recovered_.end();) {
-        auto config = config_of(next->first);
-        if (!config || stays_detached(next->first)) {
+        auto config = config_of(now, next->first);
+        if (!config || stays_detached(now, next->first)) {
             ++next;
             continue;
         }
         auto recorded = next->second;
-        auto known = state_.packages.find(next->first);
-        bool over = known != state_.packages.end() && known->second.generation >= recorded.generation &&
-                    (known->second.generation != recorded.generation || known->second.owner != self_ ||
+        auto known = now.state.packages.find(next->first);
+        bool over = known != now.state.packages.end() && known->second.generation >= recorded.generation &&
+                    (known->second.generation != recorded.generation || known->second.owner != now.self.id ||
                      !known->second.active() || known->second.phase == package_phase::halting);
         // The lease passed while the daemon was down: nothing of it may go on here.
-        over = over || !lease_holds(at_.now);
+        over = over || !now.lease.holds(now);
         // A service that was halted on purpose must not count as one that died.
         if (over && recorded.phase == runner_phase::running) recorded.phase = runner_phase::halting;
-        runner item(*config, recorded.generation, name_, environment_of(*config, recorded.generation));
+        runner item(*config, recorded.generation, now.self.name, environment_of(now, *config, recorded.generation));
         if (!recorded.only.empty()) item.take_only(recorded.only);
         item.recall(recorded.parts);
-        bool counted = known != state_.packages.end() && known->second.generation == recorded.generation;
+        bool counted = known != now.state.packages.end() && known->second.generation == recorded.generation;
         if (counted) item.restarts_counted(known->second.restarts);
-        item.maintained(known != state_.packages.end() && known->second.maintained);
-        item.adopt(living_, recorded.phase, out_, !over);
+        item.maintained(known != now.state.packages.end() && known->second.maintained);
+        item.adopt(living_, recorded.phase, now.out, !over);
         runners_.insert_or_assign(next->first, std::move(item));
         next = recovered_.erase(next);
     }
     if (recovered_.empty()) living_.clear();
 }
 
-void node::runner_says(const std::string& name, runner& item) {
-    bool of_the_reset = resets_itself();
+// The record forgets the package before the cluster is told that it is over. Else a restarted daemon would take it back
+// while another node runs it.
+void packages::report_over(turn& now, cluster::package_report told) {
+    auto name = told.package;
+    auto recorded = now.disk.record().packages.find(name);
+    if (recorded == now.disk.record().packages.end() || recorded->second.generation > told.generation) {
+        now.ask.submit_about(now, report_on(name), std::move(told));
+        return;
+    }
+    now.disk.record().packages.erase(recorded);
+    now.disk.write_record(now.out);
+    unreported_.insert(name);
+    now.disk.then(report_package_over{std::move(told)});
+}
+
+void packages::runner_says(turn& now, const std::string& name, runner& item) {
+    bool of_the_reset = now.out.resets_node();
     for (auto& news : item.take_news()) {
         if (of_the_reset) continue;
-        if (news.fail_fast && !reset_asked_) {
-            reset_asked_ = true;
-            out_.add(reset_node{std::string(news.report == report::failing_fast ? "node" : "service") +
-                                "_fail_fast_enabled: " + news.detail});
-        }
+        if (news.fail_fast)
+            now.out.reset_node(std::string(news.report == report::failing_fast ? "node" : "service") +
+                               "_fail_fast_enabled: " + news.detail);
         if (!news.event.empty()) {
             bool well = news.event == "package_changed" || news.event == "resource_seen_again" ||
                         news.event == "step_over" || news.event == "service_replaced" ||
@@ -257,104 +429,54 @@ void node::runner_says(const std::string& name, runner& item) {
                          news.event == "address_not_added";
             string_pairs details{{"package", name}, {"said", std::move(news.detail)}};
             if (!news.part.empty()) details.emplace_back("part", news.part);
-            submit_command(cluster::cluster_event{self_, "", news.event,
-                                                  well    ? "info"
-                                                  : grave ? "alarm"
-                                                          : "warning",
-                                                  std::move(details)},
-                           name_);
+            now.submit(cluster::cluster_event{now.self.id, "", news.event,
+                                              well    ? "info"
+                                              : grave ? "alarm"
+                                                      : "warning",
+                                              std::move(details)});
             continue;
         }
         if (news.ignored) {
-            submit_command(cluster::service_down{name, item.generation(), news.service, news.detail}, name_);
+            now.submit(cluster::service_down{name, item.generation(), news.service, news.detail});
             continue;
         }
         if (!news.report) {
-            submit_command(
-                cluster::service_restarted{name, item.generation(), news.service, news.restarts, news.detail}, name_);
+            now.submit(cluster::service_restarted{name, item.generation(), news.service, news.restarts, news.detail});
             continue;
         }
         auto what = *news.report;
-        if (what == report::halted && is_over_here(name, item.generation())) what = report::lease_ended;
+        if (what == report::halted && is_over(name, item.generation())) what = report::lease_ended;
         // The address failed because its network is down here. This node may run the package again when that is back.
-        if (what == report::start_exit_2 && has_subnet_down(item.config())) what = report::halted;
+        if (what == report::start_exit_2 && conditions_.has_subnet_down(item.config())) what = report::halted;
         // A restart of the network takes the addresses along. That is no reason to avoid this node.
-        if (what == report::service_failed && went_with_subnet(item.config(), news.detail)) what = report::subnet_down;
-        auto& record = local_.packages[name];
-        record = record_of(item, item.phase());
+        if (what == report::service_failed && conditions_.went_with_subnet(now, item.config(), news.detail))
+            what = report::subnet_down;
+        auto& record = now.disk.record().packages[name];
+        record = record_of(now, item, item.phase());
         bool gone = item.phase() == runner_phase::over &&
                     (what == report::halted || what == report::halt_exit_2 || what == report::lease_ended ||
                      what == report::start_exit_1 || what == report::start_exit_2 || what == report::start_timeout);
-        cluster::package_report told{name, item.generation(), self_, what, std::move(news.detail)};
+        cluster::package_report told{name, item.generation(), now.self.id, what, std::move(news.detail)};
         if (gone) {
-            report_over(std::move(told));
+            report_over(now, std::move(told));
         } else {
-            persist_local();
-            reports_open_[name] = submit_command(std::move(told), name_);
+            now.disk.write_record(now.out);
+            now.ask.submit_about(now, report_on(name), std::move(told));
         }
     }
     // After what was seen: who has asked goes by that.
-    if (auto asked = item.looked_for()) submit_command(cluster::parts_look{name, *asked}, name_);
+    if (auto asked = item.looked_for()) now.submit(cluster::parts_look{name, *asked});
 }
 
-bool node::has_subnet_down(const package_config& config) const {
-    return std::any_of(config.addresses.begin(), config.addresses.end(), [this](const auto& item) {
-        auto seen = subnets_.find(item.subnet);
-        return seen != subnets_.end() && !seen->second.is_up();
-    });
-}
-
-bool node::went_with_subnet(const package_config& config, const std::string& failure) const {
-    return std::any_of(config.addresses.begin(), config.addresses.end(), [&](const auto& item) {
-        auto seen = subnets_.find(item.subnet);
-        return failure.starts_with("address " + item.address + ' ') && seen != subnets_.end() &&
-               seen->second.was_down_lately(at_.now);
-    });
-}
-
-// Once another node may run it, no daemon that starts here may find it on record as its own.
-void node::report_over(cluster::package_report told) {
-    auto name = told.package;
-    auto recorded = local_.packages.find(name);
-    if (recorded == local_.packages.end() || recorded->second.generation > told.generation) {
-        reports_open_[name] = submit_command(std::move(told), name_);
-        return;
-    }
-    local_.packages.erase(recorded);
-    persist_local();
-    reports_after_store_[name] = {stores_made_, std::move(told)};
-}
-
-void node::reports_stored() {
-    for (auto next = reports_after_store_.begin(); next != reports_after_store_.end();) {
-        auto& [name, item] = *next;
-        if (item.after > stores_done_) {
-            ++next;
-            continue;
-        }
-        reports_open_[name] = submit_command(std::move(item.told), name_);
-        next = reports_after_store_.erase(next);
-    }
-}
-
-void node::record_parts(bool ticked) {
-    if (!parts_busy_) return;
-    record_phases();
-    parts_due_ = never;
-    for (const auto& [name, item] : runners_) parts_due_ = std::min(parts_due_, item.deadline());
-    for (const auto& [name, item] : subnets_) parts_due_ = std::min(parts_due_, item.deadline(at_.now));
-    parts_busy_ = ticked;  // what that has changed the next turn has to see
-}
-
-// A halt or undoing that has begun goes on record, so that a restarted daemon ends it instead of
-// taking its dead services for failed ones. Starts are recorded before, ends with their report.
-void node::record_phases() {
+// A halt or an undoing goes on record when it begins. A restarted daemon then ends it, and does not take its dead
+// services for failed ones. A start is recorded before it begins, an end with its report.
+void packages::record_phases(turn& now) {
     bool changed = false;
     std::vector<std::string> waiting;
     for (auto& [name, item] : runners_) {
-        auto found = local_.packages.find(name);
+        auto found = now.disk.record().packages.find(name);
         bool ending = item.phase() == runner_phase::halting || item.phase() == runner_phase::undoing;
-        if (found == local_.packages.end() || found->second.generation != item.generation()) continue;
+        if (found == now.disk.record().packages.end() || found->second.generation != item.generation()) continue;
         auto parts = item.recorded();
         if (item.take_record_wish()) waiting.push_back(name);
         changed = changed || (ending && found->second.phase != item.phase()) || found->second.parts != parts;
@@ -362,206 +484,181 @@ void node::record_phases() {
         found->second.parts = std::move(parts);
     }
     if (!changed && waiting.empty()) return;
-    if (!waiting.empty()) raft_.keep_commit(), flush_stores();
-    persist_local();
-    for (const auto& name : waiting) change_after_store_[name] = stores_made_;
+    waiting.empty() ? now.disk.write_record(now.out) : now.disk.write_record_after_log(now.log, now.out);
+    for (const auto& name : waiting) now.disk.then(go_on_with_package{name, runners_.at(name).generation()});
 }
 
-local_record::active node::record_of(const runner& item, runner_phase phase) const {
-    return {item.generation(), boot_.machine, phase, item.recorded(), item.taken_only()};
-}
-
-void node::forget_ended() {
+void packages::forget_ended(turn& now) {
     // A start that was given up before its first step, and whose generation others have ended since.
-    auto stale = std::erase_if(local_.packages, [this](const auto& item) {
+    auto stale = std::erase_if(now.disk.record().packages, [&](const auto& item) {
         const auto& [name, record] = item;
         if (runners_.contains(name) || recovered_.contains(name)) return false;
-        auto found = state_.packages.find(name);
-        return found == state_.packages.end() || found->second.generation > record.generation;
+        auto found = now.state.packages.find(name);
+        return found == now.state.packages.end() || found->second.generation > record.generation;
     });
-    if (stale > 0) persist_local();
-    std::erase_if(runners_, [this](const auto& item) {
-        if (item.second.phase() != runner_phase::over || start_after_store_.contains(item.first)) return false;
-        if (reports_open_.contains(item.first) || reports_after_store_.contains(item.first)) return false;
-        auto found = state_.packages.find(item.first);
-        bool still_ours = found != state_.packages.end() && found->second.active() && found->second.owner == self_ &&
-                          found->second.generation == item.second.generation();
+    if (stale > 0) now.disk.write_record(now.out);
+    std::erase_if(runners_, [&](const auto& item) {
+        if (item.second.phase() != runner_phase::over || unbegun_.contains(item.first)) return false;
+        if (now.ask.is_open(report_on(item.first)) || unreported_.contains(item.first)) return false;
+        auto found = now.state.packages.find(item.first);
+        bool still_ours = found != now.state.packages.end() && found->second.active() &&
+                          found->second.owner == now.self.id && found->second.generation == item.second.generation();
         return !still_ours;
     });
 }
 
 // While the fence runs there is time to look whether somebody else answers for the addresses.
-void node::probe_addresses(const cluster::fence_request& request) {
-    policy::plan made(state_);
-    policy::next_nodes next(state_, made);
-    for (const auto& [name, item] : state_.packages) {
-        const auto* config = state_.find_package(name);
+void packages::probe_addresses(turn& now, const cluster::fence_request& request) {
+    policy::plan made(now.state);
+    policy::next_nodes next(now.state, made);
+    for (const auto& [name, item] : now.state.packages) {
+        const auto* config = now.state.find_package(name);
         if (config == nullptr || config->addresses.empty()) continue;
-        if (!item.active() || item.owner != request.node || next.of(name) != self_) continue;
-        for (const auto& address : config->addresses) {
-            auto id = out_.new_request();
-            probes_[id] = address.address;
-            out_.add(call_plugin{id, name + "/address " + address.address, "prepare", {}, duration{5'000'000}});
-        }
+        if (!item.active() || item.owner != request.node || next.of(name) != now.self.id) continue;
+        for (const auto& address : config->addresses)
+            probes_[now.out.call(asker::address_probe, name + "/address " + address.address, "prepare", {},
+                                 duration{5'000'000})] = address.address;
     }
 }
 
-// One whose halt failed may have addresses up and data open: it binds this node as one that runs.
-bool node::packages_here() const {
-    // A start on record is one that the next daemon has to undo: the lease binds it before its first step.
-    if (!start_after_store_.empty()) return true;
-    return std::any_of(runners_.begin(), runners_.end(),
-                       [](const auto& item) { return item.second.phase() != runner_phase::over; }) ||
-           !active_packages().empty();
-}
-
 // "When the lease is lost the generation is over on that node": whether it runs, or was still to begin.
-void node::mark_generations_over() {
-    for (const auto& [name, item] : state_.packages)
-        if (item.owner == self_ && item.owner_boot.machine == boot_.machine) ended_[name] = item.generation;
+void packages::mark_generations_over(const view& now) {
+    for (const auto& [name, item] : now.state.packages)
+        if (item.owner == now.self.id && item.owner_boot.machine == now.self.boot.machine)
+            ended_[name] = item.generation;
     for (auto& [name, item] : runners_) ended_[name] = std::max(ended_[name], item.generation());
 }
 
-bool node::has_parts_here(const std::string& name) const {
+bool packages::has_parts(const std::string& name) const {
     auto found = runners_.find(name);
     return found != runners_.end() && found->second.phase() != runner_phase::over;
 }
 
-void node::end_generations() {
-    parts_busy_ = true;
-    mark_generations_over();
+void packages::halt_all(turn& now) {
+    busy_ = true;
+    mark_generations_over(now);
     for (auto& [name, item] : runners_) {
-        if (!start_after_store_.contains(name) && item.phase() != runner_phase::over)
-            item.halt(out_, "this node may not run packages any more");
+        if (!unbegun_.contains(name) && item.phase() != runner_phase::over)
+            item.halt(now.out, "this node may not run packages any more");
     }
 }
 
-// "Two voters": one of two at most, with proof as the tie-break, can't be passed by: whoever would lead needs its
-// vote or its power-off, or an administrator who promises that it is off. Evaluated on every turn, before a stored
-// entry is answered.
-bool node::lease_endless() const {
-    if (foreign_lineage_ != 0) return false;  // somebody did promise that
-    const auto& active = raft_.active();
-    if (mutated(mutation::endless_lease_of_three)) return true;
-    return raft_.of_two_at_most(self_) && std::all_of(active.begin(), active.end(), [this](const auto& item) {
-               const auto* own = item.set.find(self_);
-               return item.set.kind == consensus::tie_break::proof && own->store == store_;
-           });
-}
-
-bool node::lease_holds(time_point now) const {
-    if (mutated(mutation::run_past_lease)) return true;
-    if (detached_here()) return true;
-    return lease_.valid(now) || (lease_.end() != time_point::min() && lease_endless());
-}
-
-// The others have gone on without this node, and start elsewhere what runs here.
-void node::give_way() {
-    if (!lease_.valid(at_.now)) return;
-    out_.say("error", "the others have gone on without this node: what runs here ends now");
-    lease_.revoked(at_.now);
-}
-
-// A fencing device, or an administrator, has said that this machine is off, and it runs packages. The others start them
-// as soon as it is silent. So there is no time for a halt: it ends as the proof says that it has, and says so before.
-void node::end_if_proven_dead() {
-    auto own = state_.nodes.find(self_);
-    bool dead = own != state_.nodes.end() && own->second.status == cluster::node_status::fenced &&
-                own->second.boot.machine == boot_.machine && packages_here();
-    if (!dead) dead_since_.reset();
-    if (!dead || reset_asked_) return;
-    if (!dead_since_) {
-        dead_since_ = at_.now;
-        cluster::cluster_event event;
-        event.node = self_;
-        event.event = cluster::lived_on_event;
-        event.severity = "alarm";
-        event.details = {{"target", name_}, {"said", own->second.status_by.reason}};
-        submit_command(std::move(event), name_);
+void packages::tell_conditions(turn& now) {
+    for (auto& [name, item] : runners_) {
+        auto found = now.state.packages.find(name);
+        if (found == now.state.packages.end()) continue;
+        const auto& maintained = found->second.maintained;
+        item.maintained(maintained.has_value());
+        if (maintained && maintained->awaits_look() && now.settled()) item.look_for(maintained->look);
+        item.ask_services(now.at, now.out);
+        item.lacks(conditions_.lacking(now, item.config()), now.at, now.out);
     }
-    if (at_.now < *dead_since_ + times_.member_timeout / 2) return;
-    reset_asked_ = true;
-    out_.add(reset_node{"it is written down that this machine is off, and it runs packages: " +
-                        own->second.status_by.reason});
 }
 
-void node::check_lease() {
-    // After a daemon restart the lease is what the guard was last told; until it says so, nothing
-    // is known, and the guard watches its end meanwhile.
-    if (!guard_known_) return;
-    if (detached_here()) {
-        lease_lost_ = lease_lapsed_ = holds_told_ = false;
-        if (std::exchange(told_detached_, true)) return;
-        told_packages_ = false;
-        told_lease_end_ = lease_without_end;
-        return out_.add(set_lease{lease_without_end, false, true});
+// What can't work without another package dies with each restart of that one, and is no worse for it.
+void packages::tell_dependents(const view& now, const happened& what) {
+    bool restarts =
+        what.event == "service_restarted" || what.event == "resource_restarted" || what.event == "service_replaced";
+    if (!restarts) return;
+    for (auto& [name, runner] : runners_)
+        if (runner.config().needs(cluster::package_of(what.package))) runner.needed_restarts(now.at);
+}
+
+// What is active here can't be told from the record: only the end of the machine ends it for sure. Where packages are
+// detached they are left alone until the lease binds them again.
+bool packages::record_is_lost(turn& now) {
+    if (!record_lost_) return false;
+    if (now.lease.guard_known() && !now.lease.is_unbound(now) && !now.out.resets_node()) {
+        now.out.reset_node("the store lost what it knew of packages that may be active here");
     }
-    if (unbound()) return;
-    bool packages = packages_here();
-    if (lease_holds(at_.now)) {
-        lease_lost_ = false;
-        lease_lapsed_ = false;
-    } else if (!lease_lapsed_ && lease_.end() != time_point::min()) {
-        lease_lapsed_ = true;
-        mark_generations_over();
+    return true;
+}
+
+void packages::script_asks(turn& now, const admin_call& call, script_call asked) {
+    auto refuse = [&](std::string why) { now.out.add(admin_done{call.id, admin_result::refused, std::move(why)}); };
+    auto found = runners_.find(asked.package);
+    if (found == runners_.end())
+        return refuse("no script of package " + asked.package + " is under way on " + now.self.name);
+    bool address = asked.verb == script_verb::add_address || asked.verb == script_verb::remove_address;
+    if (address)
+        if (auto wrong = against_address(now, asked); !wrong.empty()) return refuse(wrong);
+    auto record = now.disk.record().packages.find(asked.package);
+    bool known = record != now.disk.record().packages.end() && record->second.generation == found->second.generation();
+    if (!found->second.script_asks(asked, call.id, now.out)) return;
+    MAINSTAY_ASSERT(known);
+    record->second.parts = found->second.recorded();
+    now.disk.write_record(now.out);
+    now.disk.then(answer_script{call.id, std::move(asked)});
+}
+
+// Makes address and subnet canonical. Empty: the package may have it.
+std::string packages::against_address(const view& now, script_call& asked) const {
+    const auto* owner = now.state.find_package(asked.package);
+    if (owner != nullptr && owner->everywhere())
+        return "package " + asked.package + " runs on several nodes: an address can be on one only";
+    auto address = parse_address(asked.name);
+    if (!address || is_special(*address)) return "'" + asked.name + "' is no address that a package can carry";
+    asked.name = to_string(*address);
+    std::optional<ip_subnet> subnet;
+    for (const auto& text : now.state.config.cluster.subnets) {
+        auto known = parse_subnet(text);
+        auto same = known && (parse_subnet(asked.text) == known || parse_address(asked.text) == known->network);
+        if (same) subnet = known;
     }
-    if (!lease_holds(at_.now) && packages && !lease_lost_) {
-        lease_lost_ = true;
-        out_.say("error", "the lease has ended: no quorate leader acknowledged this node in time");
-        bool reset = state_.config.cluster.on_quorum_loss == cluster_config::quorum_loss::reset;
-        if (reset && !reset_asked_) {
-            reset_asked_ = true;
-            out_.add(reset_node{"lease ended"});
+    if (!subnet) return "'" + asked.text + "' is no subnet of the cluster";
+    asked.text = to_string(*subnet);
+    if (!contains(*subnet, *address) || is_reserved_in(*subnet, *address))
+        return asked.name + " is no address of a host in " + asked.text;
+    for (const auto& each : now.state.config.cluster.nodes)
+        for (const auto& interface : each.interfaces)
+            for (const auto* list : {&interface.heartbeat_ip, &interface.stationary_ip})
+                for (const auto& text : *list)
+                    if (auto own = parse_subnet(text); own && own->network == *address)
+                        return asked.name + " is an address of node " + each.name;
+    for (const auto& package : now.state.config.packages)
+        for (const auto& item : package.addresses)
+            if (parse_address(item.address) == address)
+                return asked.name + " is an ip_address of package " + package.name;
+    for (const auto& [name, item] : runners_)
+        if (name != asked.package && item.parts().find(part_kind::script_address, asked.name) != nullptr)
+            return "package " + name + " has added " + asked.name + " here";
+    return {};
+}
+
+// What runs is on record, and is taken up again from there, as by a daemon that has restarted. False: something is in
+// the middle of a change still.
+bool packages::let_go(turn& now) {
+    bool all = true;
+    for (auto next = runners_.begin(); next != runners_.end();) {
+        auto& [name, item] = *next;
+        auto known = now.state.packages.find(name);
+        auto record = now.disk.record().packages.find(name);
+        bool runs = item.phase() == runner_phase::running && known != now.state.packages.end() &&
+                    known->second.phase == cluster::package_phase::running && known->second.owner == now.self.id &&
+                    known->second.generation == item.generation() && record != now.disk.record().packages.end() &&
+                    record->second.generation == item.generation();
+        bool recorded = runs && !item.is_changing() && record->second.parts == item.recorded();
+        if (!recorded) {
+            all = all && !runs;
+            ++next;
+            continue;
         }
-        if (!reset_asked_) end_generations();
+        item.stop_asking(now.out);
+        for (auto& process : item.living()) living_.push_back(std::move(process));
+        recovered_.insert_or_assign(name, record->second);
+        next = runners_.erase(next);
     }
-    if (lease_lost_ && !lease_endless() && packages && !reset_asked_ && at_.now >= lease_.end() + times_.halt_timeout) {
-        reset_asked_ = true;
-        out_.add(reset_node{"packages did not halt within lease_halt_timeout"});
-    }
-    auto end = lease_.end();
-    if (end == time_point::min()) return;
-    // Under `halt` the guard waits until the halting had its time.
-    end = lease_endless() ? lease_without_end : end + times_.halt_timeout;
-    bool shorter = end < told_lease_end_;
-    bool bound_again = told_detached_ || (holds_for_ && !holds_told_);
-    if (shorter || packages != told_packages_ || told_lease_end_ == time_point::min() || bound_again ||
-        end - told_lease_end_ >= times_.heartbeat_interval / 2) {
-        told_detached_ = false;
-        holds_told_ = static_cast<bool>(holds_for_);
-        told_packages_ = packages;
-        told_lease_end_ = end;
-        out_.add(set_lease{end, packages, false});
-    }
+    return all;
 }
 
-// The package as its instance here runs it: NAME@NODE is what processes and plugins are called by.
-std::optional<package_config> node::config_of(const std::string& instance) const {
-    const auto* found = state_.find_package(instance);
-    if (found == nullptr) return std::nullopt;
-    auto config = *found;
-    config.name = instance;
-    return config;
-}
-
-// What a Serviceguard script expects (SG 3.10), and the same under names of our own.
-string_pairs node::environment_of(const package_config& package, generation number) const {
-    auto name = cluster::package_of(package.name);
-    std::string addresses;
-    for (const auto& item : package.addresses) addresses += (addresses.empty() ? "" : " ") + item.address;
-    string_pairs list{{"SG_PACKAGE", name},
-                      {"SG_PACKAGE_NAME", name},
-                      {"SG_NODE", name_},
-                      {"SG_CLUSTER", state_.config.cluster.name},
-                      {"SG_SCRIPT_LOG_FILE", package.script_log_file},
-                      {"SG_LOG_LEVEL", std::to_string(package.log_level)},
-                      {"MAINSTAY_PACKAGE", name},
-                      {"MAINSTAY_NODE", name_},
-                      {"MAINSTAY_CLUSTER", state_.config.cluster.name},
-                      {"MAINSTAY_GENERATION", std::to_string(number.value)},
-                      {"MAINSTAY_ADDRESSES", addresses}};
-    for (const auto& [variable, value] : package.variables) list.emplace_back(environment_name(variable), value);
-    return list;
+// True: left alone where it runs, until the node attaches or an administrator has it halted.
+bool packages::stays_detached(const view& now, const std::string& name) const {
+    if (!now.lease.is_detached(now)) return false;
+    auto known = now.state.packages.find(name);
+    auto record = recovered_.find(name);
+    return known != now.state.packages.end() && record != recovered_.end() && known->second.owner == now.self.id &&
+           known->second.generation == record->second.generation &&
+           known->second.phase == cluster::package_phase::running;
 }
 
 }  // namespace mainstay::node

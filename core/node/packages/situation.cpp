@@ -42,10 +42,8 @@ request_id situation::call(const held_part& held, std::string_view verb, effects
         arguments.emplace_back("address", what.name);
         arguments.emplace_back("subnet", what.detail);
     }
-    auto request = out.new_request();
-    out.add(call_plugin{request, config.name + "/" + name_of(what), std::string(verb), std::move(arguments),
-                        limit_of(*this, what.kind, verb)});
-    return request;
+    return out.call(asker::package, config.name + "/" + name_of(what), std::string(verb), std::move(arguments),
+                    limit_of(*this, what.kind, verb));
 }
 
 const std::string& situation::path_of(const part& script, bool start) const {

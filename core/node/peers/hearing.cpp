@@ -1,8 +1,9 @@
-// Which voters hear a node: the one question before anybody is given up or shot (D5, invariant 5).
+#include "node/peers/hearing.hpp"
+
 #include <algorithm>
 
 #include "base/mutation.hpp"
-#include "node/node.hpp"
+#include "node/replica.hpp"
 
 namespace mainstay::node {
 
@@ -14,33 +15,33 @@ namespace mainstay::node {
 //
 // `tie`: what a voter hears is not known while its own beats do not come, and then it may be the target. That goes for
 // those whose votes came by way of others, and for the silent half all the more: they are together on the other side.
-hearing node::who_hears(node_id target, boot_id boot, const consensus::tie_wanted* tie) const {
-    auto limit = times_.member_timeout;
+hearing who_hears(const view& now, node_id target, boot_id boot, const consensus::tie_wanted* tie) {
+    auto limit = now.times.member_timeout;
     hearing found;
-    auto hears = [&](node_id voter) {
+    auto counts = [&](node_id voter) {
         if (voter == target) return true;
         auto until = time_point::min();
-        if (voter != self_) {
-            until = peers_.witnesses_until(voter, target, boot, limit);
-        } else if (!peers_.silent(target, boot, at_.now, limit)) {
-            until = peers_.find(target)->heard + limit;
+        if (voter != now.self.id) {
+            until = now.heard.witnesses_until(voter, target, boot, limit);
+        } else if (!now.heard.silent(target, boot, now.at, limit)) {
+            until = now.heard.find(target)->heard + limit;
         }
-        if (until < at_.now) return false;
+        if (until < now.at) return false;
         found.changes = std::min(found.changes, until + duration{1});
         return true;
     };
-    const auto& sets = raft_.active();
+    const auto& sets = now.raft.active();
     for (const auto& active : sets) {
         const auto& voters = active.set.voters;
         std::size_t hearing_it = 0;
         std::size_t deaf = 0;
         for (const auto& item : voters) {
-            if (hears(item.node)) {
+            if (counts(item.node)) {
                 ++hearing_it;
                 continue;
             }
-            const auto* known = peers_.find(item.node);
-            bool fresh = item.node == self_ || (known != nullptr && known->has_told(at_.now, limit / 2));
+            const auto* known = now.heard.find(item.node);
+            bool fresh = item.node == now.self.id || (known != nullptr && known->has_told(now.at, limit / 2));
             deaf += fresh ? 1 : 0;
             if (!fresh && tie != nullptr) ++hearing_it;
         }
@@ -54,70 +55,127 @@ hearing node::who_hears(node_id target, boot_id boot, const consensus::tie_wante
 // Its beats come, and say that it has not heard this node for long: a firewall, a cable that is broken in one
 // direction.
 // That is before its lease ends: nothing is started there again.
-bool node::is_deaf(node_id other, time_point now, duration more) const {
-    const auto* known = peers_.find(other);
-    auto patience = 2 * times_.member_timeout + more;
-    if (other == self_ || known == nullptr || peers_.silent(other, {}, now, times_.member_timeout)) return false;
-    auto since = std::max({known->steady, started_at_, paced_since_, peers_.echoed(other, self_, boot_)});
-    return now - since > patience;
+bool is_deaf(const view& now, node_id other, duration more) {
+    const auto* known = now.heard.find(other);
+    auto patience = 2 * now.times.member_timeout + more;
+    if (other == now.self.id || known == nullptr || now.is_silent(other)) return false;
+    auto since = std::max({known->steady, now.clock.started_at, now.clock.paced_since,
+                           now.heard.echoed(other, now.self.id, now.self.boot)});
+    return now.at - since > patience;
 }
 
 // A majority hears it. Of one that has been deaf for longer than any lease nothing runs any more, and it can't say so:
 // what its packages wait for is its end.
-bool node::is_spared(node_id other, const hearing& heard) const {
-    auto over = lease_proof_of(state_.longest(times_), duration{0}).total();
-    if (at_.now - times_since_ > over) over = wait_for_lease(at_.now, duration{0});
-    return heard.by_majority && !is_deaf(other, at_.now, over);
+bool is_spared(const view& now, node_id other, const hearing& heard) {
+    auto over = lease_proof_of(now.state.longest(now.times), duration{0}).total();
+    if (now.at - now.clock.times_since > over) over = wait_for_lease(now, now.at, duration{0});
+    return heard.by_majority && !is_deaf(now, other, over);
 }
 
-// The same machine, or one with the same key, speaks for another cluster.
-void node::note_cluster(const envelope& around, const std::string& peer) {
-    if (!state_.formed() || !around.cluster) return;
-    constexpr std::size_t names_max = 64;
-    if (around.cluster != state_.cluster) {
-        if (elsewhere_.size() < names_max || elsewhere_.contains(peer)) elsewhere_[peer] = at_.now;
-    } else if (!elsewhere_.empty()) {
-        elsewhere_.erase(peer);
+// Since when a majority of the voters has heard each other without a gap. After an outage of the network some are heard
+// a moment before the others: what they had not heard until then says nothing of anybody.
+time_point together_since(const view& now) {
+    const auto& voters = now.raft.active().back().set.voters;
+    std::vector<time_point> since;
+    for (const auto& item : voters) {
+        const auto* known = now.heard.find(item.node);
+        if (item.node == now.self.id) {
+            since.push_back(now.clock.started_at);
+        } else if (known != nullptr && !now.is_silent(item.node)) {
+            since.push_back(known->steady);
+        }
     }
-}
-
-std::vector<std::string> node::heard_elsewhere(time_point now) const {
-    std::vector<std::string> names;
-    for (const auto& [name, when] : elsewhere_)
-        if (now - when <= 2 * times_.member_timeout) names.push_back(name);
-    return names;
+    auto majority = voters.size() / 2 + 1;
+    if (since.size() < majority || mutated(mutation::half_of_a_moment)) return time_point::min();
+    std::sort(since.begin(), since.end());
+    return since[majority - 1];
 }
 
 // It has started again, and the log does not have its new life yet: until then it can neither vote in a tie nor run
 // anything.
-bool node::is_joining(node_id id) const {
-    auto logged = state_.nodes.find(id);
-    if (logged == state_.nodes.end()) return false;
-    const auto* known = peers_.find(id);
-    return logged->second.boot < (id == self_ ? boot_ : known == nullptr ? boot_id{} : known->boot);
+bool is_joining(const view& now, node_id id) {
+    auto logged = now.state.nodes.find(id);
+    if (logged == now.state.nodes.end()) return false;
+    const auto* known = now.heard.find(id);
+    return logged->second.boot < (id == now.self.id ? now.self.boot : known == nullptr ? boot_id{} : known->boot);
 }
 
 // R5: it has another history than the one that was certified, and is not brought up to date in the usual time.
-bool node::is_parted(node_id other, time_point now) const {
-    const auto* known = peers_.find(other);
-    auto patience = 3 * times_.member_timeout;
-    return known != nullptr && known->parted != time_point::min() && now - known->parted > patience &&
-           !peers_.silent(other, {}, now, times_.member_timeout);
+bool is_parted(const view& now, node_id other) {
+    const auto* known = now.heard.find(other);
+    auto patience = 3 * now.times.member_timeout;
+    return known != nullptr && known->parted != time_point::min() && now.at - known->parted > patience &&
+           !now.is_silent(other);
+}
+
+// R1: an id is given once. The others are heard and have gone on, and none of them answers anybody of this id: they
+// know another one of this name, or do not hear it.
+bool is_ignored(const view& now) {
+    auto patience = 3 * now.times.member_timeout;
+    if (now.at - now.clock.started_at <= patience) return false;
+    bool ahead = false;
+    for (const auto& [id, known] : now.heard.all()) {
+        if (id == now.self.id || now.is_silent(id)) continue;
+        if (known.last.commit <= now.raft.commit()) continue;  // may have been taken out as well
+        auto answered = now.heard.echoed(id, now.self.id, now.self.boot);
+        if (answered != time_point::min() && now.at - answered <= patience) return false;
+        ahead = true;
+    }
+    return ahead;
 }
 
 // Other nodes were reset while this one was off, and have made a new cluster that runs the packages. This node alone
 // may still have a quorum of the old cluster, and would start them a second time. A node that is settled was there when
 // the others went: it goes on.
-bool node::is_outlived() const {
-    if (settled() || elsewhere_.empty()) return false;
-    auto gone = std::count_if(elsewhere_.begin(), elsewhere_.end(), [this](const auto& item) {
-        auto found = state_.nodes.find(state_.find_node(item.first));
-        return found != state_.nodes.end() && found->second.status != cluster::node_status::unseen;
+bool is_outlived(const view& now) {
+    if (now.settled() || now.heard.elsewhere().empty()) return false;
+    auto gone = std::count_if(now.heard.elsewhere().begin(), now.heard.elsewhere().end(), [&](const auto& item) {
+        auto found = now.state.nodes.find(now.state.find_node(item.first));
+        return found != now.state.nodes.end() && found->second.status != cluster::node_status::unseen;
     });
-    auto here = std::count_if(state_.nodes.begin(), state_.nodes.end(), [this](const auto& item) {
-        return item.first == self_ || !peers_.silent(item.first, {}, at_.now, times_.member_timeout);
+    auto here = std::count_if(now.state.nodes.begin(), now.state.nodes.end(), [&](const auto& item) {
+        return item.first == now.self.id || !now.is_silent(item.first);
     });
     return gone >= here;
+}
+
+std::vector<std::string> heard_elsewhere(const view& now) {
+    std::vector<std::string> names;
+    for (const auto& [name, when] : now.heard.elsewhere())
+        if (now.at - when <= 2 * now.times.member_timeout) names.push_back(name);
+    return names;
+}
+
+bool is_led(const view& now) {
+    if (now.replicated.foreign_lineage() != 0) return false;  // others have gone on without it, whoever leads here
+    if (now.raft.leads()) return now.raft.quorate(now.at);
+    return now.raft.leader() && now.at - now.raft.leader_heard() < 2 * now.times.member_timeout && !is_ignored(now);
+}
+
+bool hears(const view& now, const std::string& name) {
+    if (!now.state.formed() || name == now.self.name) return true;
+    const auto* known = now.heard.find(now.state.find_node(name));
+    return known != nullptr && now.at - known->heard <= now.times.member_timeout;
+}
+
+std::set<std::string> heard_nodes(const view& now) {
+    std::set<std::string> names;
+    for (const auto& [id, item] : now.state.nodes)
+        if (id != now.self.id && hears(now, item.name)) names.insert(item.name);
+    return names;
+}
+
+store_id store_of(const view& now, node_id id) {
+    if (id == now.self.id) return now.self.store;
+    const auto* known = now.heard.find(id);
+    if (known != nullptr && known->store) return known->store;
+    auto logged = now.state.nodes.find(id);
+    if (logged == now.state.nodes.end() || known == nullptr || logged->second.boot != known->boot) return {};
+    return logged->second.store;
+}
+
+duration wait_for_lease(const view& now, time_point acknowledged, duration watchdog) {
+    return lease_wait(now.times, now.state.longest(now.times), acknowledged - now.clock.times_since, watchdog);
 }
 
 }  // namespace mainstay::node

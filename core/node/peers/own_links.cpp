@@ -1,79 +1,145 @@
-// The heartbeat links as far as this machine is to blame for them (D5). Who is cut off by itself hears nobody, and
-// that says nothing about the others: it fences nobody. A lost carrier on a cable from node to node is no reason of
-// its own: there a dead peer looks like that.
+#include "node/peers/own_links.hpp"
+
 #include <algorithm>
-#include <utility>
 
 #include "base/mutation.hpp"
-#include "node/node.hpp"
+#include "cluster/configuration.hpp"
+#include "node/requests.hpp"
 
 namespace mainstay::node {
 
-bool node::cut_off() const {
+bool own_links::seen(turn& now, const links_seen& item) {
+    bool was = cut_off();
+    auto former = std::exchange(links_, {item.links.begin(), item.links.end()});
+    auto dead_before = std::exchange(dead_links_, {item.dead.begin(), item.dead.end()});
+    reached_since_ = item.since;
+    reached_ = {item.reached.begin(), item.reached.end()};
+    unlisted_ = item.unlisted;
+    tell_cut_off(now, was);
+    return !cut_off() && !former.empty() && (former != links_ || dead_before != dead_links_);
+}
+
+bool own_links::cut_off() const {
     if (links_.empty() || mutated(mutation::fence_while_cut_off)) return false;
     return std::none_of(links_.begin(), links_.end(), [](const auto& item) { return item.second.empty(); });
 }
 
-std::string node::local_reasons() const {
+std::string own_links::reasons() const {
     std::string text;
     for (const auto& [link, reason] : links_)
         if (!reason.empty()) text.append(text.empty() ? "" : "; ").append(link).append(": ").append(reason);
     return text;
 }
 
-void node::handle(const links_seen& item) {
-    bool was = cut_off();
-    auto former = std::exchange(links_, {item.links.begin(), item.links.end()});
-    reached_since_ = item.since;
-    reached_ = {item.reached.begin(), item.reached.end()};
-    auto dead_before = std::exchange(dead_links_, {item.dead.begin(), item.dead.end()});
-    // The way to a fencing device may lead over the same cable.
-    if (!cut_off() && !former.empty() && (former != links_ || dead_before != dead_links_)) devices_.ask_again();
-    unlisted_ = item.unlisted;
-    if (was && !cut_off()) {
-        // The silence until now was our own: the others are judged by what they send from now on.
-        judge_after_ = std::max(judge_after_, at_.now + times_.member_timeout);
-        raft_.hold_judgement(judge_after_);
-        std::erase_if(ties_, [](const auto& attempt) { return attempt.open.empty() && !attempt.fencing; });
-    }
-    tell_cut_off(was);
-}
-
 // Who was off while nodes were added or renumbered hears none of them by its own file, and takes them for dead. Empty:
 // nothing speaks for that.
-std::string node::has_old_configuration() const {
+std::string own_links::has_old_configuration(const view& now) const {
     if (unlisted_.empty()) return {};
     const auto& other = unlisted_.front();
     return other +
            " has the key of this cluster, and the configuration here does not know it. Nodes were added while " +
-           name_ + " was off: copy cluster.conf from " + other +
+           now.self.name + " was off: copy cluster.conf from " + other +
            " and restart the service here. Or it was taken out: stop the service on " + other +
            ", or use a new key here";
 }
 
 // An alarm of the cluster, which hears of it when this node is back: until then its own journal and status tell.
-void node::tell_cut_off(bool was) {
+void own_links::tell_cut_off(turn& now, bool was) {
     if (cut_off() && !was)
-        out_.say("error",
-                 "every heartbeat link is down for a reason on this node, which fences nobody: " + local_reasons());
-    if (!cut_off() && was) out_.say("info", "a heartbeat link works again on this node");
-    if (!settled() || leaving_) return;
-    std::string alarm = "links of " + name_;
-    bool stands = was || state_.alarms.contains(alarm + " cut_off");
+        now.out.say("error",
+                    "every heartbeat link is down for a reason on this node, which fences nobody: " + reasons());
+    if (!cut_off() && was) now.out.say("info", "a heartbeat link works again on this node");
+    if (!now.settled() || now.self.leaves) return;
+    std::string alarm = "links of " + now.self.name;
+    bool stands = was || now.state.alarms.contains(alarm + " cut_off");
     if (cut_off() == stands) return;
-    handle(plugin_event{alarm,
-                        "cut_off",
-                        cut_off() ? "alarm" : "info",
-                        {{"text", cut_off() ? local_reasons() : "a link works again"}}});
+    now.ask.post(
+        plugin_event{
+            alarm, "cut_off", cut_off() ? "alarm" : "info", {{"text", cut_off() ? reasons() : "a link works again"}}},
+        now.at);
+    now.ask.write_events(now);
 }
 
-// R3 by a proof is out of the question for it. An arbitrator may still be asked, last: both halves may be cut off.
-bool node::leaves_alone(tie_attempt& attempt) {
-    if (!cut_off() || attempt.wanted.kind != consensus::tie_break::proof) return false;
-    if (attempt.again != never)
-        out_.say("warning", "fences nobody to break the tie: its own links are down: " + local_reasons());
-    attempt.again = never;
-    return true;
+// A node that is on its way through an old log reads configurations from before its time: until it finds its own
+// present life there, it keeps the links of its own file. And then until it has reached all whom it hears by those of
+// the log: machines may have booted without the addresses that were given to them since.
+void own_links::keep_file_links(const view& now) {
+    if (!now.settled()) {
+        by_file_since_ = log_index{};
+        by_file_ = true;
+    } else if (by_file_ && !by_file_since_) {
+        by_file_since_ = now.state.applied;
+    }
+    if (!by_file_since_ || !by_file_ || reached_since_ != links_told_.since || !links_told_.since) return;
+    by_file_ = std::any_of(now.state.nodes.begin(), now.state.nodes.end(), [&](const auto& item) {
+        return item.first != now.self.id && !reached_.contains(item.second.name) && !now.is_silent(item.first);
+    });
+}
+
+void own_links::follow(turn& now) {
+    if (!now.state.formed()) return;
+    keep_file_links(now);
+    if (!now.state.former_links) links_changed_ = never;
+    if (now.state.former_links && (links_changed_ == never || links_told_.since != now.state.former_links->since))
+        links_changed_ = now.at;
+    auto asked = by_file_ ? by_file_since_ : log_index{};
+    links_wanted wanted{now.state.former_links ? now.state.former_links->since : asked, by_file_};
+    bool same = wanted.since == links_told_.since && wanted.own_file == links_told_.own_file;
+    if (same && !links_news_) return;
+    links_news_ = false;
+    links_told_ = wanted;
+    now.out.add(wanted);
+}
+
+// Who lost its power right after the addresses changed has them in its log, and does not know that they are in force.
+std::vector<cluster_config> own_links::configurations(const view& now) const {
+    auto list = now.state.link_configurations();
+    if (now.settled()) return list;
+    for (auto at = log_index{now.state.applied.value + 1}; at <= now.raft.last_index(); ++at.value) {
+        const auto* data = std::get_if<consensus::payload>(&now.raft.at(at).body);
+        auto item = data != nullptr ? decode<cluster::command>(data->data) : std::nullopt;
+        const auto* changed = item ? std::get_if<cluster::configure>(&item->body) : nullptr;
+        auto parsed = changed != nullptr ? cluster::parse_canonical(changed->text) : result<configuration>(fail(""));
+        if (parsed) list.push_back(std::move(parsed->cluster));
+    }
+    return list;
+}
+
+std::set<node_id> own_links::unreached(const view& now) const {
+    std::set<node_id> list;
+    if (!now.state.former_links || reached_since_ != now.state.former_links->since) return list;
+    for (const auto& [id, item] : now.state.nodes)
+        if (id != now.self.id && item.status == cluster::node_status::up && !reached_.contains(item.name))
+            list.insert(id);
+    return list;
+}
+
+void own_links::tell_reached(turn& now) {
+    if (!now.state.former_links || !now.settled() || now.replicated.stopped_applying() ||
+        now.ask.is_open("links reached"))
+        return;
+    const auto& change = *now.state.former_links;
+    if (reached_since_ != change.since || change.reached_by.contains(now.self.id) || !unreached(now).empty()) return;
+    now.ask.submit_about(now, "links reached", cluster::links_reached{now.self.id, now.self.boot, change.since});
+}
+
+// One heartbeat link that is dead while others work: somebody has to hear of it before the next fault.
+void own_links::tell_dead(turn& now) {
+    bool ready = now.settled() && !now.replicated.stopped_applying() && !now.self.leaves && !now.state.former_links;
+    if (!ready) return;
+    const auto configured = effective_links(now.state.config.cluster);
+    for (const auto& [link, reason] : links_) {
+        auto subject = cluster::link_alarm(link, now.self.name);
+        // One of former times, which the own file still has, is nobody's loss.
+        bool counts = std::any_of(configured.begin(), configured.end(),
+                                  [&link = link](const auto& item) { return item.name == link; });
+        bool dead = counts && dead_links_.contains(link);
+        if (dead == now.state.alarms.contains(subject) || now.ask.is_open(subject)) continue;
+        now.ask.submit_about(
+            now, subject,
+            cluster::cluster_event{
+                now.self.id, link, cluster::link_event, dead ? "alarm" : "info", {{"target", now.self.name}}});
+    }
 }
 
 }  // namespace mainstay::node

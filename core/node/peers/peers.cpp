@@ -46,6 +46,15 @@ bool peers::beat_heard(node_id from, const beat& item, time_point sent, time_poi
     return true;
 }
 
+void peers::note_cluster(const std::string& name, bool ours, time_point now) {
+    constexpr std::size_t names_max = 64;
+    if (ours) {
+        elsewhere_.erase(name);
+    } else if (elsewhere_.size() < names_max || elsewhere_.contains(name)) {
+        elsewhere_[name] = now;
+    }
+}
+
 const peer* peers::find(node_id node) const {
     auto found = peers_.find(node);
     return found == peers_.end() ? nullptr : &found->second;

@@ -68,10 +68,16 @@ public:
     [[nodiscard]] std::vector<heard_entry> entries(time_point now, duration direct_limit) const;
     [[nodiscard]] const std::map<node_id, peer>& all() const { return peers_; }
 
-    MAINSTAY_FIELDS(peers_)
+    // A node of that name has spoken for another cluster, or for ours.
+    void note_cluster(const std::string& name, bool ours, time_point now);
+    // When each node that speaks for another cluster was heard last.
+    [[nodiscard]] const std::map<std::string, time_point>& elsewhere() const { return elsewhere_; }
+
+    MAINSTAY_FIELDS(peers_, elsewhere_)
 
 private:
     std::map<node_id, peer> peers_;
+    std::map<std::string, time_point> elsewhere_;
 };
 
 }  // namespace mainstay::node

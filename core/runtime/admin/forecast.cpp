@@ -209,8 +209,8 @@ policy::outset outset_of(const node::node& core, const std::vector<link_status>&
         log.leads() ? log.quorate(now) : log.leader() && now - log.leader_heard() < 2 * core.times().member_timeout;
     if (fresh) out.leader = log.leader();
     if (!log.active().empty()) out.voters = log.active().back().set;
-    out.times_since = core.times_since();
-    out.tie_wait = core.tie_delay(out.voters.kind);
+    out.times_since = core.clock().times_since;
+    out.tie_wait = tie_delay(core.look(), core.devices(), out.voters.kind);
     return out;
 }
 

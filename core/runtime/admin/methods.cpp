@@ -329,7 +329,7 @@ private:
         if (deeper_than(params_, 1)) return error(bad_params, "params has to be a flat object");
         auto asked = read_script_call(what, dump(params_));
         if (!asked) return error(bad_params, asked.error().message);
-        auto wrong = against_host_address(*asked, host_addresses(), backend_.core().runners());
+        auto wrong = against_host_address(*asked, host_addresses(), backend_.core().here().runners());
         if (!wrong.empty()) return error(refused, wrong);
         ask(std::move(*asked), json::object());
     }
@@ -397,7 +397,7 @@ private:
         }
         for (const auto& node : state().config.cluster.nodes) {
             if (node.name == own || std::find(without.begin(), without.end(), node.name) != without.end()) continue;
-            if (!backend_.core().hears(node.name, boot_now()))
+            if (!hears(backend_.core().look(boot_now()), node.name))
                 return error(refused, "node " + node.name +
                                           " is not heard, and would be left with the former key: start " +
                                           "it first, or leave it out with --without " + node.name);
@@ -637,8 +637,8 @@ private:
                                        apply](const result<std::vector<plugin::trial>>& trials) mutable {
             if (!trials) return self->error(failed, trials.error().message);
             add_problems(checked, files,
-                         judge_trials(instances, *trials, self->backend_.core().heard_nodes(), self->running_packages(),
-                                      self->names_in("absent")));
+                         judge_trials(instances, *trials, heard_nodes(self->backend_.core().look()),
+                                      self->running_packages(), self->names_in("absent")));
             self->validate(std::move(checked), std::move(files), looks, apply);
         });
     }
@@ -798,7 +798,7 @@ private:
         asked.abandon = is_true("abandon");
         if (!is_true("confirm")) {
             auto seen = json::parse(certify_json(backend_.core(), boot_now()));
-            auto wrong = named ? backend_.core().against_certifying(asked) : std::string();
+            auto wrong = named ? against_certifying(backend_.core().look(), asked) : std::string();
             if (!wrong.empty()) return error(refused, wrong);
             return answer(std::move(seen));
         }
@@ -810,7 +810,7 @@ private:
         node::report_message question{.to = text("node"), .log = text("log")};
         question.offset = static_cast<std::uint64_t>(std::max<std::int64_t>(number("offset", 0), 0));
         if (question.to != backend_.core().name() && !state().find_node(question.to)) return no_node(question.to);
-        if (!backend_.core().hears(question.to, boot_now())) return error(failed, question.to + " is not heard");
+        if (!hears(backend_.core().look(boot_now()), question.to)) return error(failed, question.to + " is not heard");
         auto self = std::make_shared<request>(std::move(*this));
         self->backend_.ask_report(std::move(question), [self](const result<std::string>& told) {
             if (!told) return self->error(failed, told.error().message);
@@ -844,7 +844,7 @@ private:
     [[nodiscard]] json dated(json value) const {
         const auto& core = backend_.core();
         auto heard = core.last_led();
-        if (core.is_led(boot_now()) || !state().formed()) return value;
+        if (is_led(core.look(boot_now())) || !state().formed()) return value;
         auto age = heard == time_point::min() ? std::string("before")
                                               : fmt::format("{} s ago", (boot_now() - heard).count() / 1'000'000);
         value["stale"] = core.name() + " hears no leader; this is what it knew " + age;
@@ -854,7 +854,7 @@ private:
     void explain() {
         if (!need("package")) return;
         if (!state().formed()) return error(not_formed, "this node is in no cluster yet");
-        explain_question asked{text("package"), text("node"), std::nullopt, !backend_.core().is_led(boot_now())};
+        explain_question asked{text("package"), text("node"), std::nullopt, !is_led(backend_.core().look(boot_now()))};
         if (auto at = number("at", -1); at >= 0) asked.at = wall_time{at};
         if (!asked.at) return explained(explain_json(state(), asked));
         const auto& core = backend_.core();

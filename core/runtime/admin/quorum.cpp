@@ -104,7 +104,7 @@ std::string timing_json(const node::node& core) {
     const auto& state = core.state();
     auto text = mainstay::explain(core.times());
     auto now = boot_now();
-    if (auto wait = core.wait_for_lease(now, {}); wait > lease_proof_of(core.times(), {}).total())
+    if (auto wait = wait_for_lease(core.look(), now, {}); wait > lease_proof_of(core.times(), {}).total())
         text += fmt::format("lease proof now {:>9}  a node may still go by a former, longer lease or halt timeout\n",
                             duration_text(duration{wait.count() / 1'000 * 1'000}));
     json out{{"text", std::move(text)}};
@@ -112,7 +112,7 @@ std::string timing_json(const node::node& core) {
     for (const auto& [id, item] : state.nodes) {
         json one{{"name", item.name}, {"watchdog_us", item.watchdog.count()}};
         // Proof (3) exists only with an armed watchdog.
-        if (item.watchdog.count() > 0) one["lease_proof_us"] = core.wait_for_lease(now, item.watchdog).count();
+        if (item.watchdog.count() > 0) one["lease_proof_us"] = wait_for_lease(core.look(), now, item.watchdog).count();
         out["nodes"].push_back(std::move(one));
     }
     out["daemon_restart_is_harmless"] = core.times().daemon_restart_time < core.times().member_timeout;

@@ -31,8 +31,8 @@ policy::standing standing_of(const node::node& core, const std::vector<link_stat
     out.at = wall_now();
     for (const auto& [id, item] : state.nodes) {
         bool present = id == core.self() || (!core.heard().silent(id, {}, now, core.times().member_timeout) &&
-                                             !core.is_deaf(id, now) && !core.is_parted(id, now));
-        present = present && !core.is_joining(id);
+                                             !is_deaf(core.look(now), id) && !is_parted(core.look(now), id));
+        present = present && !is_joining(core.look(), id);
         if (present && item.status == cluster::node_status::up) out.present.insert(id);
     }
     if (!core.log().active().empty()) {
@@ -46,15 +46,15 @@ policy::standing standing_of(const node::node& core, const std::vector<link_stat
                                                                  : cluster_config::tie::none;
         out.no_arbitrator_named = set.kind == consensus::tie_break::arbitrator && !set.arbitrator;
         // The leader alone asks them for their stores.
-        for (const auto& [name, item] : core.arbitrators())
+        for (const auto& [name, item] : core.arbiters())
             if (set.arbitrator && item.store == set.arbitrator) out.arbitrator = name;
     }
     for (const auto& device : state.config.cluster.stonith) {
-        auto seen = core.devices().find(device.name);
-        bool works = seen != core.devices().end() && seen->second.works.value_or(false);
+        auto seen = core.devices().all().find(device.name);
+        bool works = seen != core.devices().all().end() && seen->second.works.value_or(false);
         if (works) out.devices_seen[device.name] = seen->second.when;
         // What it can't do for some nodes only is on record as an alarm.
-        works = works || (seen != core.devices().end() && seen->second.works && !seen->second.fails_for_all());
+        works = works || (seen != core.devices().all().end() && seen->second.works && !seen->second.fails_for_all());
         if (!works && !has_fenced(state, device.name)) out.devices_unseen.insert(device.name);
     }
     for (const auto& link : links) {

@@ -42,21 +42,21 @@ public:
         out["now"] = wall_now().us;
         if (!state_.formed()) {
             out["problem"] = or_null(backend_.initial_problem());
-            out["waiting_for"] = core_.waiting_to_form();
+            out["waiting_for"] = core_.forming().not_heard();
         }
         auto waiting = core_.waiting_for(now_);
         out["waiting"] = or_null(waiting);
         out["hints"] = link_hints(links_, expected(), waiting, now_);
-        for (const auto& [id, ahead] : core_.clocks_ahead())
+        for (const auto& [id, ahead] : core_.clock().ahead)
             if (ahead.count() != 0 && state_.nodes.contains(id))
                 out["hints"].push_back(clock_hint(state_.node_name(id), ahead));
         for (const auto& name : heard_outside()) out["hints"].push_back(outside_hint(name));
         for (const auto& name : deaf()) out["hints"].push_back(deaf_hint(name));
         // Who was left behind must not tell those who serve to begin anew.
-        if (!core_.is_outlived())
-            for (const auto& name : core_.heard_elsewhere(now_)) out["hints"].push_back(elsewhere_hint(name));
+        if (!is_outlived(core_.look()))
+            for (const auto& name : heard_elsewhere(core_.look(now_))) out["hints"].push_back(elsewhere_hint(name));
         for (const auto& [id, item] : state_.nodes)
-            if (core_.is_parted(id, now_))
+            if (is_parted(core_.look(now_), id))
                 out["hints"].push_back(is_fresh() ? parted_hint(item.name) : left_hint(item.name));
         for (const auto& [id, item] : state_.nodes)
             if (is_fresh() && cluster::has_unproven_packages(state_, id))
@@ -108,7 +108,7 @@ public:
 private:
     [[nodiscard]] bool present(node_id id) const {
         return id == core_.self() ||
-               (!core_.heard().silent(id, {}, now_, core_.times().member_timeout) && !core_.is_parted(id, now_));
+               (!core_.heard().silent(id, {}, now_, core_.times().member_timeout) && !is_parted(core_.look(now_), id));
     }
 
     // Of a node that was stopped or halted nothing is missed. Without a cluster it is those of the own cluster file.
@@ -203,7 +203,7 @@ private:
     [[nodiscard]] std::vector<std::string> deaf() const {
         std::vector<std::string> names;
         for (const auto& [id, item] : state_.nodes)
-            if (item.status != node_status::unseen && core_.is_deaf(id, now_)) names.push_back(item.name);
+            if (item.status != node_status::unseen && is_deaf(core_.look(now_), id)) names.push_back(item.name);
         return names;
     }
     static std::string deaf_hint(const std::string& name) {
@@ -213,7 +213,7 @@ private:
     }
 
     // A leader with a quorum is heard: what this node knows of the others is of now.
-    [[nodiscard]] bool is_fresh() const { return core_.is_led(now_); }
+    [[nodiscard]] bool is_fresh() const { return is_led(core_.look(now_)); }
 
     void add_quorum(json& out) const {
         std::size_t voters = 0;
@@ -246,7 +246,7 @@ private:
 
     // All devices have told a status after that.
     [[nodiscard]] bool seen_since(wall_time failure) const {
-        const auto& devices = core_.devices();
+        const auto& devices = core_.devices().all();
         return !devices.empty() && std::all_of(devices.begin(), devices.end(), [failure](const auto& item) {
             return item.second.works.value_or(false) && item.second.when.us > failure.us;
         });
@@ -307,8 +307,8 @@ private:
         const auto& devices = state_.config.cluster.stonith;
         bool answers = !devices.empty();
         for (const auto& device : devices) {
-            auto seen = core_.devices().find(device.name);
-            bool known = seen != core_.devices().end() && seen->second.works;
+            auto seen = core_.devices().all().find(device.name);
+            bool known = seen != core_.devices().all().end() && seen->second.works;
             answers = answers && known && *seen->second.works;
             const auto& nodes = state_.config.cluster.nodes;
             failed = failed || (known && !*seen->second.works) || cluster::fences_in_vain(state_, device) ||
@@ -366,11 +366,11 @@ private:
                 out["state"] = "fenced";
                 break;
             default:
-                out["state"] = item.halted || state_.halted              ? (works ? "halting" : "halted")
-                               : is_fresh() && core_.is_parted(id, now_) ? "waiting"
-                               : core_.is_joining(id)                    ? "joining"
-                               : is_fresh() || present(id)               ? "running"
-                                                                         : "unknown";
+                out["state"] = item.halted || state_.halted                    ? (works ? "halting" : "halted")
+                               : is_fresh() && is_parted(core_.look(now_), id) ? "waiting"
+                               : is_joining(core_.look(), id)                  ? "joining"
+                               : is_fresh() || present(id)                     ? "running"
+                                                                               : "unknown";
                 break;
         }
         out["reason"] = item.halted     ? item.halted_by.actor + ": " + item.halted_by.reason
@@ -463,8 +463,8 @@ private:
             out["state"] = fence->second.result.outcome == cluster::fence_outcome::off_confirmed ? "ok" : "failed";
             out["checked_at"] = fence->second.confirmed.us;
         }
-        auto seen = core_.devices().find(device.name);
-        bool newer = seen != core_.devices().end() && seen->second.works &&
+        auto seen = core_.devices().all().find(device.name);
+        bool newer = seen != core_.devices().all().end() && seen->second.works &&
                      (out["checked_at"].is_null() || seen->second.when.us > out["checked_at"]);
         if (cluster::fences_in_vain(state_, device) || fails_about(device, name)) {
             out["state"] = "failed";
@@ -514,14 +514,14 @@ private:
 
     // The log may not say so yet: a daemon that is alone can't go on with it.
     [[nodiscard]] bool runs_here(const cluster::package_state& item, const std::string& instance) const {
-        auto found = core_.runners().find(instance);
-        return item.phase == package_phase::starting && found != core_.runners().end() &&
+        auto found = core_.here().runners().find(instance);
+        return item.phase == package_phase::starting && found != core_.here().runners().end() &&
                found->second.generation() == item.generation && found->second.phase() == node::runner_phase::running;
     }
 
     [[nodiscard]] bool is_over_here(const cluster::package_state& item, const std::string& instance) const {
         return item.active() && item.owner == core_.self() && item.owner_boot == core_.boot() &&
-               core_.is_over_here(instance, item.generation);
+               core_.here().is_over(instance, item.generation);
     }
 
     // What ran there may run or not, and waits for a proof; or it ran here before this machine booted.
@@ -564,8 +564,9 @@ private:
             default:
                 out["state"] = state_.is_detached(item.owner) && item.phase == package_phase::running ? "detached"
                                : runs_here(item, instance)                                            ? "running"
-                               : is_over_here(item, instance) ? (core_.has_parts_here(instance) ? "halting" : "halted")
-                               : is_out_of_reach(item)        ? "lost"
+                               : is_over_here(item, instance)
+                                   ? (core_.here().has_parts(instance) ? "halting" : "halted")
+                               : is_out_of_reach(item)                     ? "lost"
                                : !is_fresh() && item.owner != core_.self() ? "unknown"
                                : item.failing                              ? "failing"
                                                                            : to_string(item.phase);

@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "moments.hpp"
-#include "node/packages/lease.hpp"
+#include "node/packages/lease_dates.hpp"
 
 using namespace mainstay;
 using namespace mainstay::node;
@@ -16,13 +16,13 @@ term round_of(std::uint64_t number, std::uint32_t node = 1) { return {number, no
 }  // namespace
 
 TEST_CASE("without an acknowledgement nothing may run") {
-    node_lease lease;
+    lease_dates lease;
     CHECK_FALSE(lease.valid(at(0)));
     CHECK_FALSE(lease.may_start(at(0), T, log_index{100}));
 }
 
 TEST_CASE("the lease ends L after we sent what was acknowledged, whenever the acknowledgement came") {
-    node_lease lease;
+    lease_dates lease;
     lease.acknowledged(round_of(1), at(1'000), L, log_index{0});
     CHECK(lease.end() == at(4'000));
     CHECK(lease.valid(at(3'999)));
@@ -34,7 +34,7 @@ TEST_CASE("the lease ends L after we sent what was acknowledged, whenever the ac
 }
 
 TEST_CASE("starting needs an acknowledgement younger than T, and everything it named applied") {
-    node_lease lease;
+    lease_dates lease;
     lease.acknowledged(round_of(1), at(1'000), L, log_index{7});
     struct row {
         int now;
@@ -49,7 +49,7 @@ TEST_CASE("starting needs an acknowledgement younger than T, and everything it n
 }
 
 TEST_CASE("a new leader's acknowledgement starts afresh, a former leader's counts for nothing") {
-    node_lease lease;
+    lease_dates lease;
     lease.acknowledged(round_of(2), at(1'000), L, log_index{50});
     lease.acknowledged(round_of(1), at(9'000), L, log_index{1});
     CHECK(lease.end() == at(4'000));
@@ -61,14 +61,14 @@ TEST_CASE("a new leader's acknowledgement starts afresh, a former leader's count
 }
 
 TEST_CASE("within one term what has to be applied only grows") {
-    node_lease lease;
+    lease_dates lease;
     lease.acknowledged(round_of(1), at(1'000), L, log_index{9});
     lease.acknowledged(round_of(1), at(1'100), L, log_index{3});
     CHECK_FALSE(lease.may_start(at(1'200), T, log_index{8}));
 }
 
 TEST_CASE("an inherited lease is good for running on, not for starting") {
-    node_lease lease;
+    lease_dates lease;
     lease.inherited(at(5'000));
     CHECK(lease.valid(at(4'000)));
     CHECK_FALSE(lease.may_start(at(1'000), T, log_index{100}));
@@ -77,7 +77,7 @@ TEST_CASE("an inherited lease is good for running on, not for starting") {
 }
 
 TEST_CASE("a machine that stood still has a lease that ended sooner, and a moment to be told that all is well") {
-    node_lease lease;
+    lease_dates lease;
     lease.acknowledged(round_of(1), at(1'000), 7'000 * ms, log_index{0});
     lease.stood_still(at(1'100), 5'000 * ms, T);
     CHECK(lease.end() == at(3'000));

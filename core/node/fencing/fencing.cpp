@@ -1,0 +1,154 @@
+#include "node/fencing/fencing.hpp"
+
+#include <algorithm>
+
+#include "cluster/staying.hpp"
+#include "node/peers/hearing.hpp"
+#include "node/peers/own_links.hpp"
+#include "node/replica.hpp"
+
+namespace mainstay::node {
+
+std::vector<cluster::fence_request> fencing::pursue_ties(turn& now, const conditions& seen) {
+    auto fences = ties_.pursue(now, devices_, seen);
+    for (const auto& request : fences) fencer_.begin(now.state, request, now.out);
+    return fences;
+}
+
+void fencing::fencer_answered(turn& now, const plugin_answer& answer) {
+    fencer_.answered(
+        now.state, answer, [&](const auto& request) { return still_to_fence(now, request); }, now.at, now.out);
+}
+
+void fencing::device_answered(const view& now, const plugin_answer& answer) {
+    devices_.answered(now.state, answer, heard_nodes(now), {now.at, now.wall});
+}
+
+void fencing::finish_turn(turn& now) {
+    // A node that judges nobody yet does not try again either.
+    if (now.at >= now.clock.judge_after)
+        fencer_.tick(
+            now.state, [&](const auto& request) { return still_to_fence(now, request); }, now.at, now.out);
+    fencer_.break_off([&](const auto& request) { return is_back(now, request); }, now.out);
+    look_at_devices(now);
+}
+
+// Takes up the fence requests that name this node. Judged by the whole known log under a fresh
+// acknowledgement: a node that was paused must not shoot by a request that others settled long ago.
+// R5: a node that is not settled executes no fence request found in its log.
+void fencing::begin_requested(turn& now) {
+    if (!now.settled() || now.replicated.stopped_applying() || !now.may_start()) return;
+    for (const auto& [target, fence] : now.state.fences) {
+        const auto& request = fence.request;
+        if (fence.done || request.executor != now.self.id || request.executor_boot != now.self.boot) continue;
+        auto& begun = fences_begun_[target];
+        if (begun >= request.id) continue;
+        const auto& victim = now.state.nodes.at(target);
+        if (now.links.cut_off() && victim.fence_asked_by.empty()) continue;
+        begun = request.id;
+        // A late request may be out of date. Only a node that the log still calls lost is fenced (invariant 5).
+        bool heard = victim.status != cluster::node_status::lost || cluster::has_left(now.state, target) ||
+                     is_spared(now, target, who_hears(now, target, {}));
+        if (heard && victim.fence_asked_by.empty()) {
+            now.submit(cluster::fence_result{request.id, cluster::fence_outcome::cancelled, "", "heard again"});
+        } else {
+            fencer_.begin(now.state, request, now.out);
+        }
+    }
+}
+
+bool fencing::still_to_fence(const view& now, const cluster::fence_request& request) const {
+    auto victim = now.state.nodes.find(request.node);
+    if (victim == now.state.nodes.end()) return false;
+    // As before the first try: who was paused or is out of reach does not know what became of the request since.
+    if (request.id != 0 && !now.may_start()) return false;
+    if (!victim->second.fence_asked_by.empty()) return true;
+    if (now.links.cut_off() || now.state.is_detached(request.node)) return false;
+    if (request.id == 0) return ties_.still_wants(now, request.node);
+    if (is_spared(now, request.node, who_hears(now, request.node, {}))) return false;
+    // It was back, ended its packages and left in good order while a slow device was at it.
+    return victim->second.status == cluster::node_status::lost && !cluster::has_left(now.state, request.node);
+}
+
+bool fencing::is_back(const view& now, const cluster::fence_request& request) const {
+    auto victim = now.state.nodes.find(request.node);
+    bool asked = victim != now.state.nodes.end() && !victim->second.fence_asked_by.empty();
+    bool heard = !now.heard.silent(request.node, {}, now.at, now.times.heartbeat_interval);
+    return !asked && heard && !still_to_fence(now, request);
+}
+
+// One alarm where it fails for all, else one for each node that it could not switch off.
+std::map<std::string, std::string> fencing::device_troubles(const view& now) const {
+    std::map<std::string, std::string> list;
+    for (const auto& [name, seen] : devices_.all()) {
+        if (seen.fails_for_all()) {
+            list[cluster::device_alarm(name, now.self.name)] = seen.failing.begin()->second;
+            continue;
+        }
+        for (const auto& [about, said] : seen.failing) list[cluster::device_alarm(name, now.self.name, about)] = said;
+    }
+    return list;
+}
+
+void fencing::look_at_devices(turn& now) {
+    if (!probes_devices_ || !now.settled() || now.self.leaves || now.replicated.stopped_applying()) return;
+    devices_.tick(now.state, now.self.name, fencer_.is_busy(), now.at, now.out);
+    auto troubles = device_troubles(now);
+    for (const auto& [device, seen] : devices_.all()) {
+        if (!seen.works) continue;
+        tell_of_device(now, device, "", troubles);
+        for (const auto& item : now.state.config.cluster.nodes)
+            if (item.name != now.self.name) tell_of_device(now, device, item.name, troubles);
+    }
+}
+
+// `about` empty: whichever node it is asked about.
+void fencing::tell_of_device(turn& now, const std::string& device, const std::string& about,
+                             const std::map<std::string, std::string>& troubles) {
+    auto alarm = cluster::device_alarm(device, now.self.name, about);
+    auto found = troubles.find(alarm);
+    bool fails = found != troubles.end();
+    if (now.state.alarms.contains(alarm) == fails) return void(devices_told_.erase(alarm));
+    // On its way already.
+    auto told = devices_told_.find(alarm);
+    if (told != devices_told_.end() && told->second == fails) return;
+    devices_told_[alarm] = fails;
+    string_pairs details{{"target", cluster::asked_by(now.self.name, about)},
+                         {"said", fails ? found->second : std::string()}};
+    const auto& lives = devices_.all().at(device).lives;
+    if (fails && !lives.empty() && (about.empty() || about == lives)) details.emplace_back("lives", lives);
+    now.submit(cluster::cluster_event{now.self.id, device, cluster::device_event, fails ? "alarm" : "info",
+                                      std::move(details)});
+}
+
+void fencing::collect_results(turn& now) {
+    for (auto& news : fencer_.take_news()) {
+        if (news.result.id == 0 && !news.power_on) {
+            // A device that has failed is asked for its status anew.
+            bool failed = news.result.outcome != cluster::fence_outcome::cancelled &&
+                          news.result.outcome != cluster::fence_outcome::off_confirmed;
+            if (failed) devices_.ask_again();
+            ties_.fence_ended(now, news);
+        } else if (!news.power_on) {
+            // R4(b): it may have been the other half of the voters, of which nobody is left to write that down.
+            if (news.result.outcome == cluster::fence_outcome::off_confirmed)
+                now.log.proven({news.node, news.boot, news.result.device, news.result.detail}, now.at);
+            now.submit(std::move(news.result));
+        } else {
+            bool on = news.result.outcome != cluster::fence_outcome::failed;
+            auto found = now.state.nodes.find(news.node);
+            bool back = found != now.state.nodes.end() && found->second.status == cluster::node_status::up;
+            if (back && !on) continue;  // somebody else has done it
+            cluster::cluster_event event;
+            event.node = now.self.id;
+            event.event = on ? cluster::power_on_event : cluster::power_on_failed_event;
+            event.severity = on ? "info" : "alarm";
+            event.details = {{"target", now.state.node_name(news.node)},
+                             {"device", news.result.device},
+                             {"said", news.result.detail}};
+            now.submit(std::move(event));
+        }
+    }
+}
+
+}  // namespace mainstay::node

@@ -1,0 +1,53 @@
+// All that this node does with fencing devices: it carries out the requests that name it, fences to break a tie, and
+// asks the devices whether they work. Whether a node is fenced, policy/ decides.
+#pragma once
+
+#include <map>
+
+#include "node/fencing/ties.hpp"
+
+namespace mainstay::node {
+
+class fencing {
+public:
+    fencing() = default;
+    explicit fencing(bool probes_devices) : probes_devices_(probes_devices) {}
+
+    // Returns the fences that it has begun.
+    std::vector<cluster::fence_request> pursue_ties(turn& now, const conditions& seen);
+    void fencer_answered(turn& now, const plugin_answer& answer);
+    void device_answered(const view& now, const plugin_answer& answer);
+    void finish_turn(turn& now);
+    [[nodiscard]] time_point deadline(const view& now) const {
+        return std::min(std::max(fencer_.deadline(), now.clock.judge_after), ties_.deadline(now));
+    }
+
+    void switch_on(turn& now, node_id target) { fencer_.switch_on(now.state, target, now.at, now.out); }
+    [[nodiscard]] bool switches_on(node_id target) const { return fencer_.switches_on(target); }
+    // What the devices have said of themselves may be out of date.
+    void ask_devices_again() { devices_.ask_again(); }
+    [[nodiscard]] const device_probes& devices() const { return devices_; }
+    [[nodiscard]] ties& tied() { return ties_; }
+    [[nodiscard]] const ties& tied() const { return ties_; }
+    void begin_requested(turn& now);
+    void collect_results(turn& now);
+
+    MAINSTAY_FIELDS(fencer_, fences_begun_, ties_, probes_devices_, devices_, devices_told_)
+
+private:
+    [[nodiscard]] bool still_to_fence(const view& now, const cluster::fence_request& request) const;
+    [[nodiscard]] bool is_back(const view& now, const cluster::fence_request& request) const;
+    [[nodiscard]] std::map<std::string, std::string> device_troubles(const view& now) const;
+    void look_at_devices(turn& now);
+    void tell_of_device(turn& now, const std::string& device, const std::string& about,
+                        const std::map<std::string, std::string>& troubles);
+
+    fencer fencer_;
+    std::map<node_id, std::uint64_t> fences_begun_;  // the newest request taken up here, by target
+    ties ties_;
+    bool probes_devices_ = true;
+    device_probes devices_;
+    std::map<std::string, bool> devices_told_;  // alarms that the cluster is being told of, or that they are over
+};
+
+}  // namespace mainstay::node

@@ -1,0 +1,283 @@
+#include "node/fencing/ties.hpp"
+
+#include <fmt/format.h>
+#include <algorithm>
+
+#include "base/mutation.hpp"
+#include "cluster/staying.hpp"
+#include "cluster/tie_preference.hpp"
+#include "node/packages/lease.hpp"
+#include "node/peers/hearing.hpp"
+#include "node/peers/own_links.hpp"
+#include "node/replica.hpp"
+
+namespace mainstay::node {
+
+namespace {
+
+constexpr duration refused_again{5'000'000};
+
+// After an outage of the network some are heard a moment before the others. Until this half has been together for T the
+// silence of the rest says nothing.
+time_point half_stands_at(const view& now, const consensus::tie_wanted& wanted) {
+    if (mutated(mutation::half_of_a_moment)) return time_point::min();
+    auto together = now.clock.started_at;
+    for (auto member : wanted.half)
+        if (const auto* known = now.heard.find(member); member != now.self.id && known != nullptr)
+            together = std::max(together, known->steady);
+    return wanted.half.size() == 1 ? time_point::min() : together + now.times.member_timeout;
+}
+
+// Invariant 5: a node that is heard lives; in a tie one of this half is enough to know it.
+bool is_heard_in(const view& now, const consensus::tie_wanted& wanted, node_id target) {
+    if (who_hears(now, target, {}, &wanted).by_majority) return true;
+    if (mutated(mutation::half_of_a_moment)) return false;
+    auto limit = now.times.member_timeout;
+    return std::any_of(wanted.half.begin(), wanted.half.end(), [&](node_id member) {
+        return member == now.self.id ? !now.heard.silent(target, {}, now.at, limit)
+                                     : now.heard.witnesses_until(member, target, {}, limit) >= now.at;
+    });
+}
+
+// That half need not wait.
+bool preferred(const view& now, const consensus::tie_wanted& wanted) {
+    return !now.links.cut_off() && cluster::preferred_in_tie(now.state, wanted.half, wanted.silent);
+}
+
+// R7: a node that is heard under another store than the set names lost the one that voted. That voter never speaks
+// again: where no other member of the silent half can be switched off, its node is, although it is heard.
+bool silent_for_ever(const view& now, const consensus::tie_wanted& wanted, node_id target) {
+    const auto* known = now.heard.find(target);
+    if (known == nullptr || !known->store) return false;
+    const auto& active = now.raft.active();
+    return std::any_of(active.begin(), active.end(), [&](const auto& item) {
+        if (item.set.version != wanted.version || item.term != wanted.set_term) return false;
+        const auto* member = item.set.find(target);
+        return member != nullptr && member->store && member->store != known->store;
+    });
+}
+
+// Its beats come and say that it hears none of this half: a firewall, a broken cable. It can't vote, and takes us for
+// dead: if this is the half to go on, the other would switch it off in a moment.
+bool is_deaf_to(const view& now, const consensus::tie_wanted& wanted, node_id target) {
+    const auto* known = now.heard.find(target);
+    auto limit = now.times.member_timeout;
+    // T is enough here: the target's own beats say below that it has not heard this half for so long.
+    bool deaf = known != nullptr && is_deaf(now, target, -limit);
+    if (!preferred(now, wanted) || !deaf || !known->has_told(now.at, limit)) return false;
+    return std::none_of(known->last.heard.begin(), known->last.heard.end(), [&](const auto& entry) {
+        bool ours = std::count(wanted.half.begin(), wanted.half.end(), entry.node) > 0;
+        return ours && std::chrono::milliseconds(entry.age_ms) <= limit;
+    });
+}
+
+// R3 by a proof is out of the question for it. An arbitrator may still be asked, last: both halves may be cut off.
+bool leaves_alone(turn& now, tie_attempt& attempt) {
+    if (!now.links.cut_off() || attempt.wanted.kind != consensus::tie_break::proof) return false;
+    if (attempt.again != never)
+        now.out.say("warning", "fences nobody to break the tie: its own links are down: " + now.links.reasons());
+    attempt.again = never;
+    return true;
+}
+
+// First who is preferred, then the other half, and after both whom the clients can't reach.
+duration wait_for_turn(const view& now, const consensus::tie_wanted& wanted, const device_probes& devices,
+                       const std::set<std::string>& down) {
+    int before = preferred(now, wanted) ? 0 : 1;
+    if (wanted.half.size() == 1 && cluster::serves_nobody(now.state, now.self.name, down)) before += 2;
+    return before * tie_delay(now, devices, wanted.kind);
+}
+
+void ask_arbitrators(turn& now, tie_attempt& attempt) {
+    const auto& wanted = attempt.wanted;
+    std::string half;
+    for (auto item : wanted.half) half += (half.empty() ? "" : " ") + std::to_string(item.value);
+    for (const auto& item : now.state.config.cluster.arbitrators) {
+        attempt.open.insert(now.out.call(asker::tie, item.name, "grant",
+                                         {{"cluster", fmt::format("{:x}", now.state.cluster.value)},
+                                          {"store", fmt::format("{:x}", wanted.arbitrator.value)},
+                                          {"version", std::to_string(wanted.version)},
+                                          {"term_round", std::to_string(wanted.set_term.round)},
+                                          {"term_node", std::to_string(wanted.set_term.node.value)},
+                                          {"half", half},
+                                          {"node", std::to_string(now.self.id.value)}},
+                                         item.timeout));
+    }
+    if (attempt.open.empty()) attempt.again = now.at + refused_again;
+}
+
+// All of the silent half at once; one confirmed power-off breaks the tie. A proof names the life that was
+// known when the request was sent (R4b, C2).
+void fence_for_tie(turn& now, tie_attempt& attempt, std::vector<cluster::fence_request>& fences) {
+    auto heard = [&](node_id target) { return is_heard_in(now, attempt.wanted, target); };
+    const auto& silent = attempt.wanted.silent;
+    bool others = !std::all_of(silent.begin(), silent.end(), heard) && !attempt.fence_failed;
+    // Who was stopped in good order is the last to be shot.
+    auto stopped = [&](node_id target) { return cluster::stay_of(now.state, target) == cluster::stay::stopping; };
+    bool all_stopped = std::all_of(silent.begin(), silent.end(), stopped);
+    for (auto target : silent) {
+        if (stopped(target) && !all_stopped && !attempt.fence_failed) continue;
+        bool spared =
+            others || !(silent_for_ever(now, attempt.wanted, target) || is_deaf_to(now, attempt.wanted, target));
+        if (heard(target) && spared) continue;
+        // SG 7.4: what runs there was left alone on purpose; and one that is detached is no half to go on with.
+        if (now.state.is_detached(target) || now.state.is_detached(now.self.id)) continue;
+        attempt.fencing = true;
+        cluster::fence_request request;
+        request.node = target;
+        request.boot = now.raft.log().newest_boot(target);
+        const auto* known = now.heard.find(target);
+        if (known != nullptr) request.boot = std::max(request.boot, known->boot);
+        request.executor = now.self.id;
+        request.executor_boot = now.self.boot;
+        request.reason = "tie-break";
+        now.out.say("warning", "fences " + now.state.node_name(target) + " to break the tie");
+        fences.push_back(std::move(request));
+    }
+    // A node that is spared now may turn out to hear nobody, and would then switch this one off: look again soon.
+    attempt.again = now.at + (attempt.fencing ? refused_again : now.times.heartbeat_interval);
+}
+
+// A newer voter set than any that this node knows is committed: the others have gone on, and start elsewhere what ran
+// here. A machine that was paused has a lease that its own clock, which stood still, believes in for long after that.
+bool is_passed_by(const view& now, std::uint64_t version, const std::string& said) {
+    bool newest = !now.raft.active().empty() && now.raft.active().back().set.version == version;
+    return newest && said.find("is out of date") != std::string::npos;
+}
+
+}  // namespace
+
+time_point ties::deadline(const view& now) const {
+    auto due = never;
+    for (const auto& attempt : ties_)
+        if (attempt.open.empty() && !attempt.fencing && !now.raft.ties_wanted().empty())
+            due = std::min(due, std::max(attempt.again, now.at + duration{1'000}));
+    return due;
+}
+
+// With a third node on its way in the configuration has no tie any more, and its times none of it; the voters have
+// both.
+duration tie_delay(const view& now, const device_probes& devices, consensus::tie_break kind) {
+    if (kind != consensus::tie_break::proof) return now.times.tie_break_delay;
+    auto longest = now.times.tie_break_delay;
+    if (longest.count() == 0) {
+        auto pair = now.state.config.cluster;
+        pair.tie_break = cluster_config::tie::proof;
+        longest = timings_of(pair).tie_break_delay;
+    }
+    // The other half fences first, if it lives. Unless it was written down, the wait is what its devices need; no
+    // longer than the leases allow for, where they have an end.
+    auto needed = devices.time_to_fence(now.state, now.state.config.cluster, now.self.name);
+    bool written = now.state.config.cluster.tie_break_delay.has_value();
+    if (!needed || written) return longest;
+    return lease_is_endless(now) ? *needed : std::min(longest, *needed);
+}
+
+std::vector<cluster::fence_request> ties::pursue(turn& now, const device_probes& devices, const conditions& seen) {
+    std::vector<cluster::fence_request> fences;
+    if (now.raft.leads() || now.raft.leader()) ties_.clear();
+    // R5: who is not settled asks for nothing. Nor does one that judges nobody yet.
+    if (!now.settled() && !mutated(mutation::unsettled_half)) return fences;
+    if (now.at < now.clock.judge_after || now.replicated.stopped_applying()) return fences;
+    if (now.self.leaves) return fences;  // it needs no quorum any more, and may have gone before the device answers
+    for (const auto& wanted : now.raft.ties_wanted()) {
+        auto found = std::find_if(ties_.begin(), ties_.end(), [&](const auto& item) {
+            return item.wanted.version == wanted.version && item.wanted.set_term == wanted.set_term &&
+                   item.wanted.half == wanted.half;
+        });
+        if (found == ties_.end()) {
+            ties_.push_back({wanted, now.at, time_point::min(), {}, false});
+            found = ties_.end() - 1;
+            now.out.say("warning", "exactly half of the voters are here (" + now.state.node_names(wanted.half) +
+                                       "), the others are silent: " + now.state.node_names(wanted.silent));
+        }
+        found->again = std::max({found->again, found->since + wait_for_turn(now, wanted, devices, seen.subnets_down()),
+                                 half_stands_at(now, wanted)});
+        if (!found->open.empty() || found->fencing || leaves_alone(now, *found) || now.at < found->again) continue;
+        if (wanted.kind == consensus::tie_break::arbitrator) {
+            ask_arbitrators(now, *found);
+            if (mutated(mutation::both_tie_breaks)) fence_for_tie(now, *found, fences);
+        } else {
+            fence_for_tie(now, *found, fences);
+        }
+    }
+    return fences;
+}
+
+bool ties::answered(turn& now, const plugin_answer& item) {
+    for (auto& attempt : ties_) {
+        if (attempt.open.erase(item.request) == 0) continue;
+        if (item.outcome == call_outcome::ok) {
+            now.out.say("info", "the arbitrator grants this half the decision");
+            const auto wanted = attempt.wanted;
+            now.log.granted({wanted.version, wanted.set_term, wanted.half}, now.at);
+        } else {
+            bool refused = item.outcome == call_outcome::failed;
+            attempt.said = refused ? "it refuses: " + item.text : item.text;
+            attempt.again = now.at + (refused ? refused_again : now.times.member_timeout);
+            now.out.say("warning",
+                        std::string("the arbitrator ") + (refused ? "refuses: " : "does not answer: ") + item.text);
+            return refused && is_passed_by(now, attempt.wanted.version, item.text);
+        }
+        return false;
+    }
+    return false;
+}
+
+// A fence that was to break a tie has failed. Without a leader nobody can write that into the log, so this node submits
+// an event, which is written when there is a leader again. The fencing devices are asked for their status anew.
+void ties::tell_failed_tie(turn& now, const fence_news& news) {
+    bool told = std::any_of(ties_.begin(), ties_.end(), [](const auto& attempt) { return attempt.fence_failed; });
+    if (told) return;
+    cluster::cluster_event event;
+    event.node = now.self.id;
+    event.event = cluster::tie_fence_failed_event;
+    event.severity = "warning";
+    event.details = {{"target", now.state.node_name(news.node)}, {"said", news.result.detail}};
+    now.submit(std::move(event));
+}
+
+void ties::fence_ended(turn& now, const fence_news& news) {
+    bool tried = news.result.outcome != cluster::fence_outcome::cancelled;
+    if (tried && news.result.outcome != cluster::fence_outcome::off_confirmed) tell_failed_tie(now, news);
+    for (auto& attempt : ties_) {
+        if (std::count(attempt.wanted.silent.begin(), attempt.wanted.silent.end(), news.node) == 0) continue;
+        attempt.fencing = false;
+        if (tried) attempt.fence_failed = news.result.outcome != cluster::fence_outcome::off_confirmed;
+        if (tried) attempt.said = attempt.fence_failed ? news.result.detail : std::string();
+        attempt.again = now.at + refused_again;
+    }
+    if (news.result.outcome == cluster::fence_outcome::off_confirmed) {
+        now.out.say("info", now.state.node_name(news.node) + " is off: " + news.result.device);
+        // No voter set may ever name this proof, and the history has to show each machine that lost its power.
+        if (now.raft.leads() || now.raft.leader())
+            now.submit(
+                cluster::cluster_event{now.self.id,
+                                       "",
+                                       "tie_fence_late",
+                                       "warning",
+                                       {{"target", now.state.node_name(news.node)}, {"device", news.result.device}}});
+        now.log.proven({news.node, news.boot, news.result.device, news.result.detail}, now.at);
+    } else {
+        now.out.say("error", "fencing " + now.state.node_name(news.node) + " " + to_string(news.result.outcome) + ": " +
+                                 news.result.detail);
+    }
+}
+
+bool ties::still_wants(const view& now, node_id target) const {
+    if (now.raft.leads() || now.raft.leader() || now.self.leaves) return false;
+    auto about = [&](const tie_attempt& item) {
+        return std::count(item.wanted.silent.begin(), item.wanted.silent.end(), target) > 0;
+    };
+    // A slow device answered when the tie was long over: whoever is out of reach by then hears nobody.
+    if (std::none_of(ties_.begin(), ties_.end(), about)) return false;
+    bool for_ever = std::any_of(ties_.begin(), ties_.end(), [&](const auto& item) {
+        return about(item) && (silent_for_ever(now, item.wanted, target) || is_deaf_to(now, item.wanted, target));
+    });
+    bool heard = who_hears(now, target, {}).by_majority ||
+                 std::any_of(ties_.begin(), ties_.end(),
+                             [&](const auto& item) { return about(item) && is_heard_in(now, item.wanted, target); });
+    return for_ever || !heard;
+}
+
+}  // namespace mainstay::node

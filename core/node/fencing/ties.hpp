@@ -1,0 +1,52 @@
+// What a candidate does when exactly half of the voters are with it (R3, R4). The half without the preferred node
+// waits. Then the arbitrator is asked, or the silent half is switched off.
+#pragma once
+
+#include <set>
+
+#include "node/fencing/device_probes.hpp"
+#include "node/fencing/fencer.hpp"
+#include "node/packages/conditions.hpp"
+
+namespace mainstay::node {
+
+// What a tied candidate does about one tie (R3, R4).
+struct tie_attempt {
+    consensus::tie_wanted wanted;
+    time_point since;
+    time_point again = time_point::min();  // not before, after a refusal or no answer
+    std::set<request_id> open;             // grants asked for
+    bool fencing = false;
+    bool fence_failed = false;  // one of its fences ended without a proof
+    std::string said;           // the device's own words about that
+    MAINSTAY_FIELDS(wanted, since, again, open, fencing, fence_failed, said)
+};
+
+class ties {
+public:
+    [[nodiscard]] const std::vector<tie_attempt>& all() const { return ties_; }
+    // Our own links are back. The silence until now says nothing of the others.
+    void forget_idle() {
+        std::erase_if(ties_, [](const auto& attempt) { return attempt.open.empty() && !attempt.fencing; });
+    }
+    [[nodiscard]] time_point deadline(const view& now) const;
+    // Asks the arbitrators when it is our turn. Returns the nodes that are to be fenced now.
+    std::vector<cluster::fence_request> pursue(turn& now, const device_probes& devices, const conditions& seen);
+    // True if the arbitrator says that the others have gone on without this node.
+    bool answered(turn& now, const plugin_answer& item);
+    void fence_ended(turn& now, const fence_news& news);
+    // The fence that was begun to break a tie is still wanted.
+    [[nodiscard]] bool still_wants(const view& now, node_id target) const;
+
+    MAINSTAY_FIELDS(ties_)
+
+private:
+    void tell_failed_tie(turn& now, const fence_news& news);
+
+    std::vector<tie_attempt> ties_;
+};
+
+// How long the half without the preferred node waits before it breaks a tie.
+[[nodiscard]] duration tie_delay(const view& now, const device_probes& devices, consensus::tie_break kind);
+
+}  // namespace mainstay::node

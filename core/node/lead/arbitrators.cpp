@@ -1,0 +1,89 @@
+#include "node/lead/arbitrators.hpp"
+
+#include <fmt/format.h>
+#include <algorithm>
+
+namespace mainstay::node {
+
+namespace {
+
+constexpr duration arbitrator_period{5'000'000};
+constexpr duration arbitrator_again{1'000'000};
+constexpr int periods_to_lost = 3;
+
+// The value after `key=`; empty when it is not there.
+std::string field_of(const std::string& text, const std::string& key) {
+    auto at = (" " + text).find(" " + key + "=");
+    if (at == std::string::npos) return {};
+    auto begin = at + key.size() + 1;
+    return text.substr(begin, text.find(' ', begin) - begin);
+}
+
+void say_of_arbitrator(turn& now, const std::string& name, arbitrator_view& known, bool lost) {
+    bool stands = now.state.alarms.contains(cluster::arbitrator_alarm(name, now.self.name));
+    if (known.lost_said.value_or(stands) == lost) return;
+    known.lost_said = lost;
+    now.submit(cluster::cluster_event{
+        now.self.id, name, cluster::arbitrator_event, lost ? "alarm" : "info", {{"target", now.self.name}}});
+}
+
+}  // namespace
+
+void arbitrators::forget() {
+    for (auto& [name, item] : arbitrators_) item = arbitrator_view{};
+    arbitrators_asked_.clear();
+}
+
+// R4(a): it is told a version only once that is committed. What it answers shows whether it is there, whether
+// it still has its store, and whether the present grant is used up.
+void arbitrators::ask(turn& now) {
+    look_at_arbitrators_ = never;
+    if (now.times.tie_break != cluster_config::tie::arbitrator || now.raft.active().size() != 1) return;
+    const auto& base = now.raft.active().front();
+    for (const auto& item : now.state.config.cluster.arbitrators) {
+        auto& known = arbitrators_[item.name];
+        // News are told at once, and not again at once: an arbitrator that can't be asked answers without a delay.
+        bool news = std::max(known.told, known.tried) < base.set.version;
+        bool again = known.told < base.set.version;
+        auto due = known.asked == time_point::min() || (news && !known.open) ? now.at
+                   : again                                                   ? known.asked + arbitrator_again
+                                                                             : known.asked + arbitrator_period;
+        // Nobody asked for a while, or never: it has its time from now on.
+        if (known.asked == time_point::min() || now.at - known.asked > 2 * arbitrator_period) known.since = now.at;
+        if (now.at - std::max(known.answered, known.since) > periods_to_lost * arbitrator_period)
+            say_of_arbitrator(now, item.name, known, true);
+        if (due > now.at || (known.open && now.at < known.asked + item.timeout)) {
+            look_at_arbitrators_ = std::min(look_at_arbitrators_, std::max(due, now.at + duration{1'000}));
+            continue;
+        }
+        known.asked = now.at;
+        known.tried = base.set.version;
+        known.open = now.out.call(asker::arbitrators, item.name, "told",
+                                  {{"cluster", fmt::format("{:x}", now.state.cluster.value)},
+                                   {"store", fmt::format("{:x}", base.set.arbitrator.value)},
+                                   {"version", std::to_string(base.set.version)},
+                                   {"term_round", std::to_string(base.term.round)},
+                                   {"term_node", std::to_string(base.term.node.value)},
+                                   {"node", std::to_string(now.self.id.value)}},
+                                  item.timeout);
+        arbitrators_asked_[known.open] = {item.name, base.set.version};
+        look_at_arbitrators_ = std::min(look_at_arbitrators_, now.at + arbitrator_period);
+    }
+}
+
+void arbitrators::answered(turn& now, const plugin_answer& item) {
+    auto asked = arbitrators_asked_.find(item.request);
+    if (asked == arbitrators_asked_.end()) return;
+    auto [name, version] = asked->second;
+    arbitrators_asked_.erase(asked);
+    auto& known = arbitrators_[name];
+    if (known.open == item.request) known.open = {};
+    if (item.outcome != call_outcome::ok) return;
+    known.answered = now.at;
+    known.store = store_id{std::strtoull(field_of(item.text, "store").c_str(), nullptr, 16)};
+    known.told = std::max(known.told, version);
+    known.used_up = known.told == version && field_of(item.text, "granted") == "1";
+    say_of_arbitrator(now, name, known, false);
+}
+
+}  // namespace mainstay::node

@@ -1,0 +1,45 @@
+// R4a: each node asks the arbitrators now and then, and tells them the committed voter set. Their answers show whether
+// they are there, whether they still have their store, and whether the present grant is used up.
+#pragma once
+
+#include <map>
+
+#include "node/turn.hpp"
+
+namespace mainstay::node {
+
+// What an arbitrator said last, as each node asks now and then (R4a).
+struct arbitrator_view {
+    store_id store;
+    time_point since = time_point::min();  // asked regularly since then
+    time_point asked = time_point::min();
+    time_point answered = time_point::min();
+    std::uint64_t told = 0;         // newest voter set version it was told
+    std::uint64_t tried = 0;        // ... and that it was to be told
+    bool used_up = false;           // it holds a grant of the present version
+    std::optional<bool> lost_said;  // to the cluster, in this life
+    request_id open;
+    MAINSTAY_FIELDS(store, since, asked, answered, told, tried, used_up, lost_said, open)
+};
+
+class arbitrators {
+public:
+    [[nodiscard]] const std::map<std::string, arbitrator_view>& all() const { return arbitrators_; }
+    // A new leader goes by what it has seen itself.
+    void forget();
+    // Nobody asks in this turn, unless ask() follows.
+    void rest() { look_at_arbitrators_ = never; }
+    [[nodiscard]] time_point deadline() const { return look_at_arbitrators_; }
+    void ask(turn& now);
+    void answered(turn& now, const plugin_answer& item);
+
+    MAINSTAY_FIELDS(arbitrators_, arbitrators_asked_, look_at_arbitrators_)
+
+private:
+    std::map<std::string, arbitrator_view> arbitrators_;
+    std::map<request_id, std::pair<std::string, std::uint64_t>>
+        arbitrators_asked_;  // the name, and the version that it was told
+    time_point look_at_arbitrators_ = never;
+};
+
+}  // namespace mainstay::node

@@ -1,0 +1,173 @@
+#include "node/lead/members.hpp"
+
+#include <algorithm>
+
+#include "cluster/configuration.hpp"
+#include "cluster/staying.hpp"
+#include "consensus/voters.hpp"
+#include "node/replica.hpp"
+
+namespace mainstay::node {
+
+namespace {
+
+// An administrator has halted it, and now its service ends: of those that are halted it goes first.
+cluster::stay own_stay(const view& now) {
+    auto own = cluster::stay_of(now.state, now.self.id);
+    return now.self.leaves && own == cluster::stay::halted ? cluster::stay::stopping : own;
+}
+
+// Who should lead instead of this node: the voters that stay longer. Of no use before its own packages are over: they
+// move first, and a change of leaders in between would only hold them up.
+std::vector<node_id> successors(const view& now) {
+    bool configured = now.state.nodes.contains(now.self.id);
+    auto own = own_stay(now);
+    // What has failed to halt will not be over before this node goes.
+    bool goes_now =
+        now.self.leaves && own == cluster::stay::halting && cluster::has_only_failed_halts(now.state, now.self.id);
+    if (configured && own <= cluster::stay::halting && !goes_now) return {};
+    if (own == cluster::stay::detached && !now.state.detached.at(now.self.id).let_go) return {};
+    std::vector<node_id> list;
+    for (const auto& [id, item] : now.state.nodes)
+        if (id != now.self.id && item.status == cluster::node_status::up && now.raft.is_voter(id) &&
+            (!configured || cluster::stay_of(now.state, id) < own))
+            list.push_back(id);
+    return list;
+}
+
+// As the leader has it, and as others foresee it.
+consensus::voter_wish voter_wish(const view& now, const std::map<std::string, arbitrator_view>& arbiters) {
+    consensus::voter_wish wish;
+    wish.kind = cluster::kind_of(now.times.tie_break);
+    // A third node that is on its way in has no vote yet: a tie of two is broken as before until it has.
+    const auto& base = now.raft.active().back().set;
+    bool as_before = now.state.config.cluster.tie_break == cluster_config::tie::automatic &&
+                     now.state.config.cluster.fencing == cluster_config::fencing_mode::required &&
+                     base.kind == consensus::tie_break::proof && base.voters.size() % 2 == 0;
+    if (as_before && wish.kind == consensus::tie_break::none) wish.kind = base.kind;
+    wish.leader = now.raft.leads() ? now.self.id : now.raft.leader();
+    wish.tie_works = wish.kind == consensus::tie_break::proof;
+    if (wish.kind == consensus::tie_break::arbitrator && !now.raft.leads()) {
+        wish.tie_works = true;  // only the leader asks them
+    } else if (wish.kind == consensus::tie_break::arbitrator) {
+        auto named = now.raft.active().back().set.arbitrator;
+        for (const auto& [name, item] : arbiters) {
+            bool answers = item.answered != time_point::min() && !item.lost_said.value_or(false);
+            if (!answers) continue;
+            if (!wish.arbitrator || item.store == named) wish.arbitrator = item.store;
+            if (item.store == named) wish.renew = item.used_up && item.told == now.raft.active().back().set.version;
+        }
+        wish.tie_works = static_cast<bool>(wish.arbitrator);
+    }
+    auto could = [&](node_id id, store_id store) {
+        if (id == now.self.id) return true;
+        if (now.raft.leads()) return now.raft.caught_up({id, store}, now.at);
+        return !now.is_silent(id);
+    };
+    auto longest = cluster::longest_stay(now.state, [&](node_id id) {
+        bool goes = id == now.self.id && own_stay(now) == cluster::stay::stopping;
+        return !goes && could(id, now.state.nodes.at(id).store);
+    });
+    // A leader that goes before those whom an administrator has halted leaves them the cluster.
+    bool leader_goes =
+        (wish.leader == now.self.id ? own_stay(now) : cluster::stay_of(now.state, wish.leader)) > longest;
+    for (const auto& [id, item] : now.state.nodes) {
+        consensus::candidate_voter member;
+        member.who = {id, id == now.self.id ? now.self.store : item.store};
+        const auto* known = now.heard.find(id);
+        bool present = known != nullptr && known->boot == item.boot && !now.is_silent(id, item.boot);
+        member.alive = id == now.self.id || (item.status == cluster::node_status::up && item.boot);
+        member.caught_up = id == now.self.id || (present && could(id, item.store));
+        bool heir = leader_goes && cluster::stay_of(now.state, id) == longest;
+        member.leaving = id == wish.leader ? leader_goes : !heir && cluster::gives_vote_up(now.state, id, longest);
+        // Of a halted cluster nothing is left to go on with: any majority of the machines may begin it again.
+        bool rests = (now.state.halted && base.voters.size() > 2) || cluster::all_rest_for_power(now.state);
+        if (rests) member.leaving = false;
+        if (rests) member.alive = member.alive || base.contains(id);
+        wish.members.push_back(member);
+    }
+    return wish;
+}
+
+// A voter that has just crashed still counts as there. Without it, and without this node, the rest would have no
+// quorum: each of the others is heard once more, or written down as lost, before this node goes.
+bool somebody_may_be_gone(const view& now, time_point quiet_since) {
+    if (quiet_since == never) return false;
+    if (now.at >= quiet_since + time_to_miss(now.times)) return false;
+    return std::any_of(now.state.nodes.begin(), now.state.nodes.end(), [&](const auto& entry) {
+        const auto& [id, item] = entry;
+        if (id == now.self.id || !now.raft.is_voter(id) || item.status != cluster::node_status::up) return false;
+        const auto* known = now.heard.find(id);
+        return known == nullptr || known->heard <= quiet_since;
+    });
+}
+
+// Each voter that is heard has answered a beat that was sent after its daemon had started: that one has a lease of its
+// own, not only what its guard remembers.
+bool voters_acknowledged(const view& now) {
+    const auto& voters = now.raft.active().back().set.voters;
+    return std::all_of(voters.begin(), voters.end(), [&](const auto& item) {
+        const auto* known = now.heard.find(item.node);
+        if (item.node == now.self.id || known == nullptr || now.at - known->heard > now.times.member_timeout)
+            return true;
+        return now.heard.echoed(item.node, now.self.id, now.self.boot) > known->since;
+    });
+}
+
+}  // namespace
+
+// Who founded the cluster with this node has said just now that it is there.
+bool founders_come(const view& now) {
+    return now.at - now.times.member_timeout < now.self.founded_at &&
+           std::any_of(now.state.nodes.begin(), now.state.nodes.end(),
+                       [](const auto& item) { return item.second.status == cluster::node_status::unseen; });
+}
+
+// Others are about to go on with our vote, or with our leadership first: to fall silent before they have it could cost
+// them the quorum, and this node its power.
+bool vote_is_awaited(const view& now, time_point quiet_since) {
+    if (!now.raft.is_voter(now.self.id) || now.replicated.stopped_applying()) return false;
+    // This node has handed the leadership on: whoever stands now needs its vote to win.
+    if (!now.raft.leader())
+        return std::any_of(now.heard.all().begin(), now.heard.all().end(), [&](const auto& item) {
+            return now.raft.is_voter(item.first) && !now.is_silent(item.first);
+        });
+    if (somebody_may_be_gone(now, quiet_since)) return true;
+    if (now.raft.leads()) {
+        auto own = own_stay(now);
+        for (const auto& [id, known] : now.heard.all()) {
+            auto found = now.state.nodes.find(id);
+            if (found == now.state.nodes.end() || now.is_silent(id)) continue;
+            // One that has just come has not been taken in yet.
+            bool comes = known.boot > found->second.boot;
+            if (comes || cluster::stay_of(now.state, id) < own) return true;
+        }
+        return false;
+    }
+    auto next = consensus::next_voters(now.raft.active().back().set, voter_wish(now, {}));
+    return now.raft.active().size() > 1 || (next && !next->contains(now.self.id));
+}
+
+void tend_members(turn& now, arbitrators& arbiters) {
+    // One that was taken out of the configuration still has its leadership to hand on.
+    bool taken_out = now.self.id && !now.state.nodes.contains(now.self.id);
+    if (!now.raft.may_decide() || now.replicated.stopped_applying() || (!now.settled() && !taken_out)) return;
+    std::vector<node_id> learners;
+    for (const auto& [id, item] : now.state.nodes)
+        if (item.boot && !now.raft.is_voter(id)) learners.push_back(id);
+    now.log.set_learners(std::move(learners), now.at);
+    arbiters.ask(now);
+    if (auto others = successors(now); !others.empty()) now.log.transfer(others, now.at);
+    if (!now.raft.may_change_voters() || !now.raft.quorate(now.at) || !now.replicated.knows_enough() ||
+        founders_come(now))
+        return;
+    auto next = consensus::next_voters(now.raft.active().back().set, voter_wish(now, arbiters.all()));
+    if (!next) return;
+    // "Two voters": an owner whose lease had no end must have been acknowledged before the set grows.
+    bool growing = next->voters.size() > 2 && now.raft.active().back().set.voters.size() <= 2;
+    if (growing && (now.at - now.raft.elected_at() < now.times.member_timeout || !voters_acknowledged(now))) return;
+    next->when = now.wall;
+    now.log.propose(std::move(*next), now.at);
+}
+
+}  // namespace mainstay::node

@@ -1,0 +1,14 @@
+// Who votes: learners, the next voter set, and handing the leadership on (R7, R8).
+#pragma once
+
+#include "node/lead/arbitrators.hpp"
+
+namespace mainstay::node {
+
+[[nodiscard]] bool founders_come(const view& now);
+// For a node that leaves, and has nothing active since `quiet_since`.
+[[nodiscard]] bool vote_is_awaited(const view& now, time_point quiet_since);
+// The leader's part of each turn.
+void tend_members(turn& now, arbitrators& arbiters);
+
+}  // namespace mainstay::node

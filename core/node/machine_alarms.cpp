@@ -1,0 +1,57 @@
+#include "node/machine_alarms.hpp"
+
+#include <algorithm>
+
+#include "node/requests.hpp"
+
+namespace mainstay::node {
+
+// Said once; taken back when no voter set counts on the former store any more.
+void machine_alarms::tell_of_store(turn& now) {
+    if (now.raft.lost_end() && !std::exchange(store_distrusted_, true)) {
+        now.out.say("error", "the store of this node has less than it had acknowledged: it begins anew as a learner");
+        now.out.add(distrust_store{});
+    }
+    if (!now.settled() || (store_trouble_.empty() && store_cramped_.empty() && now.state.alarms.empty())) return;
+    auto tell = [&](const char* severity, std::string text, const char* event = "store_damaged") {
+        now.submit(cluster::cluster_event{
+            now.self.id, "", event, severity, {{"target", now.self.name}, {"said", std::move(text)}}});
+    };
+    bool cramped = !store_cramped_.empty();
+    if (!std::exchange(room_told_, true) && cramped != now.state.alarms.contains("store_cramped " + now.self.name))
+        tell(cramped ? "alarm" : "info", cramped ? store_cramped_ : "there is room now", "store_cramped");
+    if (!store_trouble_.empty()) {
+        store_well_told_ = false;
+        return tell("alarm", std::exchange(store_trouble_, {}) + ": it has no vote until it has caught up");
+    }
+    if (store_well_told_ || !now.state.alarms.contains("store_damaged " + now.self.name)) return;
+    const auto& active = now.raft.active();
+    bool counted_on = std::any_of(active.begin(), active.end(), [&](const auto& item) {
+        const auto* own = item.set.find(now.self.id);
+        return own != nullptr && own->store != now.self.store;
+    });
+    if (counted_on) return;
+    store_well_told_ = true;
+    tell("info", "it has caught up");
+}
+
+void machine_alarms::tell_of_watchdog(turn& now, const watchdog_armed& item) {
+    bool configured =
+        std::any_of(now.state.config.cluster.nodes.begin(), now.state.config.cluster.nodes.end(),
+                    [&](const auto& each) { return each.name == now.self.name && !each.watchdog_device.empty(); });
+    if (!configured) return watchdog_said_.reset();
+    // An alarm of the cluster: without it a lost node's packages wait for another proof.
+    std::string alarm = "watchdog of " + now.self.name;
+    // One that waits for the next start to get another timeout is armed and fed all the same.
+    bool works = now.self.watchdog.count() > 0;
+    // What was said last may not be in the log yet: a device that answers a moment later would stay an alarm for ever.
+    bool failed = watchdog_said_ ? !*watchdog_said_ : now.state.alarms.contains(alarm + " failed");
+    if (works != failed) return;
+    watchdog_said_ = works;
+    now.ask.post(
+        plugin_event{alarm, "failed", works ? "info" : "alarm", {{"said", works ? "it works again" : item.trouble}}},
+        now.at);
+    now.ask.write_events(now);
+}
+
+}  // namespace mainstay::node

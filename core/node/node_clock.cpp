@@ -1,0 +1,33 @@
+#include "node/node_clock.hpp"
+
+#include <algorithm>
+
+namespace mainstay::node {
+
+bool node_clock::begin_turn(moment now) {
+    bool late = now.now - at.now > std::max(times.member_timeout / 4, 2 * times.heartbeat_interval);
+    at = now;
+    if (late) judge_after = at.now + 2 * times.heartbeat_interval;
+    return late;
+}
+
+void node_clock::take_times(const timings& newer, log_index applied) {
+    auto former = std::exchange(times, newer);
+    if (times.lease != former.lease || times.member_timeout != former.member_timeout) times_since = at.now;
+    if (times.member_timeout < former.member_timeout) {
+        paced_since = at.now + 2 * former.heartbeat_interval;
+        paced_from = applied;
+    }
+}
+
+void node_clock::note_wall_clock(node_id of, duration difference) {
+    constexpr duration alike{10'000'000};
+    ahead[of] = difference > -alike && difference < alike ? duration{0} : difference;
+}
+
+consensus::timing node_clock::of_raft() const {
+    return {times.member_timeout, times.rank_step, std::max(times.heartbeat_interval, duration{20'000}),
+            times.tie_break_timeout};
+}
+
+}  // namespace mainstay::node

@@ -1,0 +1,39 @@
+// What time it is for a node, which timeouts are in force, and from when it may judge others by them.
+#pragma once
+
+#include <map>
+
+#include "consensus/raft.hpp"
+#include "model/timing.hpp"
+#include "node/io.hpp"
+
+namespace mainstay::node {
+
+struct node_clock {
+    moment at;  // of the newest turn
+    time_point started_at;
+    time_point judge_after = time_point::min();  // until then this node declares nobody lost and fences nobody
+    timings times;                               // follows from the state, so it is not saved
+    time_point times_since;                      // the lease and member_timeout have been the same since then
+    // After member_timeout was lowered: all beats come at the new pace from `paced_since` on, and already now from the
+    // nodes that have committed the entry `paced_from`.
+    time_point paced_since = time_point::min();
+    log_index paced_from;
+    std::map<node_id, duration> ahead;  // how far the wall clocks of others are ahead of ours; 0 = they are alike
+
+    // True if this node was late itself. Then it listens again before it judges others.
+    bool begin_turn(moment now);
+    void take_times(const timings& newer, log_index applied);
+    void note_wall_clock(node_id of, duration difference);
+    [[nodiscard]] consensus::timing of_raft() const;
+
+    MAINSTAY_FIELDS(at, started_at, judge_after, times_since, paced_since, paced_from, ahead)
+};
+
+// After this time a silent node is surely written down as lost, even if it was the leader: its successor judges nobody
+// at first.
+[[nodiscard]] inline duration time_to_miss(const timings& times) {
+    return 4 * times.member_timeout + 2 * times.election;
+}
+
+}  // namespace mainstay::node

@@ -1,0 +1,117 @@
+#include "node/packages/conditions.hpp"
+
+#include <algorithm>
+
+#include "node/requests.hpp"
+
+namespace mainstay::node {
+
+bool conditions::seen(const subnets_seen& item, time_point at) {
+    auto former = std::exchange(subnets_, {});
+    bool changed = false;
+    for (const auto& [subnet, up] : item.subnets) {
+        changed = changed || up != former[subnet].is_up();
+        (subnets_[subnet] = former[subnet]).seen(up, at);
+    }
+    return changed;
+}
+
+void conditions::report(turn& now, const std::map<std::string, runner>& runners) {
+    keep_event_sources(now);
+    report_subnets(now);
+    report_strays(now, runners);
+}
+
+std::vector<cluster::lacking> conditions::lacking(const view& now, const package_config& config) const {
+    auto list = now.state.lacks(config, now.self.id);
+    // After an outage of the network, our word "down" may reach the log when the subnet is up again.
+    auto is_up = [this](const auto& each) {
+        return subnets_.contains(each.subnet) && subnets_.at(each.subnet).is_up();
+    };
+    if (!list.empty() && std::all_of(config.monitored_subnets.begin(), config.monitored_subnets.end(), is_up))
+        std::erase_if(list, [](const auto& each) { return each.what == cluster::report::subnet_down; });
+    return list;
+}
+
+std::set<std::string> conditions::subnets_down() const {
+    std::set<std::string> down;
+    for (const auto& [subnet, own] : subnets_)
+        if (!own.is_up()) down.insert(subnet);
+    return down;
+}
+
+time_point conditions::deadline(time_point at) const {
+    auto due = never;
+    for (const auto& [subnet, own] : subnets_) due = std::min(due, own.deadline(at));
+    return due;
+}
+
+// Only what differs from the log; one word about a subnet at a time.
+void conditions::report_subnets(turn& now) {
+    if (subnets_.empty() || !now.settled() || now.replicated.stopped_applying()) return;
+    auto known = now.state.subnets.find(now.self.id);
+    for (const auto& subnet : now.state.monitored_subnets()) {
+        auto seen = subnets_.find(subnet);
+        if (seen == subnets_.end() || now.ask.is_open(subnet)) continue;
+        auto logged =
+            known == now.state.subnets.end() ? decltype(known->second.find(subnet)){} : known->second.find(subnet);
+        bool up = seen->second.is_up();
+        if (known != now.state.subnets.end() && logged != known->second.end() && logged->second.up == up) continue;
+        if (seen->second.is_in_grace(now.at) && now.state.has_subnet_grace(now.self.id, subnet)) continue;
+        now.ask.submit_about(now, subnet, cluster::subnet_seen{now.self.id, now.self.boot, subnet, up});
+    }
+}
+
+void conditions::report_strays(turn& now, const std::map<std::string, runner>& runners) {
+    if (!now.settled() || now.replicated.stopped_applying() || now.self.leaves) return;
+    auto said = [](const auto& all, const std::string& package) {
+        auto found = all.find(package);
+        return found == all.end() ? std::string() : found->second;
+    };
+    for (const auto& package : now.state.config.packages) {
+        bool here = runners.contains(package.name);
+        report_of_package(now, package.name, cluster::stray_event, here ? "" : said(strays_.parts, package.name));
+        report_of_package(now, package.name, cluster::program_event, said(strays_.missing, package.name));
+    }
+}
+
+// Only what differs from the log. `said` empty: nothing is wrong with it here.
+void conditions::report_of_package(turn& now, const std::string& package, const char* event, const std::string& said) {
+    if (said.empty() && !strays_.complete) return;
+    auto subject = package + ' ' + event + ' ' + now.self.name;
+    if (said.empty() != now.state.alarms.contains(subject) || now.ask.is_open(subject)) return;
+    string_pairs details{{"target", now.self.name}};
+    if (!said.empty()) details.emplace_back("said", said);
+    now.ask.submit_about(
+        now, subject,
+        cluster::cluster_event{now.self.id, package, event, said.empty() ? "info" : "alarm", std::move(details)});
+}
+
+// Each event source has one reader: the first node, in the order of its list, that is up. When the
+// reader is lost the reading moves (mission U1).
+void conditions::keep_event_sources(turn& now) {
+    std::vector<std::string> mine;
+    for (const auto& source : now.state.config.cluster.event_sources)
+        if (now.state.reader_of(source) == now.self.id) mine.push_back(source.name);
+    if (!now.settled()) mine.clear();
+    if (mine == event_sources_) return;
+    event_sources_ = mine;
+    now.out.add(run_event_sources{std::move(mine)});
+}
+
+bool conditions::has_subnet_down(const package_config& config) const {
+    return std::any_of(config.addresses.begin(), config.addresses.end(), [&](const auto& item) {
+        auto seen = subnets_.find(item.subnet);
+        return seen != subnets_.end() && !seen->second.is_up();
+    });
+}
+
+bool conditions::went_with_subnet(const view& now, const package_config& config, const std::string& failure) const {
+    return std::any_of(config.addresses.begin(), config.addresses.end(), [&](const auto& item) {
+        auto seen = subnets_.find(item.subnet);
+        return failure.starts_with("address " + item.address + ' ') && seen != subnets_.end() &&
+               seen->second.was_down_lately(now.at);
+    });
+}
+
+}  // namespace mainstay::node

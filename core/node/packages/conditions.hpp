@@ -1,0 +1,43 @@
+// What packages rely on, as this machine sees it: monitored subnets (SG 3.5), programs, parts that it has by itself,
+// and the event sources that it reads. The cluster is told what differs from the log.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "node/packages/own_subnet.hpp"
+#include "node/packages/runner.hpp"
+#include "node/turn.hpp"
+
+namespace mainstay::node {
+
+class conditions {
+public:
+    // True if a subnet has gone down or come up.
+    bool seen(const subnets_seen& item, time_point at);
+    void seen(const strays_seen& item) { strays_ = item; }
+    void report(turn& now, const std::map<std::string, runner>& runners);
+    // What the package lacks on this node.
+    [[nodiscard]] std::vector<cluster::lacking> lacking(const view& now, const package_config& config) const;
+    [[nodiscard]] std::set<std::string> subnets_down() const;
+    [[nodiscard]] time_point deadline(time_point at) const;
+    // A subnet of its addresses is down here.
+    [[nodiscard]] bool has_subnet_down(const package_config& config) const;
+    // The package has failed because a restart of the network took one of its addresses along.
+    [[nodiscard]] bool went_with_subnet(const view& now, const package_config& config,
+                                        const std::string& failure) const;
+
+    MAINSTAY_FIELDS(subnets_, strays_, event_sources_)
+
+private:
+    void report_subnets(turn& now);
+    void report_strays(turn& now, const std::map<std::string, runner>& runners);
+    void report_of_package(turn& now, const std::string& package, const char* event, const std::string& said);
+    void keep_event_sources(turn& now);
+
+    std::map<std::string, own_subnet> subnets_;
+    strays_seen strays_{.complete = false};
+    std::vector<std::string> event_sources_;
+};
+
+}  // namespace mainstay::node

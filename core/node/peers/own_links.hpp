@@ -1,0 +1,53 @@
+// This node's heartbeat links: what is wrong with them here (D5), and links that are being replaced (D15).
+// A lost carrier on a cable from node to node is no fault of this machine: a dead peer looks the same.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "node/turn.hpp"
+
+namespace mainstay::node {
+
+class own_links {
+public:
+    // True if something has changed that the way to a fencing device may depend on.
+    bool seen(turn& now, const links_seen& item);
+    void configuration_is_new() { links_news_ = true; }
+    [[nodiscard]] std::size_t count() const { return links_.size(); }
+    // When the entry that replaces links was applied here; never = none is under way.
+    [[nodiscard]] time_point changed_at() const { return links_changed_; }
+    // D5: all heartbeat links are down for a reason on this machine. Then this node declares nobody lost and fences
+    // nobody.
+    [[nodiscard]] bool cut_off() const;
+    [[nodiscard]] std::string reasons() const;
+    [[nodiscard]] std::string has_old_configuration(const view& now) const;
+    // Tells the edge which links to use.
+    void follow(turn& now);
+    // What links_wanted asks for, but for this node's own file.
+    [[nodiscard]] std::vector<cluster_config> configurations(const view& now) const;
+    // The nodes that are up and have not answered by the new links.
+    [[nodiscard]] std::set<node_id> unreached(const view& now) const;
+    void tell_reached(turn& now);
+    void tell_dead(turn& now);
+
+    MAINSTAY_FIELDS(links_, dead_links_, unlisted_, links_told_, links_changed_, links_news_, by_file_, by_file_since_,
+                    reached_since_, reached_)
+
+private:
+    void tell_cut_off(turn& now, bool was);
+    void keep_file_links(const view& now);
+
+    std::map<std::string, std::string> links_;  // what is wrong with each here; empty = nothing
+    std::set<std::string> dead_links_;          // nothing comes over them from nodes that other links reach
+    std::vector<std::string> unlisted_;         // nodes that have the key and are in no configuration here
+    links_wanted links_told_;                   // to the edge
+    time_point links_changed_ = never;
+    bool links_news_ = false;        // there is another configuration, maybe with other links
+    bool by_file_ = false;           // the links of this node's own file are in use as well
+    log_index by_file_since_;        // since this entry it asks whom it reaches by the others
+    log_index reached_since_;        // the entry that has brought the new links
+    std::set<std::string> reached_;  // the nodes that have answered by them
+};
+
+}  // namespace mainstay::node

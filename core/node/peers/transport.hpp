@@ -1,0 +1,55 @@
+// Datagrams in and out: who may be heard, pieces of large messages, and the way round a broken path.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "node/peers/fragment.hpp"
+#include "node/peers/wire.hpp"
+#include "node/turn.hpp"
+
+namespace mainstay::node {
+
+// A whole message, and the link that it has come by.
+struct received {
+    opened item;
+    std::string link;
+    bool from_member = false;  // its sender was heard as a node of our cluster
+};
+
+class transport {
+public:
+    // Notes in `heard` that its sender lives. Nothing if the datagram is dropped, passed on, or only a piece of a
+    // message.
+    [[nodiscard]] std::optional<received> receive(turn& now, peers& heard, const datagram& item);
+    // By name, or by id. A large message goes in pieces; if the node is out of reach, by way of another.
+    void transmit(turn& now, const std::string& to, wire_body body);
+    void transmit(turn& now, node_id to, wire_body body);
+    // Ends each turn: the beat that the heartbeat thread repeats. True if it acknowledges the others' leases.
+    bool publish(turn& now);
+
+    MAINSTAY_FIELDS(fragments_, large_sent_, slow_sent_, told_leader_, told_acknowledges_)
+
+private:
+    [[nodiscard]] std::optional<received> admit(turn& now, peers& heard, opened item, const std::string& link);
+    [[nodiscard]] std::optional<received> put_together(turn& now, peers& heard, const envelope& around,
+                                                       const std::string& link);
+    [[nodiscard]] std::optional<received> follow_relay(turn& now, peers& heard, const relay& item,
+                                                       const std::string& link);
+    std::vector<fragment> next_pieces(const view& now, const std::string& to, const bytes& data);
+
+    reassembly fragments_;
+    std::map<std::string, std::uint32_t> large_sent_;  // to whom, how many
+    std::map<std::string, slow_message> slow_sent_;    // to whom, by a serial cable alone
+    bool told_leader_ = false;                         // as in the last beat
+    bool told_acknowledges_ = false;
+};
+
+// The nodes that are heard over a serial cable alone.
+[[nodiscard]] std::vector<node_id> narrow_peers(const view& now);
+// A warning for an entry of that size; empty if none is needed.
+[[nodiscard]] std::string slow_over_serial(const view& now, std::size_t size);
+[[nodiscard]] bool asks_in_vain(const view& now, node_id from, const consensus::message& said);
+void pass_on(turn& now, node_id from, const bytes& data);
+
+}  // namespace mainstay::node

@@ -1,0 +1,27 @@
+// Questions between the edges of two nodes: what programs are like there, what scripts say to `validate`, what the logs
+// have. Nothing is decided by them. They work before there is a cluster, so that a first configuration can be checked.
+#pragma once
+
+#include <map>
+
+#include "node/peers/wire.hpp"
+#include "node/turn.hpp"
+
+namespace mainstay::node {
+
+class questions {
+public:
+    // True if another node checks a configuration. This one then tries its fencing devices again.
+    bool receive(turn& now, const wire_body& body);
+
+    MAINSTAY_FIELDS(told_lately_)
+
+private:
+    void note_reading(turn& now, const std::string& reader);
+    bool is_told_first(const view& now, const std::string& subject);
+    void validates_for(turn& now, const validation_question& call);
+
+    std::map<std::string, time_point> told_lately_;  // what other nodes have asked for, and when that was told
+};
+
+}  // namespace mainstay::node

@@ -1,0 +1,178 @@
+#include "node/requests.hpp"
+
+#include <algorithm>
+
+#include "cluster/change_refusals.hpp"
+#include "cluster/configuration.hpp"
+#include "cluster/newer_keywords.hpp"
+#include "cluster/plan_id.hpp"
+#include "node/admission.hpp"
+#include "node/packages/lease.hpp"
+#include "node/peers/hearing.hpp"
+#include "node/peers/transport.hpp"
+#include "policy/next_nodes.hpp"
+
+namespace mainstay::node {
+
+namespace {
+
+// Monitors set the value of their own node again and again. A value that somebody else has just changed is set
+// again by the monitor's next word.
+bool says_nothing_new(turn& now, const admin_call& item) {
+    const auto& body = std::get<cluster::command_body>(item.body);
+    const auto* asked = std::get_if<cluster::resource_set>(&body);
+    if (asked == nullptr || asked->node != now.self.name || !now.raft.leader() || !now.settled()) return false;
+    if (asked->value == "unknown" || now.state.resource_text(asked->resource, now.self.id) != asked->value)
+        return false;
+    now.out.add(admin_done{
+        item.id, admin_result::done,
+        "generic resource " + asked->resource + " on " + now.self.name + " is " + asked->value + " already"});
+    return true;
+}
+
+}  // namespace
+
+void requests::submit_for(const view& now, const admin_call& call, cluster::command_body body, time_point until) {
+    auto serial = submit(now, body, call.actor);
+    operations_.add(call.id, serial, std::move(body), until);
+}
+
+std::vector<cluster::command> requests::take_after(std::uint64_t serial) {
+    submit_again_ = never;
+    return submissions_.oldest(serial);
+}
+
+void requests::close_up_to(std::uint64_t serial) {
+    std::erase_if(open_, [serial](const auto& open) { return open.second <= serial; });
+}
+
+void requests::applied(turn& now, const applied_entry& done) {
+    if (done.record) operations_.applied(now.state, *done.record, now.out);
+    const auto& command = done.command;
+    if (!command || command->origin != now.self.id || command->origin_boot != now.self.boot) return;
+    if (submissions_.counted(command->serial)) submit_again_ = now.at;
+    close_up_to(command->serial);
+    auto told = done.outcome;
+    if (told.planned_at) told.refusal += changes_since(now.replicated.history(), told.planned_at);
+    operations_.counted(command->serial, now.state, told, now.out);
+}
+
+// The snapshot may count what this life has submitted.
+void requests::snapshot_loaded(turn& now) {
+    auto mark = now.state.submissions.find(now.self.id);
+    if (!now.self.id || mark == now.state.submissions.end() || mark->second.boot != now.self.boot) return;
+    submissions_.counted(mark->second.serial);
+    operations_.overtaken(mark->second.serial, now.out);
+    close_up_to(mark->second.serial);
+}
+
+void requests::expire(turn& now) {
+    for (auto serial : operations_.expire(now.at, static_cast<bool>(now.raft.leader()), now.out))
+        submissions_.withdraw(serial);
+}
+
+time_point requests::deadline() const {
+    auto due = std::min({operations_.deadline(), posted_.deadline(), submissions_.empty() ? never : submit_again_});
+    for (const auto& item : held_changes_) due = std::min(due, item.until);
+    return due;
+}
+
+std::uint64_t requests::submit(const view& now, cluster::command_body body, std::string actor) {
+    cluster::command item;
+    item.when = now.wall;
+    item.actor = std::move(actor);
+    item.origin = now.self.id;
+    item.origin_boot = now.self.boot;
+    item.body = std::move(body);
+    cut_to_size(item.body);
+    // What follows a large one that is on its way waits for it.
+    if (submissions_.weight() == 0) submit_again_ = now.at;
+    return submissions_.add(std::move(item));
+}
+
+void requests::send(turn& now) {
+    if (submissions_.empty() || !now.state.formed()) return;
+    auto leader = now.raft.leader();
+    // Others may still hear this node. Its word that its packages have ended lets them start those.
+    if (!leader && now.lease.has_lapsed() && now.settled()) {
+        constexpr duration again{1'000'000};
+        submitted_to_ = leader;
+        if (now.at < submit_again_) return;
+        submit_again_ = now.at + again;
+        for (const auto& [id, item] : now.state.nodes)
+            if (id != now.self.id) now.wire.transmit(now, id, mainstay::node::submit{submissions_.oldest(), now.wall});
+        return;
+    }
+    if (!leader) {
+        submit_again_ = never;
+        submitted_to_ = leader;
+        return;
+    }
+    if (leader == submitted_to_ && now.at < submit_again_) return;
+    submitted_to_ = leader;
+    // At a megabyte a second it is there by then: a copy of it would only delay the rest.
+    submit_again_ = now.at + std::max(now.times.heartbeat_interval, duration{50'000}) +
+                    duration{static_cast<std::int64_t>(submissions_.weight())};
+    now.wire.transmit(now, leader, mainstay::node::submit{submissions_.oldest(), now.wall});
+}
+
+void requests::write_events(turn& now) {
+    // Many sources while nobody leads must not fill the memory.
+    constexpr std::size_t waiting_max = 1000;
+    for (auto& item : posted_.take(now.at)) {
+        if (!now.state.formed() || submissions_.size() >= waiting_max) {
+            now.out.drop();
+            continue;
+        }
+        now.submit(cluster::cluster_event{now.self.id, std::move(item.instance), std::move(item.event),
+                                          std::move(item.severity), std::move(item.details)});
+    }
+}
+
+void requests::take(turn& now, const admin_call& item, const std::string& waits_for) {
+    if (says_nothing_new(now, item)) return;
+    auto body = std::get<cluster::command_body>(item.body);
+    auto wrong = against_size(body);
+    auto asked = cluster::asked_of(body);
+    if (wrong.empty()) wrong = cluster::against_newer_command(now.state, asked);
+    if (wrong.empty()) wrong = policy::against_sending(now.state, asked);
+    if (const auto* change = std::get_if<cluster::configure>(&asked);
+        change != nullptr && wrong.empty() && held_for_leaving(now, item, *change))
+        return;
+    if (!wrong.empty()) {
+        now.out.add(admin_done{item.id, admin_result::refused, std::move(wrong)});
+        return;
+    }
+    if (auto slow = slow_over_serial(now, encode(body).size()); !slow.empty())
+        now.out.add(admin_progress{item.id, std::move(slow)});
+    if (!is_led(now)) now.out.add(admin_progress{item.id, "nobody decides now; this node waits for " + waits_for});
+    auto serial = submit(now, body, item.actor);
+    operations_.add(item.id, serial, std::move(asked), now.at + item.patience, now.self.id);
+}
+
+// What takes a node out whose service is ending just now waits until that has left.
+bool requests::held_for_leaving(const view& now, const admin_call& item, const cluster::configure& change) {
+    if (item.patience.count() == 0) return false;
+    auto parsed = cluster::parse_canonical(change.text);
+    auto leaving = parsed ? cluster::leaving_just_now(now.state, parsed->cluster) : std::string();
+    if (leaving.empty()) return false;
+    held_changes_.push_back({item, leaving, now.at + item.patience});
+    return true;
+}
+
+std::vector<admin_call> requests::take_released(const view& now) {
+    std::vector<admin_call> released;
+    auto held = std::exchange(held_changes_, {});
+    for (auto& item : held) {
+        bool waits = now.at < item.until && cluster::leaves_just_now(now.state, item.node);
+        if (waits) {
+            held_changes_.push_back(std::move(item));
+            continue;
+        }
+        item.call.patience = std::max(item.until - now.at, duration{0});
+        released.push_back(std::move(item.call));
+    }
+    return released;
+}
+
+}  // namespace mainstay::node

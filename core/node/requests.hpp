@@ -1,0 +1,64 @@
+// What this node asks the leader to write down, and the administrators who wait for it.
+#pragma once
+
+#include <map>
+
+#include "node/operations.hpp"
+#include "node/posted.hpp"
+#include "node/replica.hpp"
+#include "node/submissions.hpp"
+
+namespace mainstay::node {
+
+// A configuration that takes out a node which is leaving.
+struct held_change {
+    admin_call call;
+    std::string node;
+    time_point until;
+    MAINSTAY_FIELDS(call, node, until)
+};
+
+class requests {
+public:
+    // The same as submit(). Until it is in the log, is_open(subject) keeps the owner from saying it twice.
+    void submit_about(const view& now, const std::string& subject, cluster::command_body body) {
+        open_[subject] = submit(now, std::move(body), now.self.name);
+    }
+    [[nodiscard]] bool is_open(const std::string& subject) const { return open_.contains(subject); }
+    // The same as submit(), and `call` is answered when the command is done.
+    void submit_for(const view& now, const admin_call& call, cluster::command_body body, time_point until);
+    // An event of a plugin, or of this node in the manner of one. write_events() submits those that the budget allows.
+    void post(plugin_event event, time_point at) { posted_.post(std::move(event), at); }
+    // For a leader, which writes them down itself: the oldest ones after that serial.
+    [[nodiscard]] std::vector<cluster::command> take_after(std::uint64_t serial);
+    void applied(turn& now, const applied_entry& done);
+    void snapshot_loaded(turn& now);
+    void expire(turn& now);
+    [[nodiscard]] bool empty() const { return submissions_.empty(); }
+    [[nodiscard]] time_point deadline() const;
+    // Returns its serial. It is sent again and again until it shows in our own log.
+    std::uint64_t submit(const view& now, cluster::command_body body, std::string actor);
+    // To the leader, if that is another node.
+    void send(turn& now);
+    void write_events(turn& now);
+    // An administrator's command for the log. It is answered when it is done, or can't be any more.
+    void take(turn& now, const admin_call& item, const std::string& waits_for);
+    // Changes of the configuration that have waited for a node to leave. They are to be handed in again.
+    std::vector<admin_call> take_released(const view& now);
+
+    MAINSTAY_FIELDS(submissions_, submit_again_, submitted_to_, open_, operations_, held_changes_, posted_)
+
+private:
+    void close_up_to(std::uint64_t serial);
+    bool held_for_leaving(const view& now, const admin_call& item, const cluster::configure& change);
+
+    submissions submissions_;
+    time_point submit_again_ = never;
+    node_id submitted_to_;
+    std::map<std::string, std::uint64_t> open_;  // subjects, and the serials of what was said of them
+    operations operations_;
+    std::vector<held_change> held_changes_;
+    posted_events posted_;
+};
+
+}  // namespace mainstay::node
