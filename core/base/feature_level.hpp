@@ -1,5 +1,5 @@
 // During an upgrade, nodes of different versions run side by side. The feature level says what all of them can read
-// (D2). A new keyword or log command names the next level as its `since`, and is refused until the cluster is at that
+// (D2). A new keyword or log command names the next level, and is refused until the cluster is at that
 // level.
 #pragma once
 

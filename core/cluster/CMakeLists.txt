@@ -1,20 +1,11 @@
 mainstay_library(cluster
+  alarms.cpp
   apply.cpp
-  apply_conditions.cpp
-  apply_configuration.cpp
-  apply_detach.cpp
-  apply_links.cpp
-  apply_package.cpp
-  apply_partly.cpp
-  apply_parts.cpp
-  apply_pin.cpp
   change_effects.cpp
   change_refusals.cpp
   coherent.cpp
-  commands.cpp
   conditions.cpp
   configuration.cpp
-  describe.cpp
   fail_fast.cpp
   fence_test.cpp
   leaving_parts.cpp
@@ -24,4 +15,21 @@ mainstay_library(cluster
   state.cpp
   staying.cpp
   tie_preference.cpp
+  log/commands.cpp
+  log/conditions.cpp
+  log/configuration.cpp
+  log/detach.cpp
+  log/events.cpp
+  log/fences.cpp
+  log/fold.cpp
+  log/links.cpp
+  log/lives.cpp
+  log/maintenance.cpp
+  log/nodes.cpp
+  log/packages.cpp
+  log/partly.cpp
+  log/parts.cpp
+  log/pins.cpp
+  log/plans.cpp
+  log/wishes.cpp
   LINK mainstay_consensus mainstay_model)

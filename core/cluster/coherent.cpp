@@ -26,7 +26,7 @@ bool package_agrees(const state& value, const package_state& item) {
     if (item.active() && !known(value, item.owner)) return false;
     if (item.active() && !item.generation) return false;
     if (item.maintained && !known(value, item.maintained->node)) return false;
-    return known_or_none(value, item.target) && known_or_none(value, item.avoid);
+    return known_or_none(value, item.wish.node) && known_or_none(value, item.wish.avoid);
 }
 
 // A package for every instance that is configured.

@@ -1,7 +1,7 @@
 // What resets a node (SG 4.9): asked by the node itself, and by the forecast.
 #pragma once
 
-#include "cluster/commands.hpp"
+#include "cluster/log/commands.hpp"
 #include "model/config_package.hpp"
 
 namespace mainstay::cluster {

@@ -23,7 +23,7 @@ std::string against_dependency(const state& now, const std::string& instance, co
     const auto* other = now.find_package(item.package);
     if (other == nullptr) return {};
     const auto& own = now.packages.at(instance);
-    bool under_way = static_cast<bool>(own.avoid);
+    bool under_way = static_cast<bool>(own.wish.avoid);
     bool moves = (own.active() || under_way) && what == asked::start;
     bool maintained = now.packages.at(instance).maintained && what == asked::start;
     bool met = false;
@@ -87,7 +87,7 @@ std::string state::against_start(const std::string& instance, node_id node) cons
 
 std::optional<wall_time> state::failover_waits_until(const package_config& package, const package_state& item) const {
     auto limit = package.failover_limit;
-    bool asked = item.target || item.target_any;
+    bool asked = item.wish.to_run();
     if (limit == 0 || !item.failed || asked || item.failovers.size() < limit) return {};
     return wall_time{item.failovers[item.failovers.size() - limit].us + package.failover_limit_time.count()};
 }

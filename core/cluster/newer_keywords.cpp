@@ -26,8 +26,9 @@ std::string against_newer_keywords(const state& now, const configuration& wanted
     return wrong.empty() ? wrong : std::string(newest->name) + ": " + wrong;
 }
 
-std::string against_newer_command(const state& now, const command_body&) {
-    return against_level(now, first_feature_level);
+std::string against_newer_command(const state& now, const command_body& asked) {
+    return against_level(now,
+                         std::visit([](const auto& body) { return std::decay_t<decltype(body)>::since_level; }, asked));
 }
 
 }  // namespace mainstay::cluster

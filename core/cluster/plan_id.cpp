@@ -28,10 +28,10 @@ void put_packages(codec::writer& out, const state& now) {
         out.put(item.switching);
         out.put(item.node_off.size());
         for (const auto& [node, by] : item.node_off) out.put(node);
-        out.put(item.target);
-        out.put(item.target_any);
-        out.put(item.avoid);
-        out.put(item.stop_asked_by.empty());
+        out.put(item.wish.node);
+        out.put(item.wish.anywhere);
+        out.put(item.wish.avoid);
+        out.put(item.wish.halt_by.empty());
         out.put(item.failing);
         out.put(item.maintained.has_value());
         if (!item.maintained) continue;

@@ -183,7 +183,7 @@ bool state::across_sites(const package_config& package, node_id node) const {
 }
 
 bool state::parts_may_change(const package_state& item) const {
-    return item.phase == package_phase::running && !item.failing && item.stop_asked_by.empty();
+    return item.phase == package_phase::running && !item.failing && item.wish.halt_by.empty();
 }
 
 const partial_start* state::runs_partly(const std::string& instance) const {
@@ -225,6 +225,11 @@ bool state::too_old(node_id node) const {
 
 bool is_package_entry(const command& item) {
     return std::holds_alternative<package_start>(item.body) || std::holds_alternative<package_halt>(item.body);
+}
+
+bool is_silent_detached(const state& current, node_id node) {
+    auto found = current.nodes.find(node);
+    return current.is_detached(node) && found != current.nodes.end() && found->second.status != node_status::up;
 }
 
 std::optional<state> decode_state(std::string_view in) {
@@ -293,8 +298,6 @@ std::string link_alarm(const std::string& link, const std::string& node) {
 std::string stray_alarm(const std::string& package, const std::string& node) {
     return package + " " + stray_event + " " + node;
 }
-
-std::string clock_alarm(const std::string& node) { return std::string(clock_event) + " " + node; }
 
 std::string arbitrator_alarm(const std::string& arbitrator, const std::string& node) {
     return arbitrator + " " + arbitrator_event + " " + node;

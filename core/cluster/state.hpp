@@ -10,7 +10,8 @@
 #include <vector>
 
 #include "base/feature_level.hpp"
-#include "cluster/commands.hpp"
+#include "cluster/alarms.hpp"
+#include "cluster/log/commands.hpp"
 #include "model/config.hpp"
 #include "model/partial_start.hpp"
 #include "model/timing.hpp"
@@ -109,6 +110,18 @@ struct pin {
     MAINSTAY_FIELDS(node, by, until)
 };
 
+// What an administrator has asked of a package, until it has come true or can't any more. Policy goes by it.
+struct admin_wish {
+    node_id node;           // start or move it there
+    bool anywhere = false;  // start or move it, to the node that policy chooses
+    node_id avoid;          // a move without a node: not to this one
+    std::string by;         // who has asked for one of these
+    std::string halt_by;    // who has asked for its halt; a wish to run may wait behind that
+    MAINSTAY_FIELDS(node, anywhere, avoid, by, halt_by)
+
+    [[nodiscard]] bool to_run() const { return node || anywhere; }
+};
+
 struct package_state {
     package_phase phase = package_phase::down;
     mainstay::generation generation;  // newest ever started
@@ -120,12 +133,8 @@ struct package_state {
     bool switching = true;                   // AUTO_RUN at run time
     std::map<node_id, provenance> node_off;  // node switching disabled there, by whom
     provenance switching_by;
-    node_id target;             // of a move or a start by command, until it ran or failed
-    bool target_any = false;    // started by command, node by policy
-    node_id avoid;              // a move without a target: not here
-    std::string asked_by;       // who asked for target, target_any or avoid
-    std::string stop_asked_by;  // hactl package halt: not yet down
-    provenance start_by;        // why the newest generation was started there
+    admin_wish wish;
+    provenance start_by;  // why the newest generation was started there
     provenance phase_by;
     std::map<std::string, std::uint32_t> restarts;  // of this generation: services by name; restarts_of_resource + name
     bool failing = false;  // failed, and halts as soon as what depends on it has halted (SG 5.9)
@@ -135,9 +144,8 @@ struct package_state {
     // How long its last start and its last halt took that went well: for forecasts, nothing is decided by them.
     std::optional<duration> start_took;
     std::optional<duration> halt_took;
-    MAINSTAY_FIELDS(phase, generation, owner, owner_boot, proof, switching, node_off, switching_by, target, target_any,
-                    avoid, asked_by, stop_asked_by, start_by, phase_by, restarts, failing, maintained, failed,
-                    failovers, start_took, halt_took)
+    MAINSTAY_FIELDS(phase, generation, owner, owner_boot, proof, switching, node_off, switching_by, wish, start_by,
+                    phase_by, restarts, failing, maintained, failed, failovers, start_took, halt_took)
     [[nodiscard]] bool active() const { return phase != package_phase::down; }
 };
 
@@ -253,6 +261,8 @@ inline constexpr const char* lived_on_event = "lived_on";
 [[nodiscard]] std::string wrong_device_alarm(const std::string& device, const std::string& node);
 // It was wrong about some node, and has not switched that one off since.
 [[nodiscard]] bool is_distrusted(const state& current, const std::string& device);
+// The node is detached and not heard, so nothing is known of its packages.
+[[nodiscard]] bool is_silent_detached(const state& current, node_id node);
 // It is lost, and the last try to switch it off has failed: what runs there waits for a proof.
 [[nodiscard]] bool is_unproven(const state& current, node_id node);
 // Its status has failed when `from` asked, about `target` at least.
@@ -276,7 +286,6 @@ inline constexpr const char* program_event = "program_missing";
 [[nodiscard]] std::string stray_alarm(const std::string& package, const std::string& node);
 // The clock of a node is another one than the leader's.
 inline constexpr const char* clock_event = "clock_off";
-[[nodiscard]] std::string clock_alarm(const std::string& node);
 // An arbitrator that does not answer a node; the same.
 inline constexpr const char* arbitrator_event = "arbitrator_lost";
 [[nodiscard]] std::string arbitrator_alarm(const std::string& arbitrator, const std::string& node);
@@ -424,7 +433,7 @@ struct state {
     [[nodiscard]] bool gives_vote_up(node_id node) const;
     // What speaks against asking something of the package where it is: it is detached there; empty = nothing.
     [[nodiscard]] std::string against_touching(const std::string& instance) const;
-    // Fencing is in order: alive, in the cluster, not halted, not drained, not detached and not too old.
+    // This node may start packages: it is up, and not halted, on battery, detached or too old.
     [[nodiscard]] bool may_host(node_id node) const;
     // D2: the lowest level that any node's newest life has announced; 0 while one has never been in the cluster.
     [[nodiscard]] std::uint32_t common_feature_level() const;

@@ -3,16 +3,24 @@
 #pragma once
 
 #include <span>
+#include <string>
 #include <string_view>
 
 namespace mainstay {
 
+// A notifier without notifier_event gets the alarms. An event that says that a trouble is over is only `info`.
+enum class severity { info, warning, alarm };
+
 struct event_kind {
     std::string_view name;
+    severity is;
     std::string_view meaning;
 };
 
 [[nodiscard]] std::span<const event_kind> event_kinds();
+
+// "info", "warning" or "alarm". The event has to be one of ours.
+[[nodiscard]] std::string severity_of(std::string_view event);
 
 // What an administrator may have meant by a name that is none of them; empty = it is one.
 [[nodiscard]] std::string_view nearest_event(std::string_view name);

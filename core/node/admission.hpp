@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "cluster/commands.hpp"
+#include "cluster/log/commands.hpp"
 
 namespace mainstay::node {
 

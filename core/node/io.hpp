@@ -11,7 +11,7 @@
 
 #include "base/codec.hpp"
 #include "cluster/apply.hpp"
-#include "cluster/commands.hpp"
+#include "cluster/log/commands.hpp"
 #include "consensus/types.hpp"
 #include "model/rules/programs.hpp"
 #include "node/report_message.hpp"

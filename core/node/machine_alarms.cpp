@@ -18,13 +18,16 @@ void machine_alarms::tell_of_store(turn& now) {
             now.self.id, "", event, severity, {{"target", now.self.name}, {"said", std::move(text)}}});
     };
     bool cramped = !store_cramped_.empty();
-    if (!std::exchange(room_told_, true) && cramped != now.state.alarms.contains("store_cramped " + now.self.name))
+    if (!std::exchange(room_told_, true) &&
+        cramped != now.state.alarms.contains(cluster::subject_of(cluster::alarm_kind::store_cramped, now.self.name)))
         tell(cramped ? "alarm" : "info", cramped ? store_cramped_ : "there is room now", "store_cramped");
     if (!store_trouble_.empty()) {
         store_well_told_ = false;
         return tell("alarm", std::exchange(store_trouble_, {}) + ": it has no vote until it has caught up");
     }
-    if (store_well_told_ || !now.state.alarms.contains("store_damaged " + now.self.name)) return;
+    if (store_well_told_ ||
+        !now.state.alarms.contains(cluster::subject_of(cluster::alarm_kind::store_damaged, now.self.name)))
+        return;
     const auto& active = now.raft.active();
     bool counted_on = std::any_of(active.begin(), active.end(), [&](const auto& item) {
         const auto* own = item.set.find(now.self.id);
@@ -45,7 +48,10 @@ void machine_alarms::tell_of_watchdog(turn& now, const watchdog_armed& item) {
     // One that waits for the next start to get another timeout is armed and fed all the same.
     bool works = now.self.watchdog.count() > 0;
     // What was said last may not be in the log yet: a device that answers a moment later would stay an alarm for ever.
-    bool failed = watchdog_said_ ? !*watchdog_said_ : now.state.alarms.contains(alarm + " failed");
+    bool failed =
+        watchdog_said_
+            ? !*watchdog_said_
+            : now.state.alarms.contains(cluster::subject_of(cluster::alarm_kind::watchdog_failed, now.self.name));
     if (works != failed) return;
     watchdog_said_ = works;
     now.ask.post(

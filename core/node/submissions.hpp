@@ -6,7 +6,7 @@
 #include <map>
 #include <vector>
 
-#include "cluster/commands.hpp"
+#include "cluster/log/commands.hpp"
 
 namespace mainstay::node {
 

@@ -73,7 +73,7 @@ private:
     // is not switched off unless somebody has asked for the package since.
     [[nodiscard]] static bool waits_for_proof(const package_state& item, const cluster::node_state& node) {
         bool stopped = node.halted && node.halted_by.actor.starts_with("shutdown@");
-        bool wanted = (item.switching && item.switching_by.when > item.phase_by.when) || item.target || item.target_any;
+        bool wanted = (item.switching && item.switching_by.when > item.phase_by.when) || item.wish.to_run();
         return item.active() && (item.phase != package_phase::halt_failed || wanted || !stopped);
     }
 
@@ -141,7 +141,7 @@ private:
             ++count;
             oldest = std::min(oldest, when.us);
         }
-        bool braked = state_.alarms.contains("fence_limit");
+        bool braked = state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::fence_limit));
         if (count < limit) {
             if (braked) add(cluster::cluster_event{seen_.self, "", "fence_limit", "info", {}});
             return true;
@@ -246,7 +246,7 @@ private:
         if (item.now->phase == package_phase::starting || item.now->phase == package_phase::halting) return;
         auto wrong = state_.against_leaving_maintenance(item.name());
         if (wrong.empty()) return add(cluster::package_maintenance{item.name(), "", false, "its time is over", {}});
-        if (!state_.alarms.contains(item.name() + " maintenance_overdue"))
+        if (!state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::maintenance_overdue, item.name())))
             add(cluster::cluster_event{seen_.self, item.name(), "maintenance_overdue", "alarm", {{"why", wrong}}});
     }
 
@@ -309,7 +309,8 @@ private:
             // A failure that lies in the future was written by a clock that was wrong then.
             bool holds = left.count() > 0 && left <= config.failover_limit_time;
             if (holds) at(seen_.now + left);
-            if (holds == state_.alarms.contains(config.name + " failover_limit")) continue;
+            if (holds == state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::failover_limit, config.name)))
+                continue;
             add(cluster::cluster_event{seen_.self,
                                        config.name,
                                        "failover_limit",
@@ -367,9 +368,9 @@ private:
     // Drops the request for a package that has failed to start on all its nodes. Otherwise the package would start by
     // itself weeks later, when one of these nodes boots.
     void end_vain_wish(const subject& item) {
-        bool wish = item.now->target || item.now->target_any;
+        bool wish = item.now->wish.to_run();
         if (wish && item.now->proof == cluster::proof_kind::start_failed)
-            add(cluster::package_wish_over{item.name(), "no node of its list can run it"});
+            add(cluster::package_move_given_up{item.name(), "no node of its list can run it"});
     }
 
     void stay_or_go(const subject& item) {
@@ -379,11 +380,11 @@ private:
                 add(cluster::package_halt{item.name(), item.now->generation, leaving_.at(item.name())});
             return;
         }
-        bool wish = item.now->target || item.now->avoid || item.now->target_any;
+        bool wish = item.now->wish.node || item.now->wish.avoid || item.now->wish.anywhere;
         if (wish && item.now->phase == package_phase::running && item.where == item.now->owner)
-            add(cluster::package_wish_over{item.name(), item.refused == 0
-                                                            ? "it is where it should be"
-                                                            : plan_->text_of(plan_->refused(item).front())});
+            add(cluster::package_move_given_up{item.name(), item.refused == 0
+                                                                ? "it is where it should be"
+                                                                : plan_->text_of(plan_->refused(item).front())});
     }
 
     [[nodiscard]] std::string why_halt(const subject& item) {
@@ -391,9 +392,9 @@ private:
         if (item.goes) return why_leave(state_, now);
         if (now.maintained || state_.is_detached(now.owner)) return {};
         bool moves = now.phase == package_phase::running && item.where != now.owner;
-        if (moves && item.where && now.target == item.where)
-            return "move to " + state_.node_name(item.where) + " by " + now.asked_by;
-        if (moves && item.where && now.avoid == now.owner) return "move by " + now.asked_by;
+        if (moves && item.where && now.wish.node == item.where)
+            return "move to " + state_.node_name(item.where) + " by " + now.wish.by;
+        if (moves && item.where && now.wish.avoid == now.owner) return "move by " + now.wish.by;
         if (moves && item.where && state_.nodes.at(now.owner).power_away)
             return "node " + state_.node_name(now.owner) + " is on battery";
         if (moves && item.where && by_itself(item)) return moving(item);

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/time.hpp"
-#include "cluster/commands.hpp"
+#include "cluster/log/commands.hpp"
 #include "cluster/state.hpp"
 #include "policy/plan.hpp"
 

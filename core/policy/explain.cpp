@@ -38,7 +38,7 @@ std::string enabling_needs(const cluster::state& state, const package_config& co
         auto list = state.instances(*other);
         bool off = std::all_of(list.begin(), list.end(), [&](const auto& name) {
             const auto& item = state.packages.at(name);
-            return !item.active() && !item.switching && !item.target && !item.target_any;
+            return !item.active() && !item.switching && !item.wish.to_run();
         });
         if (off) out += enabling(state, list.empty() ? link.package : list.front()) + ", ";
     }
@@ -49,9 +49,9 @@ std::string enabling_needs(const cluster::state& state, const package_config& co
 std::string why_down(const cluster::state& state, const plan& made, const std::string& package) {
     const auto& now = state.packages.at(package);
     if (state.halted) return "the cluster is halted by " + flag_text(state.halted_by) + "; hactl cluster run starts it";
-    if (now.maintained && !now.target)
+    if (now.maintained && !now.wish.node)
         return "only hactl package start " + package + " starts it, on " + state.node_name(now.maintained->node);
-    if (!now.switching && !now.target && !now.target_any) {
+    if (!now.switching && !now.wish.to_run()) {
         const auto* config = state.find_package(package);
         auto list = config == nullptr ? std::vector<node_id>{} : state.candidates(package, *config);
         bool everywhere =
@@ -140,11 +140,6 @@ bool owner_lost(const cluster::state& state, const cluster::package_state& item)
 
 }  // namespace
 
-bool is_silent_detached(const cluster::state& state, node_id node) {
-    auto found = state.nodes.find(node);
-    return state.is_detached(node) && found != state.nodes.end() && found->second.status != cluster::node_status::up;
-}
-
 std::string headline(const cluster::state& state, const plan& made, const std::string& package, bool past) {
     const auto* config = state.find_package(package);
     const auto& now = state.packages.at(package);
@@ -217,7 +212,7 @@ explanation explain(const cluster::state& state, const std::string& package, std
         one.node = state.node_name(node);
         auto found = judge(state, package, node);
         auto others = refusal_of(made, package, node);
-        if (found.eligible && now.target != node && state.across_sites(*config, node))
+        if (found.eligible && now.wish.node != node && state.across_sites(*config, node))
             found = {false,
                      "at site " + state.site_of(node) + ", and it is at home at site " + state.current_site(package) +
                          " (site_preferred_manual)",

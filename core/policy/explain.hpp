@@ -35,7 +35,5 @@ struct explanation {
 // The package must be configured. `past`: the state is what a node knew when it last heard a leader.
 [[nodiscard]] std::string headline(const cluster::state& state, const plan& made, const std::string& package,
                                    bool past = false);
-// The node is detached and silent. The cluster can't know whether Mainstay is stopped there or the machine is off.
-[[nodiscard]] bool is_silent_detached(const cluster::state& state, node_id node);
 
 }  // namespace mainstay::policy

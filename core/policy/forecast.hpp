@@ -13,7 +13,7 @@
 
 #include "base/result.hpp"
 #include "base/time.hpp"
-#include "cluster/commands.hpp"
+#include "cluster/log/commands.hpp"
 #include "cluster/state.hpp"
 #include "consensus/types.hpp"
 

@@ -46,7 +46,7 @@ void forecaster::attach() {
 // A node reports that a subnet or resource of its package is gone, one at a time (SG 3.5, 3.7).
 bool forecaster::report_lacks() {
     for (const auto& [name, item] : state_.packages) {
-        bool known = item.failing || item.maintained || !item.stop_asked_by.empty();
+        bool known = item.failing || item.maintained || !item.wish.halt_by.empty();
         known = known || state_.is_detached(item.owner);
         if (item.phase != package_phase::running || known || !alive(item.owner)) continue;
         const auto& config = *state_.find_package(name);

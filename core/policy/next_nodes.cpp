@@ -14,7 +14,7 @@ std::string against_leaving_down(const cluster::state& state, const std::string&
     if (found == state.packages.end() || !found->second.active()) return {};
     for (const auto& name : state.active_dependents(moved)) {
         const auto& item = state.packages.at(name);
-        if (item.switching || item.target || item.target_any || item.maintained) continue;
+        if (item.switching || item.wish.to_run() || item.maintained) continue;
         return fmt::format(
             "package {0} needs {1}: it would be halted for the move and stay down, because its "
             "switching is off; hactl package enable {0} or hactl package halt {0} first",
@@ -66,7 +66,7 @@ std::string against_sending(const cluster::state& state, const cluster::command_
     if (auto wrong = move == nullptr ? std::string() : against_start_in_doubt(state, move->package); !wrong.empty())
         return wrong;
     if (auto wrong = move == nullptr ? std::string() : against_unable_node(state, *move); !wrong.empty()) return wrong;
-    const auto* start = std::get_if<cluster::package_run>(&asked);
+    const auto* start = std::get_if<cluster::package_start_asked>(&asked);
     if (move == nullptr && start == nullptr) return {};
     const auto& name = move != nullptr ? move->package : start->package;
     auto node = state.find_node(move != nullptr ? move->node : start->node);
@@ -77,8 +77,8 @@ std::string against_sending(const cluster::state& state, const cluster::command_
     auto& item = then.packages.at(name);
     item.phase = cluster::package_phase::running;
     item.owner = node;
-    item.target = item.avoid = node_id{};
-    item.target_any = false;
+    item.wish.node = item.wish.avoid = node_id{};
+    item.wish.anywhere = false;
     const plan made(then);
     const auto* placed = made.find(name);
     if (placed == nullptr || !placed->where || placed->where == node) return {};

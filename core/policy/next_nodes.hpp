@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "cluster/commands.hpp"
+#include "cluster/log/commands.hpp"
 #include "policy/plan.hpp"
 
 namespace mainstay::policy {

@@ -20,21 +20,21 @@ constexpr std::size_t more_tries_each = 4096;
 constexpr std::size_t more_tries_all = 65536;
 
 bool wanted(const cluster::state& state, const cluster::package_state& item) {
-    if (state.halted || !item.stop_asked_by.empty()) return false;
-    if (item.maintained) return item.target || item.target_any;  // by command only
-    return item.switching || item.target || item.target_any;
+    if (state.halted || !item.wish.halt_by.empty()) return false;
+    if (item.maintained) return item.wish.to_run();  // by command only
+    return item.switching || item.wish.to_run();
 }
 
 std::string why_leave(const cluster::state& state, const cluster::package_state& item) {
     auto owner = state.nodes.find(item.owner);
     // A package on a detached node is left alone, unless a command halts it (SG 7.4).
     if (state.is_detached(item.owner))
-        return item.stop_asked_by.empty() ? std::string() : "package halt by " + item.stop_asked_by;
+        return item.wish.halt_by.empty() ? std::string() : "package halt by " + item.wish.halt_by;
     if (state.halted) return "cluster halt by " + state.halted_by.actor;
     if (owner == state.nodes.end()) return "its node is gone";
     if (owner->second.halted) return "node halt by " + owner->second.halted_by.actor;
     if (state.lacks_power(item.owner) && !item.maintained) return "node " + owner->second.name + " is on battery";
-    if (!item.stop_asked_by.empty()) return "package halt by " + item.stop_asked_by;
+    if (!item.wish.halt_by.empty()) return "package halt by " + item.wish.halt_by;
     if (item.failing) return item.phase_by.reason;
     return {};
 }
@@ -62,13 +62,13 @@ plan::plan(const cluster::state& state, std::shared_ptr<const layout> of, const 
         item.now = now[i];
         item.wanted = policy::wanted(state, *item.now);
         item.held = item.now->failed && state.failover_waits_until(*item.config, *item.now) &&
-                    state.alarms.contains(item.name() + " failover_limit");
+                    state.alarms.contains(cluster::subject_of(cluster::alarm_kind::failover_limit, item.name()));
         if (!state.pins.empty() && !item.of->everywhere) item.pinned = state.find_pin(item.name());
         if (!item.now->active()) continue;
         any_unproven_ = any_unproven_ || unproven(item);
         // why_leave() looks only at these facts, and usually none of them holds.
         const auto& owner = hosts_[layout_->slot(item.now->owner)];
-        bool troubled = !owner.open || state.halted || !item.now->stop_asked_by.empty() || item.now->failing;
+        bool troubled = !owner.open || state.halted || !item.now->wish.halt_by.empty() || item.now->failing;
         item.goes = troubled && !why_leave(state, *item.now).empty();
         bool runs = item.now->phase == package_phase::starting || item.now->phase == package_phase::running;
         if (runs && owner.up) item.here = item.now->owner;
@@ -213,7 +213,7 @@ bool plan::at_rest(std::size_t index) {
     if (known.asked == round_) return known.found;
     known = {round_, false};
     const auto& now = *item.now;
-    bool wishes = now.target || now.target_any || now.avoid;
+    bool wishes = now.wish.to_run() || now.wish.avoid;
     if (!item.may_stay() || wishes || drained(item.here) ||
         (may_fail_back(index) && item.of->list.front() != item.here))
         return false;
@@ -289,26 +289,26 @@ bool plan::settle_somewhere(std::size_t index) {
     const auto& now = *item.now;
     if (!item.wanted) return item.may_stay() && attempt(index, item.here, runs_there);
     if (item.held) return false;
-    if (attempt(index, now.target, asked_for)) return true;
+    if (attempt(index, now.wish.node, asked_for)) return true;
     bool back = may_fail_back(index);
     // The package moves to a node on mains if it can. It does not move from one battery to another.
     bool drains = drained(item.here) && !would_strand(index);
     // A package that must halt anyway is placed as if it were down, so that its new place is not given away meanwhile.
-    if (item.may_stay() && now.avoid != item.here && !drains && !uprooted(index)) {
+    if (item.may_stay() && now.wish.avoid != item.here && !drains && !uprooted(index)) {
         if (back && attempt(index, item.of->list.front(), back_to_first)) return true;
         if (attempt(index, item.here, runs_there)) return true;
     }
     if (back && attempt(index, item.of->list.front(), first_again)) return true;
     // If switching is off and the command named a node, try no other node.
-    bool anywhere = now.switching || now.target_any || now.avoid;
+    bool anywhere = now.switching || now.wish.anywhere || now.wish.avoid;
     std::vector<node_id> sorted;
     for (auto node : by_policy(index, sorted)) {
-        if (!anywhere || node == now.avoid || (node == item.here && !item.may_stay())) continue;
+        if (!anywhere || node == now.wish.avoid || (node == item.here && !item.may_stay())) continue;
         if (drains && weak(node)) continue;
         if (attempt(index, node, weak(node) ? no_better : by_list)) return true;
     }
     if (item.may_stay() && attempt(index, item.here, drains ? runs_there : no_other)) return true;
-    return now.avoid != item.here && attempt(index, now.avoid, no_better);
+    return now.wish.avoid != item.here && attempt(index, now.wish.avoid, no_better);
 }
 
 bool plan::attempt(std::size_t index, node_id node, subject::choice why) {
@@ -380,7 +380,7 @@ std::uint32_t plan::current_site(const subject& item) const {
 
 bool plan::strays(const subject& item, node_id node) const {
     if (!item.of->keeps_site || item.site == 0 || layout_->site(node) == item.site) return false;
-    return node != item.now->target && (item.pinned == nullptr || item.pinned->node != node);
+    return node != item.now->wish.node && (item.pinned == nullptr || item.pinned->node != node);
 }
 
 // A package fails back to the first node of its list, unless that would halt a dependent that is at least as important
@@ -539,7 +539,7 @@ bool plan::has_room(std::size_t index, node_id node) {
 bool plan::would_disturb(std::size_t index, node_id node) {
     const auto& item = all_[index];
     const auto& now = *item.now;
-    if (!now.target_any || (now.switching && !now.avoid) || item.here == node) return false;
+    if (!now.wish.anywhere || (now.switching && !now.wish.avoid) || item.here == node) return false;
     if (state_->against_start(item.name(), node).empty()) return false;
     refuse(index, node, refusal::kind::disturbs);
     return true;

@@ -32,7 +32,7 @@ std::string plan::reason(const subject& item) const {
         case subject::choice::runs_there:
             return "runs there" + skipped(item);
         case subject::choice::asked_for:
-            return "asked for by " + item.now->asked_by + skipped(item);
+            return "asked for by " + item.now->wish.by + skipped(item);
         case subject::choice::back_to_first:
             return "back to the first of its node list (failback automatic)" + skipped(item);
         case subject::choice::first_again:
@@ -62,9 +62,9 @@ std::string plan::by_list_text(const subject& item) const {
     for (auto node : item.of->list)
         if (weak(node)) better += "; " + state_->node_name(node) + ": on battery";
     if (item.of->balances) return "fewest packages of the nodes of its list (min_package_node)" + better;
-    if (item.site == 0 && item.now->avoid)
-        return "next of its node list that can run it: " + item.now->asked_by + " sent it away from " +
-               state_->node_name(item.now->avoid) + better;
+    if (item.site == 0 && item.now->wish.avoid)
+        return "next of its node list that can run it: " + item.now->wish.by + " sent it away from " +
+               state_->node_name(item.now->wish.avoid) + better;
     if (item.site == 0) return "first of its node list that can run it (configured_node)" + better;
     auto policy = " (" + std::string(to_string(item.config->failover_policy)) + ")";
     auto own = site_name(item.site);

@@ -242,7 +242,7 @@ private:
         if (cluster::fences_in_vain(state_, device)) return true;
         auto seen = now_.devices_seen.find(device.name);
         return std::any_of(state_.ids.begin(), state_.ids.end(), [&](const auto& node) {
-            auto alarm = state_.alarms.find("fence " + node.first);
+            auto alarm = state_.alarms.find(cluster::subject_of(cluster::alarm_kind::fence_failed, node.first));
             return device.covers(node.first) && alarm != state_.alarms.end() &&
                    (seen == now_.devices_seen.end() || seen->second.us <= alarm->second.since.us);
         });

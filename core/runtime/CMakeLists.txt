@@ -34,7 +34,6 @@ mainstay_library(runtime
   subnet_watch.cpp
   unit_files.cpp
   admin/added_services.cpp
-  admin/already_so.cpp
   admin/explain.cpp
   admin/forecast.cpp
   admin/history.cpp

@@ -101,7 +101,7 @@ void fault_source::may_add(const std::string& text) {
 }
 
 // Up to some step, or all but one; now and then one that the package does not have.
-cluster::package_run_partly fault_source::partial_start(const std::string& package, dice& random) {
+cluster::partial_start_asked fault_source::partial_start(const std::string& package, dice& random) {
     static const std::vector<std::string> lasts{"address", "resource", "address", "run_script", "volume_group"};
     static const std::vector<std::string> others{"service", "address", "resource", "service", "external_script"};
     if (random.chance(0.5)) return {package, "", "", {random.pick(others)}};
@@ -172,7 +172,7 @@ void fault_source::place_by_hand(dice random) {
         case 0:
             return ask(cluster::package_pin{package, "", "", {}});
         case 1:
-            return ask(cluster::package_run{package, node});
+            return ask(cluster::package_start_asked{package, node});
         case 2:
             return ask(cluster::package_move{package, node});
         case 3:
@@ -192,14 +192,14 @@ void fault_source::partial_work() {
     auto ask = [w = &world_, name](duration wait, cluster::command_body body) {
         w->after(wait, [w, name, body = std::move(body)] { w->admin(name, body, patience); });
     };
-    ask(duration{0}, cluster::package_stop{package});
+    ask(duration{0}, cluster::package_halt_asked{package});
     for (int i = 1; i <= 4; ++i) {
         auto wait = duration{i * 1'000'000};
         ask(wait, cluster::package_maintenance{package, somebody(), true, "work", {}});
         ask(wait + duration{100'000}, partial_start(package, random_));
     }
     auto over = random_.between(duration{4'200'000}, duration{14'000'000});
-    if (random_.chance(0.7)) ask(random_.between(duration{2'000'000}, over), cluster::package_stop_partly{package});
+    if (random_.chance(0.7)) ask(random_.between(duration{2'000'000}, over), cluster::partial_halt_asked{package});
     ask(over, cluster::package_maintenance{package, "", false, "", {}});
     ask(over + duration{3'000'000}, cluster::package_maintenance{package, "", false, "", {}});
     ask(over + duration{3'100'000}, cluster::package_switching{package, "", true});
@@ -222,7 +222,7 @@ void fault_source::reconfigure() {
     if (!halts)
         world_.after(random_.between(duration{100'000}, duration{3'000'000}),
                      [this, name, package, own = dice(random_.next())] { apply(name, package, own); });
-    if (halts) world_.admin(name, cluster::command_body{cluster::package_stop{package}}, patience);
+    if (halts) world_.admin(name, cluster::command_body{cluster::package_halt_asked{package}}, patience);
     auto wait = halts ? random_.between(duration{200'000}, duration{4'000'000}) : duration{0};
     world_.after(wait, [this, name, package, own = dice(random_.next())] { apply(name, package, own); });
     world_.after(wait + duration{500'000}, [w = &world_, name, package] {
@@ -368,7 +368,7 @@ void fault_source::change_storage(dice random) {
     bool halts = random_.chance(0.2);
     auto wait = halts ? random_.between(duration{200'000}, duration{4'000'000}) : duration{0};
     auto ask = [w = &world_, name](cluster::command_body body) { w->admin(name, std::move(body), patience); };
-    if (halts) ask(cluster::package_stop{package});
+    if (halts) ask(cluster::package_halt_asked{package});
     world_.after(wait, [this, name, package, own = dice(random_.next())]() mutable {
         const auto* daemon = world_.daemon(name);
         if (daemon == nullptr || !daemon->state().formed()) return;

@@ -104,7 +104,7 @@ void world::check_place(const cluster::state& state, const cluster::package_star
     if (auto wrong = state.against_pin(start.package, start.node); !wrong.empty())
         violated("a start of " + start.package + " on " + state.node_name(start.node) + ": " + wrong);
     const auto* config = state.find_package(start.package);
-    bool asked = state.packages.at(start.package).target == start.node;
+    bool asked = state.packages.at(start.package).wish.node == start.node;
     if (config != nullptr && !asked && state.across_sites(*config, start.node))
         violated("a start of " + start.package + " on " + state.node_name(start.node) + ", at another site");
 }

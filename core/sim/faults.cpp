@@ -395,10 +395,10 @@ void fault_source::ask() {
             body = cluster::command_body{cluster::package_move{package, ""}};
             break;
         case 2:
-            body = cluster::command_body{cluster::package_stop{package}};
+            body = cluster::command_body{cluster::package_halt_asked{package}};
             break;
         case 3:
-            body = cluster::command_body{cluster::package_run{package, random_.chance(0.5) ? node : ""}};
+            body = cluster::command_body{cluster::package_start_asked{package, random_.chance(0.5) ? node : ""}};
             break;
         case 4:
             body = cluster::command_body{cluster::package_switching{package, "", true}};

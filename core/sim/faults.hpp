@@ -77,7 +77,7 @@ private:
     void reconfigure();
     void apply(const std::string& name, const std::string& package, dice random);
     void submit(const std::string& name, const configuration& changed, std::ptrdiff_t errors_max);
-    [[nodiscard]] static cluster::package_run_partly partial_start(const std::string& package, dice& random);
+    [[nodiscard]] static cluster::partial_start_asked partial_start(const std::string& package, dice& random);
     [[nodiscard]] std::string any_package();
     void both_ways(const std::string& a, const std::string& b, bool cut);
     const std::string& somebody() { return random_.pick(world_.names()); }

@@ -508,7 +508,7 @@ private:
             if (auto wrong = more_than_asked(state, name, item); !wrong.empty()) return wrong;
             if (item.maintained) continue;  // what has ended in it is the administrator's, whom it is refused to end it
             auto active = world_->active_on(name);
-            bool wanted = item.switching || item.target || item.target_any;
+            bool wanted = item.switching || item.wish.to_run();
             bool may = !state.halted && wanted && policy::choose(state, name).node;
             if (item.phase == cluster::package_phase::running) {
                 if (active.size() != 1) return name + " should run and does not";

@@ -10,9 +10,9 @@ def text_of(name):
 
 
 def events_of_code():
-    """name -> meaning; a meaning may be written in several pieces."""
-    rows = re.findall(r'event_kind\{"(\w+)",\s*((?:"[^"]*"\s*)+)\}', text_of("core/model/events.cpp"))
-    return {name: "".join(re.findall(r'"([^"]*)"', meaning)) for name, meaning in rows}
+    """name -> severity and meaning; a meaning may be written in several pieces."""
+    rows = re.findall(r'event_kind\{"(\w+)",\s*severity::(\w+),\s*((?:"[^"]*"\s*)+)\}', text_of("core/model/events.cpp"))
+    return {name: f"{severity} | " + "".join(re.findall(r'"([^"]*)"', meaning)) for name, severity, meaning in rows}
 
 
 def event_problems():
@@ -21,9 +21,9 @@ def event_problems():
     for name in sorted(code.keys() | page.keys()):
         if code.get(name) != page.get(name):
             yield f"docs/reference/events.md: {name}: the page and core/model/events.cpp differ"
-    sources = ["core/cluster/describe.cpp", *files(".cpp", under=("core/node", "core/policy"))]
+    sources = files(".cpp", under=("core/cluster", "core/node", "core/policy"))
     for source in sources:
-        names = re.findall(r'(?:\bsay|\btell)\(\s*"(\w+_\w+)"', text_of(source))
+        names = re.findall(r'(?:\bsay|\btell|\bwarn)\(\s*"(\w+_\w+)"', text_of(source))
         for name in names:
             if name not in code:
                 yield f"{source}: the event {name} is missing in core/model/events.cpp"

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "arbitrator/records.hpp"
-#include "cluster/commands.hpp"
+#include "cluster/log/commands.hpp"
 #include "cluster/state.hpp"
 #include "guard/protocol.hpp"
 #include "guard/record.hpp"

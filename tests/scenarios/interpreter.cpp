@@ -453,7 +453,7 @@ void interpreter::admin(const words& said) {
 // hactl NODE package start web [n1] [to=STEP] [without=STEP,STEP]
 cluster::command_body interpreter::started_partly(const words& said) {
     auto given = settings(said);
-    cluster::package_run_partly body{said.at(4), "", given["to"], {}};
+    cluster::partial_start_asked body{said.at(4), "", given["to"], {}};
     if (said.at(5).find('=') == std::string::npos) body.node = said.at(5);
     std::istringstream in(given["without"]);
     for (std::string step; std::getline(in, step, ',');) body.without.push_back(step);
@@ -467,16 +467,16 @@ std::optional<cluster::command_body> interpreter::body_of(const words& said) {
     if (what == "package start" && (settings(said).contains("to") || settings(said).contains("without"))) {
         body = started_partly(said);
     } else if (what == "package start") {
-        body = cluster::package_run{word(4), word(5)};
+        body = cluster::package_start_asked{word(4), word(5)};
     } else if (what == "package halt" && word(5) == "partial") {
-        body = cluster::package_stop_partly{word(4)};
+        body = cluster::partial_halt_asked{word(4)};
     } else if (what == "package look") {
         body = cluster::parts_look{word(4), {}};
     } else if (what == "package reset-restarts") {
         body = cluster::restarts_reset{word(4), "", word(5)};
     } else if (what == "package halt") {
-        body = cluster::package_stop{word(4)};
-        if (!word(5).empty()) body = cluster::package_stop_on{word(4), word(5)};
+        body = cluster::package_halt_asked{word(4)};
+        if (!word(5).empty()) body = cluster::package_halt_asked_on{word(4), word(5)};
     } else if (what == "package move") {
         body = cluster::package_move{word(4), word(5)};
     } else if (what == "package enable" || what == "package disable") {

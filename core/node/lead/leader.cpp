@@ -131,7 +131,7 @@ void leader::note_boots(turn& now) {
 void report_clocks(turn& now) {
     if (!now.raft.leads() || !now.settled() || now.replicated.stopped_applying()) return;
     for (const auto& [id, item] : now.state.nodes) {
-        auto subject = cluster::clock_alarm(item.name);
+        auto subject = cluster::subject_of(cluster::alarm_kind::clock_off, item.name);
         auto found = now.clock.ahead.find(id);
         if (found == now.clock.ahead.end()) continue;  // it has said nothing yet since this node leads
         bool off = found->second.count() != 0 && item.status == cluster::node_status::up;

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cluster/commands.hpp"
+#include "cluster/log/commands.hpp"
 
 namespace mainstay::node {
 

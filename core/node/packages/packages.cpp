@@ -6,6 +6,7 @@
 #include "base/mutation.hpp"
 #include "cluster/plan_id.hpp"
 #include "model/address.hpp"
+#include "model/events.hpp"
 #include "model/rules/validations.hpp"
 #include "node/packages/lease.hpp"
 #include "node/requests.hpp"
@@ -421,19 +422,10 @@ void packages::runner_says(turn& now, const std::string& name, runner& item) {
             now.out.reset_node(std::string(news.report == report::failing_fast ? "node" : "service") +
                                "_fail_fast_enabled: " + news.detail);
         if (!news.event.empty()) {
-            bool well = news.event == "package_changed" || news.event == "resource_seen_again" ||
-                        news.event == "step_over" || news.event == "service_replaced" ||
-                        news.event == "service_warning_over";
-            // Nothing fails now, and the next start would.
-            bool grave = news.event == "storage_not_added" || news.event == "script_not_started" ||
-                         news.event == "address_not_added";
             string_pairs details{{"package", name}, {"said", std::move(news.detail)}};
             if (!news.part.empty()) details.emplace_back("part", news.part);
-            now.submit(cluster::cluster_event{now.self.id, "", news.event,
-                                              well    ? "info"
-                                              : grave ? "alarm"
-                                                      : "warning",
-                                              std::move(details)});
+            now.submit(
+                cluster::cluster_event{now.self.id, "", news.event, severity_of(news.event), std::move(details)});
             continue;
         }
         if (news.ignored) {

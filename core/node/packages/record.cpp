@@ -143,11 +143,11 @@ bytes stored_form(const local_record& record) {
 }
 
 std::optional<local_record> read_stored_form(std::string_view stored) {
-    local_record record;
+    auto record = std::make_optional<local_record>();
     tables all;
     codec::reader reader(stored);
     reader.get(all.generations);
-    reader.get(record.joined);
+    reader.get(record->joined);
     if (!all.generations.empty()) {
         reader.get(all.by_script);
         reader.get(all.own);
@@ -155,10 +155,13 @@ std::optional<local_record> read_stored_form(std::string_view stored) {
         reader.get(all.storage);
         if (reader.ok() && !reader.at_end()) reader.get(all.newer);
     }
-    if (!reader.ok() || !reader.at_end()) return std::nullopt;
+    if (!reader.ok() || !reader.at_end()) {
+        record.reset();
+        return record;
+    }
     for (const auto& [name, row] : all.generations)
-        record.packages[name] = {row.generation, row.machine, row.phase, parts_in(all, name),
-                                 std::move(all.scripts[name].only)};
+        record->packages[name] = {row.generation, row.machine, row.phase, parts_in(all, name),
+                                  std::move(all.scripts[name].only)};
     return record;
 }
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/commands.hpp"
+#include "cluster/log/commands.hpp"
 #include "node/effects.hpp"
 #include "node/packages/part_list.hpp"
 

@@ -51,7 +51,7 @@ void own_links::tell_cut_off(turn& now, bool was) {
     if (!cut_off() && was) now.out.say("info", "a heartbeat link works again on this node");
     if (!now.settled() || now.self.leaves) return;
     std::string alarm = "links of " + now.self.name;
-    bool stands = was || now.state.alarms.contains(alarm + " cut_off");
+    bool stands = was || now.state.alarms.contains(cluster::subject_of(cluster::alarm_kind::cut_off, now.self.name));
     if (cut_off() == stands) return;
     now.ask.post(
         plugin_event{

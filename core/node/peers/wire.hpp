@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/codec.hpp"
-#include "cluster/commands.hpp"
+#include "cluster/log/commands.hpp"
 #include "consensus/types.hpp"
 #include "model/rules/programs.hpp"
 #include "node/report_message.hpp"

@@ -10,6 +10,7 @@
 #include "base/limits.hpp"
 #include "cluster/change_effects.hpp"
 #include "cluster/change_refusals.hpp"
+#include "cluster/log/waiting.hpp"
 #include "cluster/newer_keywords.hpp"
 #include "cluster/plan_id.hpp"
 #include "model/rules/check.hpp"
@@ -17,7 +18,6 @@
 #include "model/syntax/written.hpp"
 #include "model/timing.hpp"
 #include "runtime/admin/added_services.hpp"
-#include "runtime/admin/already_so.hpp"
 #include "runtime/admin/forecast.hpp"
 #include "runtime/admin/history.hpp"
 #include "runtime/admin/json_text.hpp"
@@ -238,11 +238,11 @@ private:
             submit(cluster::restarts_reset{name, node, text("service")});
         } else if (what == "halt") {
             if (is_true("partial")) {
-                if (node.empty()) return submit(cluster::package_stop_partly{name});
+                if (node.empty()) return submit(cluster::partial_halt_asked{name});
                 return error(bad_params, "what was started partly runs on one node", {{"expected", "no node"}});
             }
-            if (node.empty()) return submit(cluster::package_stop{name});
-            submit(cluster::package_stop_on{name, node});
+            if (node.empty()) return submit(cluster::package_halt_asked{name});
+            submit(cluster::package_halt_asked_on{name, node});
         } else if (what == "move") {
             submit(cluster::package_move{name, node});
         } else if (what == "enable" || what == "disable") {
@@ -273,8 +273,8 @@ private:
     void start(const std::string& name, const std::string& node) {
         auto without = params_.find("without");
         bool given = without != params_.end();
-        if (text("to").empty() && !given) return submit(cluster::package_run{name, node});
-        cluster::package_run_partly asked{name, node, text("to"), {}};
+        if (text("to").empty() && !given) return submit(cluster::package_start_asked{name, node});
+        cluster::partial_start_asked asked{name, node, text("to"), {}};
         bool names = !given || (without->is_array() && std::all_of(without->begin(), without->end(),
                                                                    [](const json& item) { return item.is_string(); }));
         if (!names) return error(bad_params, "without is a list of steps", {{"expected", "[\"service\"]"}});
@@ -361,7 +361,9 @@ private:
         auto& backend = backend_;
         bool founds = std::holds_alternative<node::form_cluster>(body);
         auto done = [send, id, more, if_refused, founds, body, &backend](const node::admin_done& item) {
-            auto so = item.result == node::admin_result::refused ? already_so(backend.core().state(), body) : "";
+            const auto* command = std::get_if<cluster::command_body>(&body);
+            bool was_refused = command != nullptr && item.result == node::admin_result::refused;
+            auto so = was_refused ? cluster::is_so_already(backend.core().state(), *command) : "";
             if (item.result == node::admin_result::done || !so.empty()) {
                 json value = more;
                 if (!so.empty()) value["changed"] = false;
@@ -468,7 +470,7 @@ private:
         if (!wrong.empty()) return error(refused, wrong);
         more["plan_id"] = cluster::plan_id_of(state(), *asked);
         foreseen(
-            [item = policy::asked{actor_, *asked}, so = !already_so(state(), body).empty()](
+            [item = policy::asked{actor_, *asked}, so = !cluster::is_so_already(state(), *asked).empty()](
                 const cluster::state& now, const policy::outset& from) {
                 return seen(so ? policy::foresee(now, from, {}) : policy::foresee(now, from, {item}));
             },

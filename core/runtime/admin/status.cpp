@@ -93,7 +93,7 @@ public:
                      {"text", "nobody reads " + source.name +
                                   ": no node that may is up, and what was heard of it may be over"}});
         for (const auto& [id, item] : state_.detached)
-            if (policy::is_silent_detached(state_, id) && is_fresh())
+            if (cluster::is_silent_detached(state_, id) && is_fresh())
                 out["alarms"].push_back({{"severity", "warning"},
                                          {"since", state_.nodes.at(id).status_by.when.us},
                                          {"text", silent_text(state_.node_name(id))}});
@@ -553,7 +553,7 @@ private:
                  policy::next_nodes& nodes) const {
         const auto& item = state_.packages.at(instance);
         json out{{"name", instance}};
-        auto wanted = item.switching || item.target || item.target_any;
+        auto wanted = item.switching || item.wish.to_run();
         switch (item.phase) {
             case package_phase::down:
                 out["state"] = wanted && !state_.halted ? "waiting" : "halted";

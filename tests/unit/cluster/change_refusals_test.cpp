@@ -4,7 +4,7 @@
 #include <array>
 #include <catch2/catch.hpp>
 
-#include "cluster/commands.hpp"
+#include "cluster/log/commands.hpp"
 #include "model/syntax/parse.hpp"
 #include "support/small_cluster.hpp"
 

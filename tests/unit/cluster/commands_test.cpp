@@ -105,48 +105,51 @@ std::vector<row> rows() {
          "over already"},
         {"service restarted", web_on_n1, cluster::service_restarted{"web", {1}, "s", 1, ""}, nullptr},
         {"service of an old generation", web_on_n1, cluster::service_restarted{"web", {7}, "s", 1, ""}, "over already"},
-        {"package start", nothing, cluster::package_run{"web", ""}, nullptr},
-        {"package start on a node", nothing, cluster::package_run{"web", "n2"}, nullptr},
-        {"package start of nothing known", nothing, cluster::package_run{"mail", ""}, "no package mail"},
-        {"package start where it may not", nothing, cluster::package_run{"web", "n3"}, "not in the node list"},
-        {"package start on no node", nothing, cluster::package_run{"web", "n9"}, "no node n9"},
-        {"package start on a lost node", n2_lost, cluster::package_run{"web", "n2"}, "lost"},
-        {"package start while it runs", web_on_n1, cluster::package_run{"web", ""}, "running on n1"},
-        {"package start, cluster halted", halted, cluster::package_run{"web", ""}, "hactl cluster run"},
-        {"package start on a node, cluster halted", halted, cluster::package_run{"web", "n1"}, "hactl cluster run"},
+        {"package start", nothing, cluster::package_start_asked{"web", ""}, nullptr},
+        {"package start on a node", nothing, cluster::package_start_asked{"web", "n2"}, nullptr},
+        {"package start of nothing known", nothing, cluster::package_start_asked{"mail", ""}, "no package mail"},
+        {"package start where it may not", nothing, cluster::package_start_asked{"web", "n3"}, "not in the node list"},
+        {"package start on no node", nothing, cluster::package_start_asked{"web", "n9"}, "no node n9"},
+        {"package start on a lost node", n2_lost, cluster::package_start_asked{"web", "n2"}, "lost"},
+        {"package start while it runs", web_on_n1, cluster::package_start_asked{"web", ""}, "running on n1"},
+        {"package start, cluster halted", halted, cluster::package_start_asked{"web", ""}, "hactl cluster run"},
+        {"package start on a node, cluster halted", halted, cluster::package_start_asked{"web", "n1"},
+         "hactl cluster run"},
         {"package start on a disabled node",
          [](cluster_lab& lab) {
              lab.say(cluster::package_switching{"web", "n2", false}, "bob@n1");
          },
-         cluster::package_run{"web", "n2"}, "hactl package enable web --node n2"},
+         cluster::package_start_asked{"web", "n2"}, "hactl package enable web --node n2"},
         {"package start with nowhere to go", [](cluster_lab& lab) { lab.lose(n1), lab.lose(n2); },
-         cluster::package_run{"web", ""}, "hactl explain web"},
-        {"package halt", web_on_n1, cluster::package_stop{"web"}, nullptr},
-        {"package halt of what wants to run", nothing, cluster::package_stop{"web"}, nullptr},
-        {"package halt twice", [](cluster_lab& lab) { lab.say(cluster::package_stop{"web"}); },
-         cluster::package_stop{"web"}, "halted already"},
-        {"package halt on its node", web_on_n1, cluster::package_stop_on{"web", "n1"}, nullptr},
-        {"package halt on another node", web_on_n1, cluster::package_stop_on{"web", "n2"}, "does not run on n2"},
-        {"package halt on no node", web_on_n1, cluster::package_stop_on{"web", "n9"}, "no node n9"},
-        {"package halt on a node of what is down", nothing, cluster::package_stop_on{"web", "n1"}, "does not run on"},
-        {"package halt on a node of nothing known", nothing, cluster::package_stop_on{"mail", "n1"}, "no package mail"},
-        {"partial start", in_maintenance, cluster::package_run_partly{"db", "", "", {"service"}}, nullptr},
-        {"partial start without maintenance", nothing, cluster::package_run_partly{"db", "", "service", {}},
-         "hactl package disable db, then hactl package maintenance on db"},
-        {"partial start of nothing known", nothing, cluster::package_run_partly{"mail", "", "service", {}},
+         cluster::package_start_asked{"web", ""}, "hactl explain web"},
+        {"package halt", web_on_n1, cluster::package_halt_asked{"web"}, nullptr},
+        {"package halt of what wants to run", nothing, cluster::package_halt_asked{"web"}, nullptr},
+        {"package halt twice", [](cluster_lab& lab) { lab.say(cluster::package_halt_asked{"web"}); },
+         cluster::package_halt_asked{"web"}, "halted already"},
+        {"package halt on its node", web_on_n1, cluster::package_halt_asked_on{"web", "n1"}, nullptr},
+        {"package halt on another node", web_on_n1, cluster::package_halt_asked_on{"web", "n2"}, "does not run on n2"},
+        {"package halt on no node", web_on_n1, cluster::package_halt_asked_on{"web", "n9"}, "no node n9"},
+        {"package halt on a node of what is down", nothing, cluster::package_halt_asked_on{"web", "n1"},
+         "does not run on"},
+        {"package halt on a node of nothing known", nothing, cluster::package_halt_asked_on{"mail", "n1"},
          "no package mail"},
-        {"partial start of all", in_maintenance, cluster::package_run_partly{"db", "", "", {}}, "nothing is left out"},
-        {"partial start elsewhere", in_maintenance, cluster::package_run_partly{"db", "n2", "run_script", {}},
+        {"partial start", in_maintenance, cluster::partial_start_asked{"db", "", "", {"service"}}, nullptr},
+        {"partial start without maintenance", nothing, cluster::partial_start_asked{"db", "", "service", {}},
+         "hactl package disable db, then hactl package maintenance on db"},
+        {"partial start of nothing known", nothing, cluster::partial_start_asked{"mail", "", "service", {}},
+         "no package mail"},
+        {"partial start of all", in_maintenance, cluster::partial_start_asked{"db", "", "", {}}, "nothing is left out"},
+        {"partial start elsewhere", in_maintenance, cluster::partial_start_asked{"db", "n2", "run_script", {}},
          "in maintenance on n1"},
         {"partial halt",
          [](cluster_lab& lab) {
              in_maintenance(lab);
-             REQUIRE(lab.say(cluster::package_run_partly{"db", "", "run_script", {}}).accepted);
+             REQUIRE(lab.say(cluster::partial_start_asked{"db", "", "run_script", {}}).accepted);
              lab.start("db", n1);
          },
-         cluster::package_stop_partly{"db"}, nullptr},
-        {"partial halt of what is whole", web_on_n1, cluster::package_stop_partly{"web"}, "was not started partly"},
-        {"partial halt of nothing known", nothing, cluster::package_stop_partly{"mail"}, "no package mail"},
+         cluster::partial_halt_asked{"db"}, nullptr},
+        {"partial halt of what is whole", web_on_n1, cluster::partial_halt_asked{"web"}, "was not started partly"},
+        {"partial halt of nothing known", nothing, cluster::partial_halt_asked{"mail"}, "no package mail"},
         {"restarts counted anew", in_maintenance, cluster::restarts_reset{"db", "", "db_s"}, nullptr},
         {"restarts of nothing known", nothing, cluster::restarts_reset{"mail", "", ""}, "no package mail"},
         {"restarts of no service", nothing, cluster::restarts_reset{"web", "", "x"}, "has no service x"},
@@ -190,11 +193,11 @@ std::vector<row> rows() {
         {"a certificate for who is there", nothing, cluster::certify_detached{"n1"}, "is heard"},
         {"service down", web_on_n1, cluster::service_down{"web", {1}, "s", ""}, nullptr},
         {"service down of an old generation", web_on_n1, cluster::service_down{"web", {7}, "s", ""}, "over already"},
-        {"wish over", web_on_n1, cluster::package_wish_over{"web", "no room"}, nullptr},
-        {"wish over of nothing known", nothing, cluster::package_wish_over{"mail", ""}, "no package mail"},
+        {"wish over", web_on_n1, cluster::package_move_given_up{"web", "no room"}, nullptr},
+        {"wish over of nothing known", nothing, cluster::package_move_given_up{"mail", ""}, "no package mail"},
         {"notified", nothing, cluster::notified{"operator", {3}, true, ""}, nullptr},
         {"planned without a plan", web_on_n1,
-         cluster::planned{"", encode(cluster::command_body{cluster::package_stop{"web"}})}, "no id of a plan"},
+         cluster::planned{"", encode(cluster::command_body{cluster::package_halt_asked{"web"}})}, "no id of a plan"},
     };
 }
 
@@ -245,7 +248,7 @@ TEST_CASE("a move to a node that is taken out is off") {
     cluster_lab lab;
     lab.run("db", n1);
     REQUIRE(lab.say(cluster::package_move{"db", "n2"}, "alice@n1").accepted);
-    REQUIRE(lab.package("db").target == n2);
+    REQUIRE(lab.package("db").wish.node == n2);
     auto text = without(configuration_text(), "package_name web") +
                 "package_name db\n  run_script /bin/true\n  halt_script /bin/true\n";
     std::string second = "node_name n2\n  network_interface eth0\n    heartbeat_ip 10.77.0.2/24\n";
@@ -254,7 +257,7 @@ TEST_CASE("a move to a node that is taken out is off") {
     auto outcome = lab.say(new_text(text));
     INFO(outcome.refusal);
     REQUIRE(outcome.accepted);
-    CHECK_FALSE(lab.package("db").target);
+    CHECK_FALSE(lab.package("db").wish.node);
     CHECK(cluster::coherent(lab.state));
 }
 
@@ -290,11 +293,11 @@ TEST_CASE("halting tries again what failed to halt") {
     lab.run("web", n1);
     lab.report("web", report::halt_exit_1);
     REQUIRE(lab.package("web").phase == cluster::package_phase::halt_failed);
-    REQUIRE(lab.say(cluster::package_stop{"web"}, "alice@n1").accepted);
+    REQUIRE(lab.say(cluster::package_halt_asked{"web"}, "alice@n1").accepted);
     CHECK(lab.package("web").phase == cluster::package_phase::halting);
     REQUIRE(lab.report("web", report::halted).accepted);
     CHECK(lab.package("web").phase == cluster::package_phase::down);
-    CHECK(lab.package("web").stop_asked_by.empty());
+    CHECK(lab.package("web").wish.halt_by.empty());
 }
 
 TEST_CASE("power events: battery, low, mains") {

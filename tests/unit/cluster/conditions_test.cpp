@@ -166,12 +166,12 @@ TEST_CASE("monitored_subnet_access partial: a node that is not on the subnet doe
 
 TEST_CASE("a start by command wants what policy wants") {
     conditions_lab lab;
-    CHECK(lab.say(cluster::package_run{"mail", "n1"}).refusal.find("subnet 10.77.0.0/24 is unknown on n1") !=
+    CHECK(lab.say(cluster::package_start_asked{"mail", "n1"}).refusal.find("subnet 10.77.0.0/24 is unknown on n1") !=
           std::string::npos);
-    CHECK(lab.say(cluster::package_run{"mail", ""}).refusal.find("hactl explain mail") != std::string::npos);
+    CHECK(lab.say(cluster::package_start_asked{"mail", ""}).refusal.find("hactl explain mail") != std::string::npos);
     lab.subnet(true);
     lab.set("lun", "up");
-    CHECK(lab.say(cluster::package_run{"mail", "n1"}).accepted);
+    CHECK(lab.say(cluster::package_start_asked{"mail", "n1"}).accepted);
 }
 
 TEST_CASE("a snapshot carries it all") {

@@ -42,12 +42,12 @@ TEST_CASE("each kind of command reads as a sentence") {
         {cluster::package_report{"web", {1}, n1, report::halt_timeout, ""}, "package_failed", "halt_timeout"},
         {cluster::service_restarted{"web", {1}, "probe", 2, "exit 1"}, "service_restarted",
          "probe of web died (exit 1)"},
-        {cluster::package_run{"web", "n2"}, "package_start_asked", "web on n2"},
-        {cluster::package_stop{"web"}, "package_halt_asked", "web"},
-        {cluster::package_stop_on{"web", "n1"}, "package_halt_asked", "web on n1"},
-        {cluster::package_run_partly{"web", "", "address", {"volume_group", "filesystem"}}, "package_start_asked",
+        {cluster::package_start_asked{"web", "n2"}, "package_start_asked", "web on n2"},
+        {cluster::package_halt_asked{"web"}, "package_halt_asked", "web"},
+        {cluster::package_halt_asked_on{"web", "n1"}, "package_halt_asked", "web on n1"},
+        {cluster::partial_start_asked{"web", "", "address", {"volume_group", "filesystem"}}, "package_start_asked",
          "web up to address without volume_group, filesystem"},
-        {cluster::package_stop_partly{"web"}, "package_halt_asked", "web, of what was started"},
+        {cluster::partial_halt_asked{"web"}, "package_halt_asked", "web, of what was started"},
         {cluster::restarts_reset{"web", "", "probe"}, "restarts_reset", "service probe of web are counted anew"},
         {cluster::package_move{"web", ""}, "package_move_asked", "web"},
         {cluster::package_switching{"web", "n2", false}, "package_switching", "disable web on n2"},
@@ -60,7 +60,7 @@ TEST_CASE("each kind of command reads as a sentence") {
         {cluster::power_action{n2, false, "ups"}, "power_restored", "n2"},
         {cluster::feature_level{3}, "feature_level", "3"},
         {cluster::package_report{"web", {1}, n1, report::halt_exit_2, ""}, "package_halted", "halt_exit_2"},
-        {cluster::package_wish_over{"web", "no room"}, "package_move_over", "no room"},
+        {cluster::package_move_given_up{"web", "no room"}, "package_move_over", "no room"},
         {cluster::notified{"mail", {9}, false, "bounced"}, "notify_failed", "bounced"},
         {cluster::notified{"mail", {9}, true, ""}, "notified", "mail"},
         {cluster::proof_broken{n3, {1, 1}}, "proof_broken", "n3 is heard"},
@@ -84,8 +84,8 @@ TEST_CASE("each kind of command reads as a sentence") {
         {cluster::detachment_report{n2, {1, 1}, {3}, false}, "node_let_go", "n2 lets its packages be"},
         {cluster::certify_detached{"n2"}, "certified_down", "node n2 certified down"},
         {cluster::service_down{"web", {1}, "probe", "exit 1"}, "service_down", "probe of web has ended (exit 1)"},
-        {cluster::planned{"7-a-b", encode(cluster::command_body{cluster::package_stop{"web"}})}, "package_halt_asked",
-         "package halt web (plan 7-a-b)"},
+        {cluster::planned{"7-a-b", encode(cluster::command_body{cluster::package_halt_asked{"web"}})},
+         "package_halt_asked", "package halt web (plan 7-a-b)"},
     };
     std::set<std::size_t> kinds;
     for (const auto& item : rows) {
@@ -119,7 +119,7 @@ TEST_CASE("entries that are no command read as sentences too") {
 
 TEST_CASE("a refused request says so, as information") {
     cluster_lab lab;
-    auto outcome = lab.say(cluster::package_run{"web", "n9"}, "alice@n1");
+    auto outcome = lab.say(cluster::package_start_asked{"web", "n9"}, "alice@n1");
     auto found = cluster::describe(lab.state, lab.last, outcome);
     CHECK(found.event == "refused");
     CHECK(found.severity == "info");

@@ -127,19 +127,19 @@ TEST_CASE("what is refused while a node is detached") {
     REQUIRE(lab.detach("n1").accepted);
     CHECK(has(refusal(lab.say(cluster::node_admin{"n1", false})), "hactl node attach n1 first"));
     CHECK(has(refusal(lab.say(cluster::package_move{"web", "n2"})), "hactl node attach n1"));
-    CHECK(has(refusal(lab.say(cluster::package_run{"db", "n1"})), "it is detached"));
+    CHECK(has(refusal(lab.say(cluster::package_start_asked{"db", "n1"})), "it is detached"));
     CHECK(has(refusal(lab.say(cluster::configure{configuration_text("member_timeout 2s"), {}})), "n1 is detached"));
     CHECK(has(refusal(lab.say(cluster::cluster_admin{false})), "hactl cluster attach"));
     lab.say(cluster::package_switching{"web", "", false});
     CHECK(has(refusal(lab.say(cluster::package_maintenance{"web", "", true, "", {}})), "detached on n1"));
 
     SECTION("its package can be halted as long as its service runs") {
-        CHECK(lab.say(cluster::package_stop{"web"}).accepted);
+        CHECK(lab.say(cluster::package_halt_asked{"web"}).accepted);
     }
     SECTION("and not while it does not") {
         lab.lose(n1);
-        CHECK(has(refusal(lab.say(cluster::package_stop{"web"})), "hactl node attach n1"));
-        CHECK(has(refusal(lab.say(cluster::package_stop_on{"web", "n1"})), "hactl node attach n1"));
+        CHECK(has(refusal(lab.say(cluster::package_halt_asked{"web"})), "hactl node attach n1"));
+        CHECK(has(refusal(lab.say(cluster::package_halt_asked_on{"web", "n1"})), "hactl node attach n1"));
     }
 }
 

@@ -29,7 +29,7 @@ void fails_to_start(cluster_lab& lab, report how) {
 const std::vector<flag_row>& flag_rows() {
     static const std::vector<flag_row> all{
         {"start ok", [](cluster_lab&) {}, flag::on, flag::on, package_phase::running},
-        {"halt by the administrator", [](cluster_lab& lab) { lab.say(cluster::package_stop{"web"}, "alice@n1"); },
+        {"halt by the administrator", [](cluster_lab& lab) { lab.say(cluster::package_halt_asked{"web"}, "alice@n1"); },
          flag::off, flag::on, package_phase::running},
         {"orderly halt", [](cluster_lab& lab) { lab.report("web", report::halted); }, flag::on, flag::on,
          package_phase::down},
@@ -157,11 +157,11 @@ TEST_CASE("a failure is remembered: who set the flag, why, and an alarm until it
 
 TEST_CASE("a failed target is given up, so that policy may choose again") {
     cluster_lab lab;
-    lab.say(cluster::package_run{"web", "n2"}, "alice@n1");
-    CHECK(lab.package("web").target == n2);
+    lab.say(cluster::package_start_asked{"web", "n2"}, "alice@n1");
+    CHECK(lab.package("web").wish.node == n2);
     lab.start("web", n2);
     lab.report("web", report::start_exit_2);
-    CHECK_FALSE(lab.package("web").target);
+    CHECK_FALSE(lab.package("web").wish.node);
     CHECK(lab.package("web").switching);
 }
 
@@ -173,26 +173,26 @@ TEST_CASE("what was asked for ends with the generation that was started for it")
         REQUIRE(lab.say(cluster::package_move{"web", "n2"}, "alice@n1").accepted);
         lab.report("web", report::halt_exit_1);
         CHECK_FALSE(web.switching);
-        CHECK_FALSE(web.target);
-        CHECK(web.asked_by.empty());
+        CHECK_FALSE(web.wish.node);
+        CHECK(web.wish.by.empty());
     }
     SECTION("a start whose node dies") {
-        REQUIRE(lab.say(cluster::package_run{"web", "n2"}, "alice@n1").accepted);
+        REQUIRE(lab.say(cluster::package_start_asked{"web", "n2"}, "alice@n1").accepted);
         lab.start("web", n2);
         lab.boot(n2, {2, 3});
         CHECK(web.phase == package_phase::down);
-        CHECK_FALSE(web.target);
+        CHECK_FALSE(web.wish.node);
     }
     SECTION("one whose cluster is halted") {
-        REQUIRE(lab.say(cluster::package_run{"web", ""}, "alice@n1").accepted);
+        REQUIRE(lab.say(cluster::package_start_asked{"web", ""}, "alice@n1").accepted);
         lab.say(cluster::cluster_admin{false}, "alice@n1");
-        CHECK_FALSE(web.target_any);
+        CHECK_FALSE(web.wish.anywhere);
     }
     SECTION("a move while it starts is still to be made when it runs") {
         lab.start("web", n1);
         REQUIRE(lab.say(cluster::package_move{"web", "n2"}, "alice@n1").accepted);
         lab.report("web", report::running);
-        CHECK(static_cast<bool>(web.target));
+        CHECK(static_cast<bool>(web.wish.node));
     }
 }
 

@@ -40,7 +40,7 @@ TEST_CASE("a submission counts once, however often it is in the log") {
 
 TEST_CASE("a refused submission counts as well") {
     cluster_lab lab;
-    auto entry = submission(n2, {1, 1}, 1, cluster::package_run{"web", "n9"});
+    auto entry = submission(n2, {1, 1}, 1, cluster::package_start_asked{"web", "n9"});
     CHECK_FALSE(lab.apply(entry).refusal.empty());
     CHECK(lab.apply(entry).duplicate);
 }
@@ -74,7 +74,7 @@ TEST_CASE("the same entries give the same state, and its byte form reads back wh
         lab.say(cluster::cluster_event{n1, "ups", "ups_on_battery", "warning", {{"load", "20"}}});
         lab.lose(n1);
         lab.ask_fence(n1);
-        lab.apply(submission(n3, {1, 1}, 3, cluster::package_run{"db", "n3"}));
+        lab.apply(submission(n3, {1, 1}, 3, cluster::package_start_asked{"db", "n3"}));
     };
     cluster_lab one, other;
     tell(one), tell(other);
@@ -90,7 +90,7 @@ TEST_CASE("the same entries give the same state, and its byte form reads back wh
     // And goes on the same way.
     auto index = one.index;
     index.value += 1;
-    one.say(cluster::package_stop{"web"});
+    one.say(cluster::package_halt_asked{"web"});
     cluster::apply(*back, index, one.last);
     CHECK(encode(*back) == encode(one.state));
 }
@@ -125,8 +125,8 @@ TEST_CASE("a state that names what it does not hold was not folded from a log") 
     CHECK(refused([](auto& state) { state.next_node = n3; }));
     CHECK(refused([](auto& state) { state.packages.erase("db"); }));
     CHECK(refused([](auto& state) { state.packages["web"].owner = node_id{9}; }));
-    CHECK(refused([](auto& state) { state.packages["db"].target = node_id{9}; }));
-    CHECK(refused([](auto& state) { state.packages["db"].avoid = node_id{9}; }));
+    CHECK(refused([](auto& state) { state.packages["db"].wish.node = node_id{9}; }));
+    CHECK(refused([](auto& state) { state.packages["db"].wish.avoid = node_id{9}; }));
     CHECK(refused([](auto& state) { state.packages["db"].maintained = cluster::maintenance{node_id{9}, {}, {}, {}}; }));
     CHECK(refused([](auto& state) { state.fences[n3] = state.fences[n2]; }));
     CHECK(refused([](auto& state) { state.fence_ids = 0; }));
@@ -139,7 +139,7 @@ TEST_CASE("the newest package entry is the newest start or halt decision") {
     auto started = lab.index;
     CHECK(lab.state.newest_package_entry == started);
     lab.report("web", cluster::report::running);
-    lab.say(cluster::package_stop{"web"});
+    lab.say(cluster::package_halt_asked{"web"});
     CHECK(lab.state.newest_package_entry == started);
     lab.say(cluster::package_halt{"web", {1}, "asked"});
     CHECK(lab.state.newest_package_entry == lab.index);

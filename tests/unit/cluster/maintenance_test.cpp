@@ -1,6 +1,6 @@
 // Maintenance of a package: when it begins, what it refuses, how it ends (SG 7.2).
 #include "../text.hpp"
-#include "cluster/fold.hpp"
+#include "cluster/log/fold.hpp"
 #include "refusal.hpp"
 #include "support/small_cluster.hpp"
 
@@ -60,12 +60,12 @@ TEST_CASE("in maintenance it is halted and started by command, there alone") {
     lab.begin();
     CHECK(has(refusal(lab.say(cluster::package_move{"web", "n2"})), "maintenance off web"));
     CHECK(has(refusal(lab.say(cluster::package_switching{"web", "", true})), "maintenance off web"));
-    CHECK(lab.say(cluster::package_stop{"web"}).accepted);
+    CHECK(lab.say(cluster::package_halt_asked{"web"}).accepted);
     lab.report("web", report::halted);
     CHECK(lab.maintained());
-    CHECK(has(refusal(lab.say(cluster::package_run{"web", "n2"})), "may run there only"));
-    CHECK(lab.say(cluster::package_run{"web", ""}).accepted);
-    CHECK(lab.package("web").target == n1);
+    CHECK(has(refusal(lab.say(cluster::package_start_asked{"web", "n2"})), "may run there only"));
+    CHECK(lab.say(cluster::package_start_asked{"web", ""}).accepted);
+    CHECK(lab.package("web").wish.node == n1);
 }
 
 TEST_CASE("a package in maintenance is not changed, halted or not") {
@@ -85,7 +85,7 @@ TEST_CASE("it ends when everything is in order") {
     lab.say(cluster::service_down{"web", {1}, "probe", "exit 1"});
     CHECK(has(refusal(lab.off()), "service probe has ended"));
     // A new start begins with none ended.
-    lab.say(cluster::package_stop{"web"});
+    lab.say(cluster::package_halt_asked{"web"});
     lab.report("web", report::halted);
     lab.run("web", n1);
     CHECK(lab.off().accepted);
@@ -153,13 +153,13 @@ TEST_CASE("nothing that runs may need it, and nothing that needs it may start") 
     lab.run("app", n1);
     lab.switch_off();
     CHECK(has(refusal(lab.on()), "hactl package halt app"));
-    lab.say(cluster::package_stop{"app"});
+    lab.say(cluster::package_halt_asked{"app"});
     lab.report("app", report::halted);
     REQUIRE(lab.on().accepted);
-    CHECK(has(refusal(lab.say(cluster::package_run{"app", "n1"})), "it is in maintenance"));
+    CHECK(has(refusal(lab.say(cluster::package_start_asked{"app", "n1"})), "it is in maintenance"));
     // Both in maintenance: their relation is ignored, until one leaves.
     REQUIRE(lab.say(cluster::package_maintenance{"app", "n1", true, "", {}}).accepted);
-    CHECK(lab.say(cluster::package_run{"app", ""}).accepted);
+    CHECK(lab.say(cluster::package_start_asked{"app", ""}).accepted);
     lab.run("app", n1);
     CHECK(lab.state.active_dependents("web").empty());
     CHECK(has(refusal(lab.say(cluster::package_maintenance{"app", "", false, "", {}})), "it needs web up"));

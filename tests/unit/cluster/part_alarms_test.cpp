@@ -1,5 +1,5 @@
 // What a node says of parts of its packages, and what stays of it.
-#include "cluster/fold.hpp"
+#include "cluster/log/fold.hpp"
 #include "support/small_cluster.hpp"
 
 using namespace mainstay;
@@ -36,7 +36,7 @@ TEST_CASE("a part in doubt is an alarm until it is seen again or the package end
     lab.says("resource_seen_again", "info");
     CHECK(lab.alarms().empty());
     lab.says("resource_in_doubt", "warning");
-    lab.say(cluster::package_stop{"web"});
+    lab.say(cluster::package_halt_asked{"web"});
     lab.report("web", cluster::report::halted);
     CHECK(lab.alarms().empty());
 }

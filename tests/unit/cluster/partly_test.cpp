@@ -25,7 +25,7 @@ struct partly_lab : cluster_lab {
         REQUIRE(say(cluster::package_maintenance{"fill", "n1", true, "", {}}).accepted);
     }
     cluster::applied ask(const std::string& step, std::vector<std::string> without = {}) {
-        return say(cluster::package_run_partly{"fill", "", step, std::move(without)}, "alice@n2");
+        return say(cluster::partial_start_asked{"fill", "", step, std::move(without)}, "alice@n2");
     }
     [[nodiscard]] std::string partly() const {
         const auto* item = state.runs_partly("fill");
@@ -44,7 +44,7 @@ TEST_CASE("a partial start is for maintenance, and for the next generation alone
     lab.maintain();
     REQUIRE(lab.ask("run_script").accepted);
     CHECK(lab.told() == "package start fill up to run_script");
-    CHECK(lab.package("fill").target == n1);
+    CHECK(lab.package("fill").wish.node == n1);
     CHECK(lab.partly().empty());
     CHECK(lab.state.partial_starts.size() == 1);
     REQUIRE(lab.start("fill", n1).accepted);
@@ -54,14 +54,14 @@ TEST_CASE("a partial start is for maintenance, and for the next generation alone
     CHECK(lab.ask("run_script").refusal.find("hactl package halt fill first") != std::string::npos);
     CHECK(lab.say(cluster::package_maintenance{"fill", "", false, "", {}}).refusal ==
           "package fill was started partly (run_script) and can't leave maintenance so: hactl package halt fill first");
-    REQUIRE(lab.say(cluster::package_stop_partly{"fill"}).accepted);
+    REQUIRE(lab.say(cluster::partial_halt_asked{"fill"}).accepted);
     REQUIRE(lab.report("fill", report::halted).accepted);
     CHECK(lab.state.partial_starts.empty());
     CHECK(lab.package("fill").maintained);
-    CHECK(lab.say(cluster::package_stop_partly{"fill"}).refusal == "package fill is not active");
+    CHECK(lab.say(cluster::partial_halt_asked{"fill"}).refusal == "package fill is not active");
     lab.run("fill", n1);
     CHECK(lab.partly().empty());
-    CHECK(lab.say(cluster::package_stop_partly{"fill"}).refusal ==
+    CHECK(lab.say(cluster::partial_halt_asked{"fill"}).refusal ==
           "package fill was not started partly: hactl package halt fill halts all of it");
 }
 
@@ -69,12 +69,12 @@ TEST_CASE("a wish that is taken back is no partial start of a later generation")
     partly_lab lab;
     lab.maintain();
     REQUIRE(lab.ask("run_script").accepted);
-    SECTION("halted before it began") { REQUIRE(lab.say(cluster::package_stop{"fill"}).accepted); }
-    SECTION("given up") { REQUIRE(lab.say(cluster::package_wish_over{"fill", "x"}).accepted); }
-    SECTION("all of it instead") { REQUIRE(lab.say(cluster::package_run{"fill", ""}).accepted); }
+    SECTION("halted before it began") { REQUIRE(lab.say(cluster::package_halt_asked{"fill"}).accepted); }
+    SECTION("given up") { REQUIRE(lab.say(cluster::package_move_given_up{"fill", "x"}).accepted); }
+    SECTION("all of it instead") { REQUIRE(lab.say(cluster::package_start_asked{"fill", ""}).accepted); }
     SECTION("out of maintenance") {
         REQUIRE(lab.say(cluster::package_maintenance{"fill", "", false, "", {}}).accepted);
-        CHECK_FALSE(lab.package("fill").target);
+        CHECK_FALSE(lab.package("fill").wish.node);
     }
     SECTION("its node halted") { REQUIRE(lab.say(cluster::node_admin{"n1", false}).accepted); }
     CHECK(lab.state.partial_starts.empty());
@@ -89,7 +89,7 @@ TEST_CASE("when maintenance ends in another way what runs partly is halted") {
     REQUIRE(lab.say(cluster::cluster_admin{true}).accepted);
     CHECK_FALSE(lab.package("fill").maintained);
     CHECK(lab.partly() == "run_script");
-    CHECK_FALSE(lab.package("fill").stop_asked_by.empty());
+    CHECK_FALSE(lab.package("fill").wish.halt_by.empty());
     REQUIRE(lab.report("fill", report::halted).accepted);
     CHECK(lab.state.partial_starts.empty());
 }
@@ -97,9 +97,9 @@ TEST_CASE("when maintenance ends in another way what runs partly is halted") {
 TEST_CASE("partial starts survive as bytes, are a part of plans, and are not there at older levels") {
     partly_lab lab;
     lab.maintain();
-    auto id = cluster::plan_id_of(lab.state, cluster::package_stop{"fill"});
+    auto id = cluster::plan_id_of(lab.state, cluster::package_halt_asked{"fill"});
     REQUIRE(lab.ask("run_script").accepted);
-    CHECK(cluster::check_plan(lab.state, id, cluster::package_stop{"fill"}).changed_since);
+    CHECK(cluster::check_plan(lab.state, id, cluster::package_halt_asked{"fill"}).changed_since);
     auto back = cluster::decode_state(encode(lab.state));
     REQUIRE(back);
     CHECK(encode(*back) == encode(lab.state));
@@ -143,11 +143,11 @@ TEST_CASE("of a multi-node package the instance of one node is switched on and c
     REQUIRE(lab.say(cluster::restarts_reset{"many", "n2", "m"}).accepted);
     CHECK(lab.package("many@n1").restarts.size() == 1);
     CHECK(lab.package("many@n2").restarts.empty());
-    REQUIRE(lab.say(cluster::package_stop_on{"many", "n1"}).accepted);
-    REQUIRE(lab.say(cluster::package_stop_on{"many", "n2"}).accepted);
+    REQUIRE(lab.say(cluster::package_halt_asked_on{"many", "n1"}).accepted);
+    REQUIRE(lab.say(cluster::package_halt_asked_on{"many", "n2"}).accepted);
     REQUIRE(lab.say(cluster::package_switching{"many", "n1", true}).accepted);
     CHECK(lab.package("many@n1").switching);
     CHECK_FALSE(lab.package("many@n2").switching);
-    CHECK(lab.say(cluster::package_run_partly{"many", "", "service", {}}).refusal ==
+    CHECK(lab.say(cluster::partial_start_asked{"many", "", "service", {}}).refusal ==
           "package many is no failover package: only those are started partly, in maintenance");
 }

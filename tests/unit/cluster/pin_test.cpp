@@ -90,11 +90,11 @@ TEST_CASE("what can't be pinned") {
 TEST_CASE("commands go where the pin says, or are refused with the way out") {
     pin_lab lab;
     REQUIRE(lab.pin("web", "n2").accepted);
-    CHECK(has(refusal(lab.say(cluster::package_run{"web", "n1"})), "hactl package unpin web first"));
-    CHECK(lab.say(cluster::package_run{"web", "n2"}).accepted);
+    CHECK(has(refusal(lab.say(cluster::package_start_asked{"web", "n1"})), "hactl package unpin web first"));
+    CHECK(lab.say(cluster::package_start_asked{"web", "n2"}).accepted);
     lab.run("web", n1);
     CHECK(lab.say(cluster::package_move{"web", ""}).accepted);
-    lab.say(cluster::package_wish_over{"web", "test"});
+    lab.say(cluster::package_move_given_up{"web", "test"});
     CHECK(lab.say(cluster::package_move{"web", "n2"}).accepted);
     lab.report("web", report::halted);
     lab.run("web", n2);
@@ -106,15 +106,15 @@ TEST_CASE("commands go where the pin says, or are refused with the way out") {
 
 TEST_CASE("a pin takes back a start or a move to another node, and no start that has begun") {
     pin_lab lab;
-    REQUIRE(lab.say(cluster::package_run{"web", "n1"}).accepted);
+    REQUIRE(lab.say(cluster::package_start_asked{"web", "n1"}).accepted);
     REQUIRE(lab.pin("web", "n2").accepted);
-    CHECK_FALSE(lab.package("web").target);
-    CHECK(lab.package("web").target_any);
+    CHECK_FALSE(lab.package("web").wish.node);
+    CHECK(lab.package("web").wish.anywhere);
     pin_lab begun;
-    REQUIRE(begun.say(cluster::package_run{"web", "n1"}).accepted);
+    REQUIRE(begun.say(cluster::package_start_asked{"web", "n1"}).accepted);
     begun.start("web", n1);
     REQUIRE(begun.pin("web", "n2").accepted);
-    CHECK(begun.package("web").target == n1);
+    CHECK(begun.package("web").wish.node == n1);
 }
 
 TEST_CASE("a pin ends with its package, its node or its place in the list") {

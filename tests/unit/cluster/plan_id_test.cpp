@@ -27,8 +27,8 @@ TEST_CASE("a plan that still holds: the command does what it does without") {
     auto outcome = lab.say(with_plan(id), "alice@n1");
     CHECK(outcome.accepted);
     CHECK(outcome.packages == std::vector<std::string>{"web"});
-    CHECK(lab.package("web").target == n2);
-    CHECK(lab.package("web").asked_by == "alice@n1");
+    CHECK(lab.package("web").wish.node == n2);
+    CHECK(lab.package("web").wish.by == "alice@n1");
     auto told = cluster::describe(lab.state, lab.last, outcome);
     CHECK(told.event == "package_move_asked");
     CHECK(told.text == "package move web on n2 (plan " + id + ")");
@@ -77,7 +77,7 @@ TEST_CASE("a plan that does not hold any more changes nothing, and says since wh
         CHECK_FALSE(outcome.accepted);
         CHECK(outcome.planned_at == at);
         CHECK(outcome.refusal == "things have changed since plan " + id + " was made");
-        CHECK_FALSE(lab.package("web").target);
+        CHECK_FALSE(lab.package("web").wish.node);
     }
 }
 

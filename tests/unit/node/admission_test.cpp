@@ -20,7 +20,7 @@ cluster::command with(cluster::command_body body) {
 }  // namespace
 
 TEST_CASE("a command that is too large is refused with its size and the limit") {
-    CHECK(against_size(cluster::package_run{"web", "n1"}).empty());
+    CHECK(against_size(cluster::package_start_asked{"web", "n1"}).empty());
     auto wrong = against_size(cluster::package_maintenance{"web", "", true, std::string(4'300'000, 'x'), {}});
     CHECK(wrong.find("bytes, the limit is 16384") != std::string::npos);
     CHECK(against_size(cluster::configure{std::string(limits::file_bytes, 'x'), {}}).empty());
@@ -47,9 +47,9 @@ TEST_CASE("what scripts and plugins say is cut, what has a limit of its own is n
 
 TEST_CASE("a large submission goes alone, and what is older than a counted one is over") {
     submissions list;
-    list.add(with(cluster::package_run{"a", ""}));
+    list.add(with(cluster::package_start_asked{"a", ""}));
     list.add(with(cluster::configure{std::string(200'000, 'x'), {}}));
-    list.add(with(cluster::package_run{"b", ""}));
+    list.add(with(cluster::package_start_asked{"b", ""}));
     CHECK(list.weight() == 0);
     CHECK(list.oldest().size() == 1);
     CHECK_FALSE(list.counted(1));

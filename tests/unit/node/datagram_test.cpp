@@ -93,7 +93,7 @@ std::vector<bytes> good_datagrams() {
     asked.origin = n2;
     asked.origin_boot = {1, 1};
     asked.serial = 1;
-    asked.body = cluster::package_stop{"web"};
+    asked.body = cluster::package_halt_asked{"web"};
     list.push_back(encode(from_n2(submit{{asked}, {}})));
     list.push_back(encode(envelope{{}, {}, {1, 1}, 0, form_log{founding_log().log}}));
     list.push_back(encode(from_n2(join_offer{cluster_id{77}, n1, store_id{101}, 7, {{n1, "n1"}}, ""})));

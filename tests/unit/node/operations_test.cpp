@@ -62,7 +62,7 @@ TEST_CASE("submissions: serials grow, the oldest are asked first, each until it 
 
 TEST_CASE("a refusal ends it with its reason") {
     operations_lab lab;
-    lab.ask(1, cluster::package_run{"web", "n9"});
+    lab.ask(1, cluster::package_start_asked{"web", "n9"});
     CHECK(lab.end(1) == "refused");
     CHECK(lab.said.find("n9") != std::string::npos);
     lab.happens("later", "web");
@@ -73,7 +73,7 @@ TEST_CASE("a refusal ends it with its reason") {
 TEST_CASE("a start is done when it runs, failed when it can't") {
     operations_lab lab;
     lab.say(cluster::package_switching{"web", "", false});
-    lab.ask(1, cluster::package_run{"web", "n1"});
+    lab.ask(1, cluster::package_start_asked{"web", "n1"});
     CHECK(lab.end(1).empty());
     lab.start("web", n1);
     lab.happens("web starts", "web");
@@ -113,14 +113,14 @@ TEST_CASE("halts: of a package, of a node, of the cluster") {
     lab.run("web", n1);
     lab.run("db", n2);
     SECTION("package, done when it is down") {
-        lab.ask(1, cluster::package_stop{"web"});
+        lab.ask(1, cluster::package_halt_asked{"web"});
         CHECK(lab.end(1).empty());
         lab.report("web", cluster::report::halted);
         lab.happens("x", "web");
         CHECK(lab.end(1) == "done");
     }
     SECTION("package that fails to halt") {
-        lab.ask(1, cluster::package_stop{"web"});
+        lab.ask(1, cluster::package_halt_asked{"web"});
         lab.report("web", cluster::report::halt_exit_1, "busy");
         lab.happens("x", "web");
         CHECK(lab.end(1) == "failed");
@@ -165,7 +165,7 @@ TEST_CASE("a halt that is taken back ends the command that asked for it") {
 
 TEST_CASE("progress is of the package that was asked for") {
     operations_lab lab;
-    lab.ask(1, cluster::package_run{"web", ""});
+    lab.ask(1, cluster::package_start_asked{"web", ""});
     lab.happens("db starts", "db");
     lab.happens("n3 lost", "");
     CHECK(lab.end(1).empty());
@@ -176,8 +176,8 @@ TEST_CASE("what nobody wrote down in time ends: without a leader, or unconfirmed
     for (bool leader : {false, true}) {
         CAPTURE(leader);
         operations_lab lab;
-        lab.item.add(1, 101, cluster::package_stop{"web"}, time_point{duration{1'000}});
-        lab.ask(2, cluster::package_run{"web", ""});  // accepted: waits for ever
+        lab.item.add(1, 101, cluster::package_halt_asked{"web"}, time_point{duration{1'000}});
+        lab.ask(2, cluster::package_start_asked{"web", ""});  // accepted: waits for ever
         CHECK(lab.item.deadline() == time_point{duration{1'000}});
         CHECK(lab.item.expire(time_point{duration{999}}, leader, lab.out).empty());
         CHECK(lab.item.expire(time_point{duration{1'000}}, leader, lab.out) == std::vector<std::uint64_t>{101});

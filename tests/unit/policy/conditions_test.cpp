@@ -94,7 +94,7 @@ TEST_CASE("in maintenance nothing but a command moves it") {
     lab.say(cluster::power_action{n1, true, "ups"});
     lab.say(cluster::package_switching{"mail", "n1", false});
     CHECK(lab.halts("mail").empty());
-    lab.say(cluster::package_stop{"mail"}, "bob@n1");
+    lab.say(cluster::package_halt_asked{"mail"}, "bob@n1");
     CHECK(lab.halts("mail") == "package halt by bob@n1");
     lab.report("mail", report::halted);
     CHECK(lab.starts("mail").empty());
@@ -103,7 +103,7 @@ TEST_CASE("in maintenance nothing but a command moves it") {
     CHECK(told.headline.find("in maintenance by alice@n1") != std::string::npos);
     lab.say(cluster::power_action{n1, false, "ups"});
     lab.say(cluster::package_switching{"mail", "n1", true});
-    REQUIRE(lab.say(cluster::package_run{"mail", ""}).accepted);
+    REQUIRE(lab.say(cluster::package_start_asked{"mail", ""}).accepted);
     CHECK(lab.starts("mail") == "n1");  // whatever the subnet is
 }
 
@@ -140,7 +140,7 @@ TEST_CASE("an end of maintenance is kept, unless something is wrong") {
     CHECK(alarms.front().event == "maintenance_overdue");
     for (const auto& item : lab.all<cluster::cluster_event>()) lab.say(item);
     CHECK(lab.all<cluster::cluster_event>().empty());  // said once
-    lab.say(cluster::package_stop{"web"});
+    lab.say(cluster::package_halt_asked{"web"});
     lab.report("web", report::halted);
     REQUIRE(lab.all<cluster::package_maintenance>().size() == 1);
     lab.say(lab.all<cluster::package_maintenance>().front());

@@ -48,7 +48,7 @@ TEST_CASE("explain names who and why for each node that can't") {
 TEST_CASE("explain why a package is down") {
     policy_lab lab;
     CHECK(has(policy::explain(lab.state, "web").headline, "web is down: "));
-    lab.say(cluster::package_stop{"web"}, "alice@n1");
+    lab.say(cluster::package_halt_asked{"web"}, "alice@n1");
     CHECK(has(policy::explain(lab.state, "web").headline, "(package halt); hactl package enable web starts it"));
     lab.lose(n1), lab.lose(n2);
     lab.say(cluster::package_switching{"web", "", true});
@@ -97,9 +97,9 @@ TEST_CASE("one instance of a multi-node package that is off is switched on by it
                                       "package_name many\n  package_type multi_node\n  node_name n1\n  node_name n2\n"
                                       "  run_script /bin/true\n"));
     REQUIRE(lab.say(cluster::package_switching{"many", "", true}).accepted);
-    REQUIRE(lab.say(cluster::package_stop_on{"many", "n1"}).accepted);
+    REQUIRE(lab.say(cluster::package_halt_asked_on{"many", "n1"}).accepted);
     CHECK(has(policy::explain(lab.state, "many@n1").headline, "; hactl package enable many --node n1 starts it"));
-    REQUIRE(lab.say(cluster::package_stop_on{"many", "n2"}).accepted);
+    REQUIRE(lab.say(cluster::package_halt_asked_on{"many", "n2"}).accepted);
     CHECK(has(policy::explain(lab.state, "many@n1").headline, "; hactl package enable many starts it"));
 }
 
@@ -108,7 +108,7 @@ TEST_CASE("what was started partly is said") {
         configuration_text("", "package_name fill\n  run_script /bin/true\n  service_name s\n  service_cmd /bin/s\n"));
     REQUIRE(lab.say(cluster::package_switching{"fill", "", false}).accepted);
     REQUIRE(lab.say(cluster::package_maintenance{"fill", "n1", true, "", {}}).accepted);
-    REQUIRE(lab.say(cluster::package_run_partly{"fill", "", "run_script", {}}).accepted);
+    REQUIRE(lab.say(cluster::partial_start_asked{"fill", "", "run_script", {}}).accepted);
     lab.run("fill", n1);
     CHECK(has(policy::explain(lab.state, "fill").headline, "; started partly: run_script, without service"));
 }

@@ -219,7 +219,7 @@ TEST_CASE("a new configuration, and the first one of a cluster that nobody has f
     forecast_lab lab;
     lab.run("web", n1);
     auto more = configuration_text() + "package_name mail\n  run_script /bin/true\n";
-    auto seen = lab.see({command(cluster::configure{more, {}}), command(cluster::package_run{"mail", ""})});
+    auto seen = lab.see({command(cluster::configure{more, {}}), command(cluster::package_start_asked{"mail", ""})});
     CHECK(package(seen, "mail").after == n1);
     CHECK(lab.refusal({command(cluster::configure{"cluster_name x\n", {}})}).find("web") != std::string::npos);
     auto first = policy::foresee_first(configuration_text());

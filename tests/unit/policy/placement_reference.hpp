@@ -109,7 +109,7 @@ private:
     }
     [[nodiscard]] bool at_another_site(const std::string& name, node_id node) const {
         auto own = only_its_site(name) ? home(name) : std::string();
-        return !own.empty() && site(node) != own && pinned(name) != node && now(name).target != node;
+        return !own.empty() && site(node) != own && pinned(name) != node && now(name).wish.node != node;
     }
 
     // Where they are to be, as far as that is settled; else where they run.
@@ -165,16 +165,16 @@ private:
         std::vector<node_id> out;
         if (!policy::wanted(state_, item)) return stays ? std::vector{here(name)} : out;
         if (held(name)) return out;
-        if (item.target) out.push_back(item.target);
+        if (item.wish.node) out.push_back(item.wish.node);
         if (auto first = goes_back_to(name)) out.push_back(first);
         bool starts_anew = stays && loses_its_ground(name);
-        if (stays && item.avoid != here(name) && !starts_anew) out.push_back(here(name));
+        if (stays && item.wish.avoid != here(name) && !starts_anew) out.push_back(here(name));
         // Asked for on one node alone it goes nowhere else.
-        if (item.switching || item.target_any || item.avoid)
+        if (item.switching || item.wish.anywhere || item.wish.avoid)
             for (auto node : list(name))
-                if ((node != here(name) || starts_anew) && node != item.avoid) out.push_back(node);
+                if ((node != here(name) || starts_anew) && node != item.wish.avoid) out.push_back(node);
         if (stays) out.push_back(here(name));
-        if (item.avoid && item.avoid != here(name)) out.push_back(item.avoid);
+        if (item.wish.avoid && item.wish.avoid != here(name)) out.push_back(item.wish.avoid);
         return out;
     }
     // As far as no other package is concerned.
@@ -184,7 +184,7 @@ private:
         auto all = state_.candidates(name, config(name));
         bool listed = std::find(all.begin(), all.end(), node) != all.end();
         // SG 5.2: by command and without a node only where it is in nobody's way.
-        bool careful = now(name).target_any && (!now(name).switching || now(name).avoid);
+        bool careful = now(name).wish.anywhere && (!now(name).switching || now(name).wish.avoid);
         if (careful && !state_.against_start(name, node).empty()) return false;
         return policy::wanted(state_, now(name)) && !held(name) && listed && !at_another_site(name, node) &&
                verdict.eligible;
@@ -260,7 +260,7 @@ private:
     // It runs, nothing but more important things could move it, and what it needs stays as well.
     [[nodiscard]] bool can_stay_as_it_is(const std::string& name) const {
         if (settled_.contains(name)) return here(name) && settled_.at(name) == here(name);
-        bool asked = now(name).target || now(name).target_any || now(name).avoid;
+        bool asked = now(name).wish.to_run() || now(name).wish.avoid;
         auto back = goes_back_to(name);
         if (!may_stay(name) || asked || (back && back != here(name))) return false;
         return std::all_of(config(name).dependencies.begin(), config(name).dependencies.end(),

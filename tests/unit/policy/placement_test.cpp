@@ -54,17 +54,17 @@ const std::vector<row>& rows() {
         {"switching off, asked to start",
          [](policy_lab& lab) {
              lab.say(cluster::package_switching{"web", "", false});
-             lab.say(cluster::package_run{"web", ""});
+             lab.say(cluster::package_start_asked{"web", ""});
          },
          "n1"},
         {"asked to start on the second",
          [](policy_lab& lab) {
-             lab.say(cluster::package_run{"web", "n2"});
+             lab.say(cluster::package_start_asked{"web", "n2"});
          },
          "n2"},
         {"the node asked for was lost since",
          [](policy_lab& lab) {
-             lab.say(cluster::package_run{"web", "n2"}), lab.lose(n2);
+             lab.say(cluster::package_start_asked{"web", "n2"}), lab.lose(n2);
          },
          "n1"},
         {"everything halted", [](policy_lab& lab) { lab.say(cluster::cluster_admin{false}); }, ""},
@@ -158,7 +158,8 @@ TEST_CASE("what makes a running package leave") {
                          lab.say(cluster::package_switching{"web", "n1", false});
                      },
                      ""},
-             leaving{"halt", [](policy_lab& lab) { lab.say(cluster::package_stop{"web"}, "alice@n2"); }, "alice@n2"},
+             leaving{"halt", [](policy_lab& lab) { lab.say(cluster::package_halt_asked{"web"}, "alice@n2"); },
+                     "alice@n2"},
              leaving{"node halt",
                      [](policy_lab& lab) {
                          lab.say(cluster::node_admin{"n1", false}, "bob@n2");

@@ -163,10 +163,10 @@ private:
                 say(cluster::package_move{any_package(), where});
                 break;
             case 1:
-                say(cluster::package_stop{any_package()});
+                say(cluster::package_halt_asked{any_package()});
                 break;
             case 2:
-                say(cluster::package_run{any_package(), where});
+                say(cluster::package_start_asked{any_package(), where});
                 break;
             case 3:
                 say(cluster::package_switching{any_package(), where, chance(60)});

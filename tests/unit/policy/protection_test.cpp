@@ -294,7 +294,7 @@ TEST_CASE("a package that has to make room for another is not survived, unless i
 TEST_CASE("what runs on a detached node is missed by nobody, whether its service runs or not") {
     situation s(text(two_strips));
     for (node_id node : {n1, n2, n3}) s.lab.boot(node, {1, 2});
-    s.lab.say(cluster::package_stop{"web"});
+    s.lab.say(cluster::package_halt_asked{"web"});
     s.lab.report("web", cluster::report::halted);
     s.lab.run("web", n2);
     REQUIRE(s.lab.say(cluster::node_detach{"n2", "upgrade"}).accepted);

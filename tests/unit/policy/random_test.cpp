@@ -245,10 +245,10 @@ private:
                 say(cluster::package_move{any_package(), chance(50) ? any_node() : ""});
                 break;
             case 3:
-                say(cluster::package_stop{any_package()});
+                say(cluster::package_halt_asked{any_package()});
                 break;
             case 4:
-                say(cluster::package_run{any_package(), chance(50) ? any_node() : ""});
+                say(cluster::package_start_asked{any_package(), chance(50) ? any_node() : ""});
                 break;
             case 5:
                 say(cluster::package_switching{any_package(), chance(30) ? any_node() : "", chance(70)});
@@ -318,8 +318,8 @@ private:
     [[nodiscard]] bool has_to_halt(const std::string& name) const {
         const auto& item = state_.packages.at(name);
         const auto& config = *state_.find_package(name);
-        bool wishes = item.target || item.target_any || item.avoid ||
-                      config.failback_policy == package_config::failback::automatic;
+        bool wishes =
+            item.wish.to_run() || item.wish.avoid || config.failback_policy == package_config::failback::automatic;
         if (item.phase != package_phase::running || wishes || !policy::why_leave(state_, item).empty()) return true;
         if (state_.nodes.at(item.owner).status != cluster::node_status::up) return true;
         return std::any_of(config.dependencies.begin(), config.dependencies.end(), [&](const auto& link) {
@@ -412,7 +412,7 @@ private:
         const auto& name = start.package;
         const auto& config = *state_.find_package(name);
         CAPTURE(name, start.reason, start.node.value, state_.configuration_text);
-        if (state_.packages.at(name).target != start.node) REQUIRE(left_to_policy(name, config, start.node));
+        if (state_.packages.at(name).wish.node != start.node) REQUIRE(left_to_policy(name, config, start.node));
     }
 
     void as_the_reference_says() const {

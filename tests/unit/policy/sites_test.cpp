@@ -70,8 +70,8 @@ TEST_CASE("site_preferred_manual: its own site only, another one by command") {
     CHECK(has(lab.why(), "no node of its list at site east can run it"));
     CHECK(has(lab.why(), "; hactl package start web --node n2 starts it at site west"));
     CHECK_FALSE(policy::next_node(lab.state, "web"));
-    CHECK(has(lab.say(cluster::package_run{"web", ""}).refusal, "n2: at site west, to be named"));
-    REQUIRE(lab.say(cluster::package_run{"web", "n2"}, "alice@n1").accepted);
+    CHECK(has(lab.say(cluster::package_start_asked{"web", ""}).refusal, "n2: at site west, to be named"));
+    REQUIRE(lab.say(cluster::package_start_asked{"web", "n2"}, "alice@n1").accepted);
     CHECK(lab.starts("web") == "n2");
     lab.run("web", n2);
     lab.up("n1");

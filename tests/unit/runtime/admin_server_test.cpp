@@ -356,9 +356,9 @@ TEST_CASE("partial starts, their halts and restarts that are counted anew reach 
     };
     auto start = asked("package.start", {{"to", "address"}, {"without", {"filesystem"}}, {"node", "n1"}});
     CHECK(encode(start) ==
-          encode(cluster::command_body{cluster::package_run_partly{"web", "n1", "address", {"filesystem"}}}));
-    CHECK(std::holds_alternative<cluster::package_run>(asked("package.start", json::object())));
-    CHECK(std::holds_alternative<cluster::package_stop_partly>(asked("package.halt", {{"partial", true}})));
+          encode(cluster::command_body{cluster::partial_start_asked{"web", "n1", "address", {"filesystem"}}}));
+    CHECK(std::holds_alternative<cluster::package_start_asked>(asked("package.start", json::object())));
+    CHECK(std::holds_alternative<cluster::partial_halt_asked>(asked("package.halt", {{"partial", true}})));
     auto reset = asked("package.reset_restarts", {{"service", "probe"}});
     CHECK(encode(reset) == encode(cluster::command_body{cluster::restarts_reset{"web", "", "probe"}}));
     CHECK(code_of(item.call("package.start", {{"package", "web"}, {"without", "service"}})) == -32602);

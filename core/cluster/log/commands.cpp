@@ -1,5 +1,5 @@
 // The byte forms of commands, made once for all who read and write them.
-#include "cluster/commands.hpp"
+#include "cluster/log/commands.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,12 @@
-// What the cluster writes down: every configuration, decision, report and admin command is one of
-// these, an entry of the replicated log (D2). The list is append-only; a new kind is written only
-// once the feature level allows it.
+// What the cluster writes down. Every configuration, decision, report and command of an administrator is one of these
+// (D2). Each is declared here, and has its functions in the file of its subject in this folder:
+//
+//     apply(fold&, body)             changes the state, or refuses
+//     describe(story&, body)         says how it reads in the history
+//     done(const waiting&, body)     says whether the administrator's wait is over
+//     already_so(const state&, body) is optional: a refusal that is no error, because it is so already
+//
+// A new command goes at the end of command_body, whose order is the byte form. It names the next feature level.
 #pragma once
 
 #include <cstdint>
@@ -11,13 +17,46 @@
 #include <vector>
 
 #include "base/codec.hpp"
+#include "base/feature_level.hpp"
 #include "base/ids.hpp"
+
+// A command that is done once it is applied. If a function is forgotten, the program does not link.
+#define MAINSTAY_COMMAND(type, feature_level)    \
+    MAINSTAY_COMMAND_BASICS(type, feature_level) \
+    friend verdict done(const waiting&, const type&) { return verdict::done("done"); }
+
+// A command whose work goes on after it is applied: it has its own done().
+#define MAINSTAY_AWAITED_COMMAND(type, feature_level) \
+    MAINSTAY_COMMAND_BASICS(type, feature_level)      \
+    friend verdict done(const waiting& now, const type& asked);
+
+#define MAINSTAY_COMMAND_BASICS(type, feature_level)              \
+    static constexpr const char* name_ = #type;                   \
+    static constexpr std::uint32_t since_level = (feature_level); \
+    friend void apply(fold& at, const type& body);                \
+    friend void describe(story& told, const type& body);
 
 namespace mainstay::cluster {
 
+struct fold;
+struct state;
+struct story;
+struct waiting;
+
+// The empty verdict means: not yet.
+struct verdict {
+    bool over = false;
+    bool has_failed = false;
+    std::string text = {};
+
+    [[nodiscard]] static verdict done(std::string said) { return {true, false, std::move(said)}; }
+    [[nodiscard]] static verdict failed(std::string said) { return {true, true, std::move(said)}; }
+    [[nodiscard]] bool is_done() const { return over && !has_failed; }
+};
+
 // The founding or a later configuration, as canonical text (D12). Ids are given here once (R1).
 struct configure {
-    static constexpr const char* name_ = "configure";
+    MAINSTAY_COMMAND(configure, first_feature_level)
     std::string text;
     std::vector<std::pair<std::string, node_id>> ids;
     MAINSTAY_FIELDS(text, ids)
@@ -25,7 +64,7 @@ struct configure {
 
 // First entry of every cluster's log after its voter set.
 struct found_cluster {
-    static constexpr const char* name_ = "found_cluster";
+    MAINSTAY_COMMAND(found_cluster, first_feature_level)
     mainstay::cluster_id cluster;
     configure first;
     MAINSTAY_FIELDS(cluster, first)
@@ -33,7 +72,7 @@ struct found_cluster {
 
 // The leader has not heard this life of a node for T, nor has a majority.
 struct node_lost {
-    static constexpr const char* name_ = "node_lost";
+    MAINSTAY_COMMAND(node_lost, first_feature_level)
     node_id node;
     boot_id boot;
     std::string reason;
@@ -42,7 +81,7 @@ struct node_lost {
 
 // The same life of a lost node is heard again.
 struct node_back {
-    static constexpr const char* name_ = "node_back";
+    MAINSTAY_COMMAND(node_back, first_feature_level)
     node_id node;
     boot_id boot;
     MAINSTAY_FIELDS(node, boot)
@@ -51,7 +90,7 @@ struct node_back {
 // D5: `boot` is the newest boot of `node` known when the request is made; the executor asks the
 // devices in order and reads the state back.
 struct fence_request {
-    static constexpr const char* name_ = "fence_request";
+    MAINSTAY_COMMAND(fence_request, first_feature_level)
     std::uint64_t id = 0;  // grows; names the request
     node_id node;
     boot_id boot;
@@ -81,7 +120,7 @@ enum class fence_outcome : std::uint8_t { off_confirmed, failed, unknown, cancel
 }
 
 struct fence_result {
-    static constexpr const char* name_ = "fence_result";
+    MAINSTAY_COMMAND(fence_result, first_feature_level)
     std::uint64_t id = 0;
     fence_outcome outcome = fence_outcome::unknown;
     std::string device;
@@ -124,7 +163,7 @@ enum class proof_kind : std::uint8_t {
 
 // A node obeys only when `boot` is its own machine's life ("Packages").
 struct package_start {
-    static constexpr const char* name_ = "package_start";
+    MAINSTAY_COMMAND(package_start, first_feature_level)
     std::string package;
     mainstay::generation generation;
     node_id node;
@@ -135,7 +174,7 @@ struct package_start {
 };
 
 struct package_halt {
-    static constexpr const char* name_ = "package_halt";
+    MAINSTAY_COMMAND(package_halt, first_feature_level)
     std::string package;
     mainstay::generation generation;
     std::string reason;
@@ -196,7 +235,7 @@ enum class report : std::uint8_t {
 }
 
 struct package_report {
-    static constexpr const char* name_ = "package_report";
+    MAINSTAY_COMMAND(package_report, first_feature_level)
     std::string package;
     mainstay::generation generation;
     node_id node;
@@ -206,7 +245,7 @@ struct package_report {
 };
 
 struct service_restarted {
-    static constexpr const char* name_ = "service_restarted";
+    MAINSTAY_COMMAND(service_restarted, first_feature_level)
     std::string package;
     mainstay::generation generation;
     std::string service;
@@ -217,35 +256,38 @@ struct service_restarted {
 
 // ---- what an administrator asks for; refused or accepted when applied, the same on every node ----
 
-struct package_run {  // hactl package start P [--node N]
-    static constexpr const char* name_ = "package_run";
+struct package_start_asked {  // hactl package start P [--node N]
+    MAINSTAY_AWAITED_COMMAND(package_start_asked, first_feature_level)
+    friend std::string already_so(const state& current, const package_start_asked& asked);
     std::string package;
     std::string node;  // empty = by policy
     MAINSTAY_FIELDS(package, node)
 };
 
-struct package_stop {  // hactl package halt P: switching off (SG 5.3), then halted
-    static constexpr const char* name_ = "package_stop";
+struct package_halt_asked {  // hactl package halt P: switching off (SG 5.3), then halted
+    MAINSTAY_AWAITED_COMMAND(package_halt_asked, first_feature_level)
+    friend std::string already_so(const state& current, const package_halt_asked& asked);
     std::string package;
     MAINSTAY_FIELDS(package)
 };
 
-struct package_stop_on {  // hactl package halt P --node N: only there, the others go on
-    static constexpr const char* name_ = "package_stop_on";
+struct package_halt_asked_on {  // hactl package halt P --node N: only there, the others go on
+    MAINSTAY_AWAITED_COMMAND(package_halt_asked_on, first_feature_level)
     std::string package;
     std::string node;
     MAINSTAY_FIELDS(package, node)
 };
 
 struct package_move {  // hactl package move P N: an action, leaves nothing behind
-    static constexpr const char* name_ = "package_move";
+    MAINSTAY_AWAITED_COMMAND(package_move, first_feature_level)
+    friend std::string already_so(const state& current, const package_move& asked);
     std::string package;
     std::string node;  // empty = next by policy
     MAINSTAY_FIELDS(package, node)
 };
 
 struct package_switching {  // hactl package enable|disable P [--node N]
-    static constexpr const char* name_ = "package_switching";
+    MAINSTAY_AWAITED_COMMAND(package_switching, first_feature_level)
     std::string package;
     std::string node;  // empty = the package flag (AUTO_RUN)
     bool enabled = true;
@@ -253,21 +295,23 @@ struct package_switching {  // hactl package enable|disable P [--node N]
 };
 
 struct node_admin {  // hactl node run|halt N
-    static constexpr const char* name_ = "node_admin";
+    MAINSTAY_AWAITED_COMMAND(node_admin, first_feature_level)
+    friend std::string already_so(const state& current, const node_admin& asked);
     std::string node;
     bool run = true;
     MAINSTAY_FIELDS(node, run)
 };
 
 struct cluster_admin {  // hactl cluster run|halt
-    static constexpr const char* name_ = "cluster_admin";
+    MAINSTAY_AWAITED_COMMAND(cluster_admin, first_feature_level)
+    friend std::string already_so(const state& current, const cluster_admin& asked);
     bool run = true;
     MAINSTAY_FIELDS(run)
 };
 
 // From an event source plugin or from a node about itself (D5 alarms, UPS, conflicts).
 struct cluster_event {
-    static constexpr const char* name_ = "cluster_event";
+    MAINSTAY_COMMAND(cluster_event, first_feature_level)
     node_id node;          // who saw it
     std::string source;    // event source instance, or empty
     std::string event;     // ups_on_battery, address_conflict, power_on_failed, ...
@@ -278,7 +322,7 @@ struct cluster_event {
 
 // Policy on power: a node fed by a UPS on battery gives its packages away (drain) or is halted.
 struct power_action {
-    static constexpr const char* name_ = "power_action";
+    MAINSTAY_COMMAND(power_action, first_feature_level)
     node_id node;
     bool away = true;  // false = taken back, mains is back
     std::string reason;
@@ -286,7 +330,7 @@ struct power_action {
 };
 
 struct feature_level {
-    static constexpr const char* name_ = "feature_level";
+    MAINSTAY_COMMAND(feature_level, first_feature_level)
     std::uint32_t level = 1;
     MAINSTAY_FIELDS(level)
 };
@@ -296,7 +340,7 @@ inline constexpr const char* decided_by = "policy";
 
 // The one sender of a notification says that it was delivered, or gave up.
 struct notified {
-    static constexpr const char* name_ = "notified";
+    MAINSTAY_COMMAND(notified, first_feature_level)
     std::string notifier;
     log_index entry;
     bool ok = true;
@@ -307,7 +351,7 @@ struct notified {
 // A node that was proven dead is heard in the life that was proven dead: the device lies, or feeds another
 // machine. Nothing that rests on that proof may start.
 struct proof_broken {
-    static constexpr const char* name_ = "proof_broken";
+    MAINSTAY_COMMAND(proof_broken, first_feature_level)
     node_id node;
     boot_id boot;
     MAINSTAY_FIELDS(node, boot)
@@ -315,14 +359,14 @@ struct proof_broken {
 
 // hactl node fence NODE: an administrator wants it off, whatever is heard of it.
 struct fence_node {
-    static constexpr const char* name_ = "fence_node";
+    MAINSTAY_AWAITED_COMMAND(fence_node, first_feature_level)
     std::string node;
     MAINSTAY_FIELDS(node)
 };
 
-// What an administrator asked for can't be had: the package stays where it is.
-struct package_wish_over {
-    static constexpr const char* name_ = "package_wish_over";
+// The move is not possible now; the package stays where it is.
+struct package_move_given_up {
+    MAINSTAY_COMMAND(package_move_given_up, first_feature_level)
     std::string package;
     std::string reason;
     MAINSTAY_FIELDS(package, reason)
@@ -330,7 +374,7 @@ struct package_wish_over {
 
 // hactl resource set NAME up|down|VALUE [--node N]: what a monitor found (SG 3.7).
 struct resource_set {
-    static constexpr const char* name_ = "resource_set";
+    MAINSTAY_COMMAND(resource_set, first_feature_level)
     std::string resource;
     std::string node;
     std::string value;  // up, down or a number, as it was written
@@ -339,7 +383,7 @@ struct resource_set {
 
 // A node about its own interface on a monitored subnet; only changes are written down.
 struct subnet_seen {
-    static constexpr const char* name_ = "subnet_seen";
+    MAINSTAY_COMMAND(subnet_seen, first_feature_level)
     node_id node;
     boot_id boot;
     std::string subnet;
@@ -349,7 +393,8 @@ struct subnet_seen {
 
 // hactl package maintenance on|off P (SG 7.2)
 struct package_maintenance {
-    static constexpr const char* name_ = "package_maintenance";
+    MAINSTAY_COMMAND(package_maintenance, first_feature_level)
+    friend std::string already_so(const state& current, const package_maintenance& asked);
     std::string package;
     std::string node;  // where, when the package is down; empty = where it runs
     bool on = true;
@@ -360,7 +405,7 @@ struct package_maintenance {
 
 // A service of a package in maintenance has ended; nothing follows from it.
 struct service_down {
-    static constexpr const char* name_ = "service_down";
+    MAINSTAY_COMMAND(service_down, first_feature_level)
     std::string package;
     mainstay::generation generation;
     std::string service;
@@ -369,9 +414,9 @@ struct service_down {
 };
 
 // One of these (not another `planned`) that an administrator asks for on condition that what its plan rested on is
-// as it was (plan_id.hpp). Within its bytes, so that nodes without plans read the others as ever.
+// as it was (plan_id.hpp). The command is packed inside this entry, so that other entries keep their format.
 struct planned {
-    static constexpr const char* name_ = "planned";
+    MAINSTAY_COMMAND(planned, first_feature_level)
     std::string plan;  // the id that --plan showed
     bytes asked;       // an encoded command_body
     MAINSTAY_FIELDS(plan, asked)
@@ -379,7 +424,7 @@ struct planned {
 
 // hactl node detach N, hactl cluster detach (SG 7.4): its packages run on, nobody watches them and nothing ends them.
 struct node_detach {
-    static constexpr const char* name_ = "node_detach";
+    MAINSTAY_AWAITED_COMMAND(node_detach, first_feature_level)
     std::string node;  // empty = every node
     std::string reason;
     MAINSTAY_FIELDS(node, reason)
@@ -387,7 +432,8 @@ struct node_detach {
 
 // hactl node attach N, hactl cluster attach: to be watched again, as soon as the node holds to its lease.
 struct node_attach {
-    static constexpr const char* name_ = "node_attach";
+    MAINSTAY_AWAITED_COMMAND(node_attach, first_feature_level)
+    friend std::string already_so(const state& current, const node_attach& asked);
     std::string node;  // empty = every node that is detached
     MAINSTAY_FIELDS(node)
 };
@@ -395,7 +441,7 @@ struct node_attach {
 // What a detached node says of itself: that it holds to no lease any more and lets its packages be, or that it holds to
 // its lease again, so that its end proves something from here on.
 struct detachment_report {
-    static constexpr const char* name_ = "detachment_report";
+    MAINSTAY_COMMAND(detachment_report, first_feature_level)
     node_id node;
     boot_id boot;
     log_index detachment;  // which one: it may have been detached again before it heard of it
@@ -405,14 +451,15 @@ struct detachment_report {
 
 // hactl cluster run --certify-down NODE, while there is a leader: it is off for sure, and no device says so.
 struct certify_detached {
-    static constexpr const char* name_ = "certify_detached";
+    MAINSTAY_AWAITED_COMMAND(certify_detached, first_feature_level)
     std::string node;
     MAINSTAY_FIELDS(node)
 };
 
 // hactl package pin P N, hactl package unpin P; also the leader's word that a pin's time is over.
 struct package_pin {
-    static constexpr const char* name_ = "package_pin";
+    MAINSTAY_AWAITED_COMMAND(package_pin, first_feature_level)
+    friend std::string already_so(const state& current, const package_pin& asked);
     std::string package;
     std::string node;  // empty = unpin
     std::string reason;
@@ -422,8 +469,8 @@ struct package_pin {
 
 // hactl package start P [--node N] --to STEP --without STEP: only in maintenance (SG 7.2, cmrunpkg -m and -e). Steps as
 // model/partial_start.hpp names them, as they were written.
-struct package_run_partly {
-    static constexpr const char* name_ = "package_run_partly";
+struct partial_start_asked {
+    MAINSTAY_AWAITED_COMMAND(partial_start_asked, first_feature_level)
     std::string package;
     std::string node;  // empty = where it is in maintenance
     std::string last;  // the last step that is taken; empty = all
@@ -432,15 +479,15 @@ struct package_run_partly {
 };
 
 // hactl package halt P --partial (SG 7.2, cmhaltpkg -s): only what was started partly.
-struct package_stop_partly {
-    static constexpr const char* name_ = "package_stop_partly";
+struct partial_halt_asked {
+    MAINSTAY_AWAITED_COMMAND(partial_halt_asked, first_feature_level)
     std::string package;
     MAINSTAY_FIELDS(package)
 };
 
 // hactl package reset-restarts P [SERVICE] [--node N] (SG cmmodpkg -R -s): its restarts are counted from nothing again.
 struct restarts_reset {
-    static constexpr const char* name_ = "restarts_reset";
+    MAINSTAY_COMMAND(restarts_reset, first_feature_level)
     std::string package;
     std::string node;     // of a multi-node package: the instance there; empty = all
     std::string service;  // empty = all
@@ -449,7 +496,7 @@ struct restarts_reset {
 
 // A node reaches every other one that is up by the heartbeat links that entry `since` has configured.
 struct links_reached {
-    static constexpr const char* name_ = "links_reached";
+    MAINSTAY_COMMAND(links_reached, first_feature_level)
     node_id node;
     boot_id boot;
     log_index since;
@@ -458,7 +505,7 @@ struct links_reached {
 
 // That has not come true in time: the leader takes the change of links back (D15).
 struct links_back {
-    static constexpr const char* name_ = "links_back";
+    MAINSTAY_COMMAND(links_back, first_feature_level)
     log_index since;
     std::string text;  // the whole configuration, with the former links
     std::string reason;
@@ -468,7 +515,7 @@ struct links_back {
 // The parts of a package in maintenance are to be looked at now, whoever asks; and its node's answer, after it has told
 // what is down.
 struct parts_look {
-    static constexpr const char* name_ = "parts_look";
+    MAINSTAY_AWAITED_COMMAND(parts_look, first_feature_level)
     std::string package;
     log_index asked;  // 0 = now; an answer names the entry that has asked
     MAINSTAY_FIELDS(package, asked)
@@ -476,12 +523,12 @@ struct parts_look {
 
 using command_body =
     std::variant<found_cluster, configure, node_lost, node_back, fence_request, fence_result, package_start,
-                 package_halt, package_report, service_restarted, package_run, package_stop, package_move,
+                 package_halt, package_report, service_restarted, package_start_asked, package_halt_asked, package_move,
                  package_switching, node_admin, cluster_admin, cluster_event, power_action, feature_level, notified,
-                 proof_broken, fence_node, package_wish_over, resource_set, subnet_seen, package_maintenance,
-                 service_down, planned, package_stop_on, node_detach, node_attach, detachment_report, certify_detached,
-                 package_pin, package_run_partly, package_stop_partly, restarts_reset, links_reached, links_back,
-                 parts_look>;
+                 proof_broken, fence_node, package_move_given_up, resource_set, subnet_seen, package_maintenance,
+                 service_down, planned, package_halt_asked_on, node_detach, node_attach, detachment_report,
+                 certify_detached, package_pin, partial_start_asked, partial_halt_asked, restarts_reset, links_reached,
+                 links_back, parts_look>;
 
 // `origin` and `serial` name a submission: the same one never counts twice, however often it is
 // sent (a node's serials grow within one life; decisions of the leader itself have none).

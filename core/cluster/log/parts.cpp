@@ -1,9 +1,8 @@
-// What the node that runs a package says of a part of it: in doubt, down while it is in maintenance, slow to start,
-// well again. It stands in `hactl status` until the node takes it back, or the package has ended.
+// What a node says of a part of its package: in doubt, down in maintenance, slow to start, well again. It stands in
+// `hactl status` until the node takes it back, or the package has ended.
 #include <algorithm>
-#include <set>
 
-#include "cluster/fold.hpp"
+#include "cluster/log/fold.hpp"
 #include "cluster/service_warnings.hpp"
 
 namespace mainstay::cluster {
@@ -14,20 +13,20 @@ std::string detail_of(const cluster_event& body, std::string_view name) {
     return {};
 }
 
-bool fold::on_part(const cluster_event& body) {
+bool on_part(fold& at, const cluster_event& body) {
     auto package = detail_of(body, "package");
     auto part = detail_of(body, "part");
-    auto found = state_.packages.find(package);
+    auto found = at.state.packages.find(package);
     if (!body.source.empty() || part.empty()) return false;
-    if (found == state_.packages.end() || !found->second.active() || found->second.owner != body.node) return true;
+    if (found == at.state.packages.end() || !found->second.active() || found->second.owner != body.node) return true;
     if (body.event == part_gone_event) {
-        auto leaving = state_.leaving.find(package);
-        if (leaving == state_.leaving.end()) return true;
+        auto leaving = at.state.leaving.find(package);
+        if (leaving == at.state.leaving.end()) return true;
         auto gone = leaving->second.parts.find(part);
         // It may have come back and left again since.
         if (gone != leaving->second.parts.end() && std::to_string(gone->second.value) == detail_of(body, "entry"))
             leaving->second.parts.erase(gone);
-        if (leaving->second.parts.empty()) state_.leaving.erase(leaving);
+        if (leaving->second.parts.empty()) at.state.leaving.erase(leaving);
         return true;
     }
     if (body.event == "resource_restarted") {
@@ -38,23 +37,41 @@ bool fold::on_part(const cluster_event& body) {
     auto& maintained = found->second.maintained;
     if (maintained) maintained->services_down.erase(part);
     if (body.severity == "info") {
-        state_.alarms.erase(subject);
+        at.state.alarms.erase(subject);
         return true;
     }
     if (maintained && body.event == "resource_down") maintained->services_down.insert(part);
     auto event = body.event;
     std::replace(event.begin(), event.end(), '_', ' ');
-    raise(subject,
-          "package " + package + " on " + state_.node_name(body.node) + ": " + event + ": " + detail_of(body, "said"));
+    at.raise(subject, "package " + package + " on " + at.state.node_name(body.node) + ": " + event + ": " +
+                          detail_of(body, "said"));
     return true;
+}
+
+void forget_parts(fold& at, const std::string& package) {
+    // The second: what the plugin of a resource said by itself.
+    std::erase_if(at.state.alarms, [head = part_alarm(package), own = package + '/'](const auto& entry) {
+        return entry.first.starts_with(head) || entry.first.starts_with(own);
+    });
+}
+
+// Of parts that it has no more nobody would take back what was said. Services and plugin resources go only while it is
+// down, and so does what was said of them.
+void forget_absent_parts(fold& at, const std::string& package, const package_config& package_now) {
+    std::set<std::string> parts;
+    for (const auto& item : parts_of(package_now)) parts.insert(name_of(item));
+    auto head = part_alarm(package);
+    std::erase_if(at.state.alarms, [&](const auto& entry) {
+        if (!entry.first.starts_with(head)) return false;
+        auto part = entry.first.substr(head.size());
+        return (part.starts_with("address ") || part.starts_with("external_")) && !parts.contains(part);
+    });
 }
 
 bool is_critical(const std::string& subject, const alarm& item) {
     // Whoever is in doubt, slow or late may still be well; a battery lasts for a while.
-    bool battery = subject.starts_with("power ") && !item.text.ends_with("battery low");
-    return !battery && !subject.starts_with("part ") && !subject.ends_with(" maintenance_overdue") &&
-           !subject.starts_with("power_on_failed ") && !subject.starts_with(notifier_alarm("")) &&
-           !subject.starts_with("store_cramped ") && !subject.starts_with(clock_alarm("")) &&
+    if (subject.starts_with(subject_of(alarm_kind::on_battery)) && item.text.ends_with("battery low")) return true;
+    return !is_only_warning(subject) && !subject.starts_with("part ") &&
            subject.find(link_alarm("", "")) == std::string::npos;
 }
 
@@ -87,28 +104,6 @@ std::string service_warning(const state& current, const std::string& instance, c
     auto subject = part_alarm(instance) + answers_part(service);
     auto found = service.empty() ? current.alarms.lower_bound(subject) : current.alarms.find(subject);
     return found != current.alarms.end() && found->first.starts_with(subject) ? found->second.text : std::string();
-}
-
-void fold::forget_parts(const std::string& package) {
-    // The second: what the plugin of a resource said by itself.
-    std::erase_if(state_.alarms, [head = part_alarm(package), own = package + '/'](const auto& entry) {
-        return entry.first.starts_with(head) || entry.first.starts_with(own);
-    });
-}
-
-// Of parts that it has no more nobody would take back what was said. Services and plugin resources go only while it is
-// down, and so does what was said of them.
-void fold::forget_absent_parts(const std::string& package, const package_config& now) {
-    std::set<std::string> parts;
-    for (const auto& item : now.addresses) parts.insert("address " + item.address);
-    for (const auto& path : now.external_pre_scripts) parts.insert("external_pre_script " + path);
-    for (const auto& path : now.external_scripts) parts.insert("external_script " + path);
-    auto head = part_alarm(package);
-    std::erase_if(state_.alarms, [&](const auto& entry) {
-        if (!entry.first.starts_with(head)) return false;
-        auto part = entry.first.substr(head.size());
-        return (part.starts_with("address ") || part.starts_with("external_")) && !parts.contains(part);
-    });
 }
 
 }  // namespace mainstay::cluster

@@ -1,0 +1,303 @@
+// A configuration: which nodes and packages there are from now on, and what may not change while something runs
+// (SG 3.11).
+#include <algorithm>
+
+#include "cluster/change_refusals.hpp"
+#include "cluster/configuration.hpp"
+#include "cluster/leaving_parts.hpp"
+#include "cluster/log/fold.hpp"
+
+namespace mainstay::cluster {
+namespace {
+
+// Only lines about other nodes have changed, as when one joins.
+bool switches_as_before(const std::vector<stonith_device>& devices, const stonith_device& former,
+                        const std::string& node) {
+    auto for_node = [&node](stonith_device device) {
+        std::erase_if(device.node_params, [&node](const auto& item) { return item.first != node; });
+        return device;
+    };
+    return std::any_of(devices.begin(), devices.end(),
+                       [&](const auto& item) { return same_values(for_node(item), for_node(former)); });
+}
+
+// Where a node has lines of its own (its outlet, its BMC), only those say which machine is switched.
+bool may_be_corrected(const std::vector<stonith_device>& devices, const stonith_device& former,
+                      const std::string& node) {
+    for (const auto& item : devices) {
+        if (item.name != former.name || !item.covers(node)) continue;
+        auto only_target = former;
+        only_target.plugin = item.plugin;
+        only_target.node_params = item.node_params;
+        if (!former.node_params.contains(node)) only_target.params = item.params;
+        return !switches_as_before({only_target}, former, node);
+    }
+    return true;
+}
+
+// That a device has switched a node off says nothing of what it does since it was changed: the name goes, and with it
+// the word that this device has been seen to work.
+void forget_what_it_did(state& state, const configuration& former) {
+    const auto& notifiers = state.config.cluster.notifiers;
+    for (const auto& one : former.cluster.notifiers)
+        if (std::none_of(notifiers.begin(), notifiers.end(),
+                         [&one](const auto& item) { return same_values(item, one); }))
+            state.alarms.erase(subject_of(alarm_kind::notifier_fails, one.name));
+    const auto& devices = state.config.cluster.stonith;
+    for (const auto& device : former.cluster.stonith) {
+        bool was_wrong = is_distrusted(state, device.name);
+        for (const auto& node : former.cluster.nodes)
+            if (!state.nodes.contains(state.find_node(node.name)) || may_be_corrected(devices, device, node.name))
+                state.alarms.erase(wrong_device_alarm(device.name, node.name));
+        if (std::any_of(devices.begin(), devices.end(),
+                        [&device](const auto& item) { return same_values(item, device); }))
+            continue;
+        state.off_times = {};
+        state.alarms.erase(wrong_device_alarm(device.name, ""));
+        std::erase_if(state.alarms, [](const auto& item) { return item.first.starts_with(lived_on_event); });
+        for (auto& [target, fence] : state.fences)
+            if (fence.done && names_device(fence.result, device.name) &&
+                (was_wrong || !switches_as_before(devices, device, state.node_name(target))))
+                fence.result.device.clear();
+    }
+}
+
+// SG 4.1: a package configured into a running cluster does not start by itself. One more instance of a package does as
+// the others do, and a system_multi_node package always starts with its node (SG 3.1): no command would switch it on.
+void add_instances(fold& at, const package_config& package, const std::vector<std::string>& names) {
+    bool follows = !at.founding && package.everywhere();
+    bool always = follows && package.type == package_config::kind::system_multi_node;
+    const package_state* sibling = nullptr;  // one that is switched on, if there is one
+    for (const auto& name : names) {
+        auto found = at.state.packages.find(name);
+        if (!follows || found == at.state.packages.end()) continue;
+        if (sibling == nullptr || (found->second.switching && !sibling->switching)) sibling = &found->second;
+    }
+    std::map<std::string, package_state> added;
+    for (const auto& name : names) {
+        if (at.state.packages.contains(name)) continue;
+        auto& fresh = added[name];
+        fresh.generation = at.state.generation_floor;
+        fresh.switching = always || (sibling != nullptr ? sibling->switching : package.auto_run && at.founding);
+        auto reason = !package.auto_run ? "auto_run no" : at.founding ? "auto_run yes" : "added to a cluster that runs";
+        fresh.switching_by = sibling != nullptr ? sibling->switching_by : at.by(reason);
+        fresh.phase_by = at.by("configured");
+    }
+    at.state.packages.merge(added);
+}
+
+// A service that runs another command from now on has never been restarted.
+void forget_services(fold& at, const configuration& former) {
+    for (auto& [name, item] : at.state.packages) {
+        const auto* from = find_package(former, package_of(name));
+        const auto* to = at.state.find_package(name);
+        if (from == nullptr || to == nullptr || item.restarts.empty()) continue;
+        for (const auto& going : parts_only_in(*from, *to))
+            if (about(going.kind).how == run_as::process) item.restarts.erase(going.name);
+    }
+}
+
+// What an event source has said counts as long as it can take it back.
+void forget_sources(fold& at, const configuration& former) {
+    const auto& now = at.state.config.cluster.event_sources;
+    for (const auto& source : former.cluster.event_sources) {
+        if (std::any_of(now.begin(), now.end(), [&](const auto& item) { return item.name == source.name; })) continue;
+        at.state.power.erase(source.name);
+        at.state.blind.erase(source.name);
+        at.state.alarms.erase(subject_of(alarm_kind::on_battery, source.name));
+        // A package may have the same name.
+        auto of_package = subjects_of_package(source.name);
+        std::erase_if(at.state.alarms, [&](const auto& entry) {
+            return entry.first.starts_with(source.name + " ") &&
+                   std::count(of_package.begin(), of_package.end(), entry.first) == 0;
+        });
+    }
+}
+
+// Nobody asks any more, so nobody would ever say that it works again.
+void forget_devices(fold& at) {
+    const auto& cluster = at.state.config.cluster;
+    std::erase_if(at.state.alarms, [&](const auto& entry) {
+        return entry.first.starts_with(subject_of(alarm_kind::notifier_fails)) &&
+               std::none_of(cluster.notifiers.begin(), cluster.notifiers.end(), [&](const auto& item) {
+                   return entry.first == subject_of(alarm_kind::notifier_fails, item.name);
+               });
+    });
+    std::erase_if(at.state.alarms, [&](const auto& entry) {
+        return entry.first.starts_with("watchdog of ") &&
+               std::none_of(cluster.nodes.begin(), cluster.nodes.end(), [&](const auto& item) {
+                   return !item.watchdog_device.empty() &&
+                          entry.first == subject_of(alarm_kind::watchdog_failed, item.name);
+               });
+    });
+    for (const char* event : {stray_event, program_event})
+        std::erase_if(at.state.alarms, [&](const auto& entry) {
+            auto end = entry.first.find(std::string(" ") + event + ' ');
+            return end != std::string::npos && at.state.find_package(entry.first.substr(0, end)) == nullptr;
+        });
+    auto links = effective_links(cluster);
+    std::erase_if(at.state.alarms, [&](const auto& entry) {
+        auto end = entry.first.find(link_alarm("", ""));
+        return end != std::string::npos && std::none_of(links.begin(), links.end(), [&](const auto& link) {
+                   return link.name == entry.first.substr(0, end);
+               });
+    });
+    std::erase_if(at.state.alarms, [&](const auto& entry) {
+        if (entry.first.find(std::string(" ") + arbitrator_event + " ") == std::string::npos) return false;
+        if (timings_of(cluster).tie_break != cluster_config::tie::arbitrator) return true;
+        return std::none_of(cluster.arbitrators.begin(), cluster.arbitrators.end(), [&](const auto& item) {
+            return std::any_of(cluster.nodes.begin(), cluster.nodes.end(),
+                               [&](const auto& node) { return entry.first == arbitrator_alarm(item.name, node.name); });
+        });
+    });
+    std::erase_if(at.state.alarms, [&](const auto& entry) {
+        if (entry.first.find(std::string(" ") + device_event + " ") == std::string::npos) return false;
+        if (cluster.fencing == cluster_config::fencing_mode::none) return true;
+        return std::none_of(cluster.stonith.begin(), cluster.stonith.end(), [&](const auto& device) {
+            return device.probe_interval.count() > 0 &&
+                   std::any_of(cluster.nodes.begin(), cluster.nodes.end(), [&](const auto& node) {
+                       auto alarm = device_alarm(device.name, node.name);
+                       return entry.first == alarm || entry.first.starts_with(alarm + " for ");
+                   });
+        });
+    });
+}
+
+// What was started has to be halted by the same steps; the rest may change while it runs, if that would not
+// fail it.
+bool packages_may_change(fold& at, const configuration& wanted) {
+    auto after = at.state;
+    after.config = wanted;
+    for (const auto& [name, item] : at.state.packages) {
+        if (!item.active() && !item.maintained) continue;
+        auto wrong = against_change(at.state, name, item, after);
+        if (wrong.empty()) continue;
+        at.refuse(wrong);
+        return false;
+    }
+    auto in_use = find_part_in_use(at.state, wanted);
+    if (in_use) at.refuse(in_use->text);
+    return !in_use;
+}
+
+// False, and refused, when a node that is to go still has a package.
+bool nodes_may_go(fold& at, const cluster_config& cluster) {
+    auto wrong = against_nodes_going(at.state, cluster);
+    if (auto leaving = leaving_just_now(at.state, cluster); wrong.empty() && !leaving.empty())
+        wrong = "node " + leaving + " is stopping: take it out of the configuration when it has left";
+    if (!wrong.empty()) at.refuse(wrong);
+    return wrong.empty();
+}
+
+// R1: an id is given once; a node that is taken out and put in again is another one.
+void take_nodes(fold& at, const configure& body) {
+    for (const auto& [name, id] : body.ids) {
+        at.state.ids.emplace(name, id);
+        at.state.nodes[id].name = name;
+        if (at.founding) at.state.nodes[id].feature_level = first_feature_level;
+        at.state.next_node = std::max(at.state.next_node, node_id{id.value + 1});
+    }
+    for (const auto& item : at.state.config.cluster.nodes) {
+        if (at.state.ids.contains(item.name)) continue;
+        auto id = at.state.next_node;
+        at.state.next_node.value += 1;
+        at.state.ids.emplace(item.name, id);
+        at.state.nodes[id].name = item.name;
+    }
+    std::erase_if(at.state.ids, [&](const auto& entry) {
+        const auto& nodes = at.state.config.cluster.nodes;
+        bool stays =
+            std::any_of(nodes.begin(), nodes.end(), [&entry](const auto& item) { return item.name == entry.first; });
+        if (stays) return false;
+        for (const auto& alarm : subjects_of_node(entry.first)) at.state.alarms.erase(alarm);
+        at.state.nodes.erase(entry.second);
+        at.state.machine_boots.erase(entry.second);
+        at.state.fences.erase(entry.second);
+        at.state.to_power_on.erase(entry.second);
+        at.state.submissions.erase(entry.second);
+        at.state.subnets.erase(entry.second);
+        for (auto& [name, values] : at.state.resources) values.erase(entry.second);
+        end_maintenance_on(at.state, entry.second);
+        for (auto& [name, item] : at.state.packages) {
+            item.node_off.erase(entry.second);
+            if (item.wish.node == entry.second) item.wish.node = node_id{};
+            if (item.wish.avoid == entry.second) item.wish.avoid = node_id{};
+        }
+        return true;
+    });
+}
+
+}  // namespace
+
+void take_configuration(fold& at, const configure& body, configuration parsed) {
+    at.state.configuration_text = body.text;
+    auto former = std::exchange(at.state.config, std::move(parsed));
+    at.outcome.configuration_changed = true;
+    // "Packages": waits use the largest L ever committed, and the largest of what else a node out of reach goes by.
+    take_nodes(at, body);
+    at.state.remember_times();
+    forget_services(at, former);
+    note_leaving_parts(at.state, former, at.index);
+    forget_devices(at);
+    forget_what_it_did(at.state, former);
+    std::set<std::string> kept;
+    for (const auto& item : at.state.config.packages) {
+        auto names = at.state.instances(item);
+        kept.insert(names.begin(), names.end());
+        for (const auto& name : names) forget_absent_parts(at, name, item);
+        add_instances(at, item, names);
+    }
+    std::erase_if(at.state.packages, [&](const auto& entry) {
+        if (kept.contains(entry.first)) return false;
+        at.state.generation_floor = std::max(at.state.generation_floor, entry.second.generation);
+        for (const auto& alarm : subjects_of_package(entry.first)) at.state.alarms.erase(alarm);
+        forget_parts(at, entry.first);
+        return true;
+    });
+    forget_sources(at, former);
+    prune_conditions(at, former);
+    prune_pins(at);
+}
+
+// ---- found_cluster ------------------------------------------------------------------------------
+
+void apply(fold& at, const found_cluster& body) {
+    if (at.state.formed()) return at.refuse("the cluster exists already");
+    at.state.cluster = body.cluster;
+    at.founding = true;
+    apply(at, body.first);
+}
+
+void describe(story& told, const found_cluster& body) {
+    told.say("cluster_formed", "cluster formed with " + std::to_string(body.first.ids.size()) + " nodes");
+}
+
+// ---- configure ----------------------------------------------------------------------------------
+
+void apply(fold& at, const configure& body) {
+    auto parsed = parse_canonical(body.text);
+    if (!parsed) return at.refuse(parsed.error().message);
+    // SG 7.4: a node that does not listen would come back to another configuration than its packages were started with.
+    if (auto wrong = against_detached(at.state); !wrong.empty()) return at.refuse(wrong);
+    if (!at.founding && (!nodes_may_go(at, parsed->cluster) || !packages_may_change(at, *parsed))) return;
+    if (auto wrong = against_links(at, parsed->cluster); !wrong.empty()) return at.refuse(wrong);
+    auto before = at.state.config.cluster;
+    take_configuration(at, body, std::move(*parsed));
+    if (at.founding) return;
+    at.state.alarms.erase(subject_of(alarm_kind::links_taken_back));
+    keep_links_of(at, before);
+}
+
+void describe(story& told, const configure&) { told.say("configuration_applied", "configuration applied"); }
+
+// ---- feature_level ------------------------------------------------------------------------------
+
+void apply(fold& at, const feature_level& body) {
+    at.state.feature_level = std::max(at.state.feature_level, body.level);
+}
+
+void describe(story& told, const feature_level& body) {
+    told.say("feature_level", "feature level " + std::to_string(body.level));
+}
+
+}  // namespace mainstay::cluster

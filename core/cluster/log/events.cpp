@@ -1,0 +1,256 @@
+// Events of plugins and nodes, the alarms that they raise and clear, and their delivery.
+#include <algorithm>
+
+#include "cluster/log/fold.hpp"
+#include "cluster/unfit_node.hpp"
+
+namespace mainstay::cluster {
+namespace {
+
+// The device answers again from where a fence has failed, and that node is alive: nothing is left to mend.
+void forget_failed_fences(state& current, const cluster_event& body) {
+    for (const auto& [id, fence] : current.fences) {
+        auto node = current.nodes.find(id);
+        bool failed = fence.done && fence.result.outcome != fence_outcome::off_confirmed;
+        if (!failed || node == current.nodes.end() || node->second.status != node_status::up) continue;
+        const auto& name = node->second.name;
+        if (fence.request.executor == body.node &&
+            !device_fails(current, body.source, current.node_name(body.node), name))
+            current.alarms.erase(subject_of(alarm_kind::fence_failed, name));
+    }
+}
+
+// What came of switching a node on again.
+std::string link_text(const cluster_event& body) {
+    auto who = "heartbeat link " + body.source + " of node " + detail_of(body, "target");
+    return body.severity == "alarm" ? who + " is down: nothing comes over it, other links work" : who + " works again";
+}
+
+std::string clock_text(const cluster_event& body) {
+    auto head = "the clock of node " + detail_of(body, "target");
+    auto ahead = detail_of(body, "ahead");
+    if (body.severity != "alarm") return head + " is right again";
+    bool behind = ahead.starts_with('-');
+    return head + " is " + (behind ? ahead.substr(1) : ahead) + " s " + (behind ? "behind" : "ahead of") +
+           " the leader's: let all nodes keep time by NTP";
+}
+
+std::string stray_text(const cluster_event& body) {
+    auto head = "node " + detail_of(body, "target");
+    auto said = detail_of(body, "said");
+    bool well = body.severity != "alarm";
+    if (body.event == program_event)
+        return head + (well ? " has what package " + body.source + " needs"
+                            : " could not run package " + body.source + ": " + said);
+    if (well) return head + " has nothing of package " + body.source + " by itself any more";
+    head += " has a part of package " + body.source + " by itself, and the package does not run there: " + said;
+    if (said.starts_with("resource ")) return head + ". Stop it there, and switch off its start at boot";
+    return head +
+           ". Take it out of the machine's own settings (network, /etc/fstab): two that have it disturb each other, " +
+           std::string(stray_blocks_start);
+}
+
+// On a lost node it may run on, and serve: nothing is known of it.
+std::string package_down_text(const cluster_event& body) {
+    auto lost = detail_of(body, "lost");
+    if (body.severity != "alarm") return "package " + body.source + " can run again";
+    return "package " + body.source + (lost.empty() ? " is down: " : " is on " + lost + ", which is lost: ") +
+           detail_of(body, "said");
+}
+
+std::string power_text(const cluster_event& body) {
+    auto device = detail_of(body, "device");
+    auto said = detail_of(body, "said");
+    bool on = body.event == power_on_event;
+    return "node " + detail_of(body, "target") + (on ? " is switched on again" : " was not switched on again") +
+           (device.empty() ? "" : " by " + device) + (said.empty() ? "" : ": " + said);
+}
+
+std::string lived_on_text(const cluster_event& body) {
+    auto node = detail_of(body, "target");
+    return "node " + node + " ran on, although it was written down that it is off (" + detail_of(body, "said") +
+           "): mend what said so, and try it: hactl node fence " + node;
+}
+
+// A plugin may give each of its alarms another name, and each stands until it is taken back: the oldest go.
+void make_room_for_alarm(fold& at, const std::string& source) {
+    constexpr std::size_t alarms_max = 16;
+    if (source.empty()) return;
+    std::size_t count = 0;
+    auto oldest = at.state.alarms.end();
+    for (auto item = at.state.alarms.lower_bound(source + " ");
+         item != at.state.alarms.end() && item->first.starts_with(source + " "); ++item) {
+        if (oldest == at.state.alarms.end() || item->second.since < oldest->second.since) oldest = item;
+        ++count;
+    }
+    if (count >= alarms_max) at.state.alarms.erase(oldest);
+}
+
+void note_reader(fold& at, const cluster_event& body) {
+    if (body.event == "ups_unreachable") {
+        at.state.blind[body.source].insert(body.node);
+    } else if (body.event.starts_with("ups_")) {
+        if (auto found = at.state.blind.find(body.source); found != at.state.blind.end())
+            found->second.erase(body.node);
+        at.state.alarms.erase(body.source + " ups_unreachable");
+    }
+}
+
+// From the node that runs it, in words.
+bool about_package(story& told, const cluster_event& body) {
+    if (!body.source.empty() || body.details.empty() || body.details.front().first != "package") return false;
+    told.out.package = body.details.front().second;
+    told.out.details = body.details;
+    std::string text = "package " + told.out.package + " on " + told.node(body.node) + ": ";
+    if (body.event == "package_changed") {
+        text += "changed while it runs";
+    } else {
+        auto words = body.event;
+        std::replace(words.begin(), words.end(), '_', ' ');
+        text += words;
+    }
+    for (const auto& [name, value] : body.details)
+        if (name == "said") text += ": " + value;
+    told.say(body.event, body.severity, std::move(text));
+    return true;
+}
+
+}  // namespace
+
+// ---- cluster_event ------------------------------------------------------------------------------
+
+void apply(fold& at, const cluster_event& body) {
+    if (on_part(at, body)) return;
+    auto subject = body.source.empty() ? body.event : body.source + " " + body.event;
+    if (auto target = detail_of(body, "target"); !target.empty()) subject += " " + target;
+    if (body.event == power_on_event || body.event == power_on_failed_event)
+        at.state.to_power_on.erase(at.state.find_node(detail_of(body, "target")));
+    note_reader(at, body);
+    if (body.event == "ups_on_battery" || body.event == "ups_low_battery") {
+        auto& power = at.state.power[body.source];
+        if (!power.on_battery) power.since = at.entry.when;
+        power.on_battery = true;
+        power.low = power.low || body.event == "ups_low_battery";
+        power.entry = at.index;
+        at.state.alarms[subject_of(alarm_kind::on_battery, body.source)] = {
+            body.source + (power.low ? ": battery low" : ": on battery"), power.since};
+    } else if (body.event == "ups_on_mains") {
+        at.state.power[body.source] = {false, false, at.entry.when, at.index};
+        at.state.alarms.erase(subject_of(alarm_kind::on_battery, body.source));
+        at.state.alarms.erase(body.source + " ups_unreachable");
+    } else if (body.event == device_event && body.severity == "alarm") {
+        at.raise(subject, "fencing device " + body.source + " does not work from " + detail_of(body, "target") + ": " +
+                              detail_of(body, "said"));
+        // Once all machines are on again, each outlet says "on" and nothing can be seen of it.
+        if (auto lives = detail_of(body, "lives"); !lives.empty()) distrust_device(at, body.source, lives);
+    } else if (body.event == arbitrator_event && body.severity == "alarm") {
+        at.raise(subject, "arbitrator " + body.source + " does not answer " + detail_of(body, "target"));
+    } else if (body.event == link_event && body.severity == "alarm") {
+        at.raise(subject, link_text(body));
+    } else if ((body.event == stray_event || body.event == program_event) && body.severity == "alarm") {
+        at.raise(subject, stray_text(body));
+    } else if (body.event == clock_event && body.severity == "alarm") {
+        at.raise(subject, clock_text(body));
+    } else if (body.event == "package_down" && body.severity == "alarm") {
+        at.raise(subject, package_down_text(body));
+    } else if (body.event == lived_on_event) {
+        distrust_device(at, at.state.find_node(detail_of(body, "target")));
+        at.raise(subject, lived_on_text(body));
+    } else if (body.event == power_on_failed_event) {
+        at.raise(subject, power_text(body));
+    } else if (body.severity == "alarm") {
+        make_room_for_alarm(at, body.source);
+        auto said = detail_of(body, "said");
+        at.raise(subject, subject + (said.empty() ? "" : ": " + said));
+    } else {
+        at.state.alarms.erase(subject);
+        if (body.event == device_event) forget_failed_fences(at.state, body);
+    }
+}
+
+void describe(story& told, const cluster_event& body) {
+    if (about_package(told, body)) return;
+    if (body.event == arbitrator_event) {
+        bool lost = body.severity == "alarm";
+        return told.say(body.event, body.severity,
+                        "arbitrator " + body.source + (lost ? " does not answer " : " answers ") +
+                            told.node(body.node) + (lost ? "" : " again"));
+    }
+    if (body.event == link_event) {
+        told.node(body.node);
+        return told.say(body.event, body.severity, link_text(body));
+    }
+    if (body.event == clock_event) return told.say(body.event, body.severity, clock_text(body));
+    if (body.event == stray_event || body.event == program_event) {
+        told.out.package = body.source;
+        told.node(body.node);
+        return told.say(body.event, body.severity, stray_text(body));
+    }
+    if (body.event == device_event) {
+        auto text = "fencing device " + body.source + (body.severity == "alarm" ? " does not work" : " works again") +
+                    " from " + detail_of(body, "target");
+        auto said = detail_of(body, "said");
+        return told.say(body.event, body.severity, text + (said.empty() ? "" : ": " + said));
+    }
+    if (body.event == power_on_event || body.event == power_on_failed_event)
+        return told.say(body.event, body.severity, power_text(body));
+    if (body.event == lived_on_event) return told.say(body.event, body.severity, lived_on_text(body));
+    if (body.event == tie_fence_failed_event)
+        return told.say(body.event, body.severity,
+                        "half of the voters were not heard, and " + told.node(body.node) + " could not switch off " +
+                            detail_of(body, "target") + ": " + detail_of(body, "said"));
+    if (body.event == "tie_fence_late")
+        return told.say(body.event, body.severity,
+                        told.node(body.node) + " has switched " + detail_of(body, "target") + " off by " +
+                            detail_of(body, "device") + " to break a tie, which was over by then");
+    if (body.event == "scripts_validated")
+        return told.say(body.event, body.severity,
+                        "node " + told.node(body.node) + " calls scripts with `validate` for " +
+                            detail_of(body, "for") + ": " + detail_of(body, "script"));
+    if (body.event == "key_offered")
+        return told.say(body.event, body.severity,
+                        "node " + told.node(body.node) + " has taken the new key " + detail_of(body, "key") + " from " +
+                            detail_of(body, "by"));
+    if (body.event == "key_given")
+        return told.say(body.event, body.severity,
+                        "node " + told.node(body.node) + " gives the cluster's key to " + detail_of(body, "to"));
+    if (body.event == "key_changed") {
+        auto without = detail_of(body, "without");
+        return told.say(
+            body.event, body.severity,
+            "the cluster has a new key, " + detail_of(body, "key") + (without.empty() ? "" : "; without " + without));
+    }
+    if (body.event == "package_down") {
+        told.out.package = body.source;
+        return told.say(body.event, body.severity, package_down_text(body));
+    }
+    std::string text = body.source.empty() ? body.event : body.source + ": " + body.event;
+    for (const auto& [name, value] : body.details) text.append(" ").append(name).append("=").append(value);
+    told.out.details = body.details;
+    told.say(body.event, body.severity, body.node ? text + " (seen by " + told.node(body.node) + ")" : text);
+}
+
+// ---- notified -----------------------------------------------------------------------------------
+
+void apply(fold& at, const notified& body) {
+    for (auto& notice : at.state.notices)
+        if (notice.entry == body.entry) std::erase(notice.notifiers, body.notifier);
+    std::erase_if(at.state.notices, [](const auto& notice) { return notice.notifiers.empty(); });
+    const auto& known = at.state.config.cluster.notifiers;
+    if (std::none_of(known.begin(), known.end(), [&body](const auto& item) { return item.name == body.notifier; }))
+        return;  // it was taken out during the try
+    auto subject = subject_of(alarm_kind::notifier_fails, body.notifier);
+    if (body.ok) {
+        at.state.alarms.erase(subject);
+    } else {
+        at.raise(subject, "notifier " + body.notifier + " does not deliver, so nobody is told: " + body.detail);
+    }
+}
+
+void describe(story& told, const notified& body) {
+    told.say(body.ok ? "notified" : "notify_failed",
+             "notifier " + body.notifier + (body.ok ? " delivered" : " gave up") + " entry " +
+                 std::to_string(body.entry.value) + (body.detail.empty() ? "" : ": " + body.detail));
+}
+
+}  // namespace mainstay::cluster

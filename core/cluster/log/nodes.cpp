@@ -1,0 +1,322 @@
+// Nodes are lost and come back; an administrator halts and runs a node, or the cluster.
+#include <fmt/format.h>
+#include <algorithm>
+
+#include "cluster/fence_test.hpp"
+#include "cluster/log/fold.hpp"
+#include "cluster/service_warnings.hpp"
+#include "cluster/staying.hpp"
+
+namespace mainstay::cluster {
+namespace {
+
+// Nobody can say that mains is back, so whoever has seen it is believed. False when somebody reads the source.
+bool forget_unread_battery(fold& at, node_id node) {
+    for (const auto& each : at.state.config.cluster.nodes) {
+        if (each.name != at.state.node_name(node)) continue;
+        for (const auto& source : at.state.config.cluster.event_sources) {
+            if (source.name != each.power_source || at.state.reader_of(source)) continue;
+            at.state.power.erase(source.name);
+            at.state.alarms.erase(subject_of(alarm_kind::on_battery, source.name));
+            return true;
+        }
+    }
+    return false;
+}
+
+// SG 4.8: what failed to halt there (0 = anywhere) and can be seen to; empty = nothing.
+std::string against_halting(const fold& at, node_id node, const std::string& command) {
+    std::set<std::string> failed;
+    std::set<std::string> ways_out;
+    for (const auto& [name, item] : at.state.packages) {
+        if (item.phase != package_phase::halt_failed || (node && item.owner != node)) continue;
+        auto owner = at.state.nodes.find(item.owner);
+        if (owner == at.state.nodes.end() || owner->second.status != node_status::up) continue;  // nobody can
+        const auto& where = owner->second.name;
+        failed.insert(fmt::format("package {} failed to halt on {} ({})", name, where, item.phase_by.reason));
+        ways_out.insert(fmt::format("clean up there, then hactl package halt {} (or hactl node fence {})",
+                                    package_of(name), where));
+    }
+    std::string text;
+    for (const auto& each : failed) text += (text.empty() ? "" : ", ") + each;
+    for (const auto& each : ways_out) text += (&each == &*ways_out.begin() ? ": " : ", ") + each;
+    return text.empty() ? text : text + ", then " + command;
+}
+
+struct halt_failures {
+    std::string text;
+    std::string remedy;
+    bool others_active = false;  // and may still halt
+};
+
+// Of any package there; `node` 0 = anywhere.
+std::string why_unproven_on(const waiting& now, node_id node) {
+    for (const auto& [name, item] : now.state.packages)
+        if (auto why = !node || item.owner == node ? why_unproven(now, name, item) : ""; !why.empty()) return why;
+    return {};
+}
+
+std::string why_it_waits(const waiting& now, const std::string& name, const package_state& item) {
+    if (auto why = waits_for_address(now.state, name); !why.empty()) return why;
+    if (auto why = service_warning(now.state, name); !why.empty()) return why;
+    const auto* package = now.state.find_package(name);
+    auto missing = package == nullptr ? std::vector<lacking>() : now.state.lacks(*package, item.owner);
+    return missing.empty() ? "" : missing.front().text;
+}
+
+// `node` 0 = anywhere.
+halt_failures failed_halts(const waiting& now, node_id node) {
+    halt_failures found;
+    for (const auto& [name, item] : now.state.packages) {
+        if (!item.active() || (node && item.owner != node)) continue;
+        if (item.phase != package_phase::halt_failed) {
+            found.others_active = true;
+            continue;
+        }
+        found.text += (found.text.empty() ? "package " : ", package ") + name + " failed to halt on " +
+                      now.state.node_name(item.owner) + ": " + item.phase_by.reason;
+        auto halt = "hactl package halt " + package_of(name);
+        if (found.remedy.ends_with(halt)) continue;  // instances of one package
+        found.remedy += (found.remedy.empty() ? "" : ", ") + halt;
+    }
+    return found;
+}
+
+// Node 0 stands for all nodes.
+bool runs_nothing(const state& current, node_id id) {
+    return std::none_of(current.packages.begin(), current.packages.end(),
+                        [id](const auto& item) { return item.second.active() && (!id || item.second.owner == id); });
+}
+
+}  // namespace
+
+// What a node has told of its own links and of what it has: it will say so again when it is back.
+void forget_words_of(state& current, const std::string& node) {
+    std::vector<std::string> ends{link_alarm("", node), stray_alarm("", node),
+                                  std::string(" ") + program_event + ' ' + node, arbitrator_alarm("", node)};
+    std::erase_if(current.alarms, [&ends](const auto& item) {
+        return std::any_of(ends.begin(), ends.end(), [&](const auto& end) { return item.first.ends_with(end); });
+    });
+}
+
+bool is_another_up(const state& current, node_id node) {
+    return std::any_of(current.nodes.begin(), current.nodes.end(), [node](const auto& item) {
+        return item.first != node && item.second.status == node_status::up;
+    });
+}
+
+bool takes_part(const state& current, node_id id) {
+    auto found = current.nodes.find(id);
+    return found != current.nodes.end() && found->second.status == node_status::up && !found->second.halted &&
+           !current.halted && !current.is_detached(id);
+}
+
+// ---- node_lost ----------------------------------------------------------------------------------
+
+void apply(fold& at, const node_lost& body) {
+    auto* node = at.life(body.node, body.boot);
+    if (node == nullptr) return;
+    if (node->status != node_status::up) return at.refuse("node " + node->name + " is not up");
+    node->status = node_status::lost;
+    node->status_by = at.by(body.reason);
+    for (auto& [source, nodes] : at.state.blind) nodes.erase(body.node);
+    forget_words_of(at.state, node->name);
+    touch_packages_of(at, body.node);
+    if (!has_left(at.state, body.node)) fail_fence_test_of(at.state, body.node, at.entry.when);
+    // A failed halt was to be tried again. The node may have left before it heard of that, with the parts still up.
+    for (auto& [name, item] : at.state.packages)
+        if (item.owner == body.node && item.phase == package_phase::halting &&
+            item.phase_by.reason.starts_with("halt_"))
+            item.phase = package_phase::halt_failed;
+}
+
+void describe(story& told, const node_lost& body) {
+    if (has_left(told.state, body.node)) return told.say("node_left", "node " + told.node(body.node) + " has left");
+    if (told.state.is_detached(body.node))
+        return told.say("node_silent",
+                        "node " + told.node(body.node) +
+                            ", which is detached, is not heard: its service is stopped there, or the machine is off");
+    told.say("node_lost", "node " + told.node(body.node) + " lost: " + body.reason);
+}
+
+// ---- node_back ----------------------------------------------------------------------------------
+
+void apply(fold& at, const node_back& body) {
+    auto* node = at.life(body.node, body.boot);
+    if (node == nullptr) return;
+    if (node->status != node_status::lost) return at.refuse("node " + node->name + " is not lost");
+    node->status = node_status::up;
+    node->status_by = at.by("heard again");
+    touch_packages_of(at, body.node);
+}
+
+void describe(story& told, const node_back& body) {
+    told.say("node_back", "node " + told.node(body.node) + " is heard again");
+}
+
+// ---- node_admin ---------------------------------------------------------------------------------
+
+void apply(fold& at, const node_admin& body) {
+    auto id = at.state.find_node(body.node);
+    if (!id) return at.refuse("there is no node " + body.node + " in the configuration");
+    auto& node = at.state.nodes[id];
+    if (at.state.is_detached(id))
+        return at.refuse("node " + body.node + " is detached: hactl node attach " + body.node + " first");
+    // What the policy has halted for want of power runs again with mains back, and what somebody has halted does not.
+    bool by_policy = node.halted && node.halted_by.actor == decided_by && at.entry.actor != decided_by;
+    bool takes_over = !body.run && by_policy;
+    if (node.halted == !body.run && !takes_over)
+        return at.refuse("node " + body.node +
+                         (!body.run         ? " is halted already"
+                          : at.state.halted ? " is not halted by itself, the cluster is: hactl cluster run"
+                                            : " is not halted"));
+    if (body.run && by_policy && at.state.lacks_power(id) && !forget_unread_battery(at, id))
+        return at.refuse(
+            "node " + body.node +
+            " is on battery: it takes part again when mains is back. Where that is not so, take on_battery_after "
+            "out of its event source");
+    // It may be gone any moment: what would be started there now would be missed, and the node shot for it.
+    bool stopping = node.status == node_status::up && node.halted_by.actor.starts_with("shutdown@");
+    if (body.run && stopping)
+        return at.refuse("the service of node " + body.node +
+                         " is stopping: the node takes part again when it is started");
+    // A service that ends takes what it can with it, whatever it leaves behind.
+    bool goes_anyway = at.entry.actor.starts_with("shutdown@");
+    if (!body.run && !goes_anyway)
+        if (auto wrong = against_halting(at, id, "hactl node halt " + body.node); !wrong.empty())
+            return at.refuse(wrong);
+    node.halted = !body.run;
+    node.halted_by = at.by(body.run ? "node run" : "node halt");
+    if (!body.run) end_maintenance_on(at.state, id);  // SG 7.2
+    // SG 5.3: node flags are enabled again when the node rejoins.
+    if (body.run) {
+        node.power_away = false;
+        for (auto& [name, item] : at.state.packages) item.node_off.erase(id);
+    }
+}
+
+void describe(story& told, const node_admin& body) {
+    told.out.node = body.node;
+    told.say(body.run ? "node_run" : "node_halted", std::string("node ") + (body.run ? "run " : "halt ") + body.node);
+}
+
+verdict done(const waiting& now, const node_admin& asked) {
+    if (asked.run) return verdict::done("node " + asked.node + " may run packages");
+    auto id = now.state.find_node(asked.node);
+    auto node = now.state.nodes.find(id);
+    if (node != now.state.nodes.end() && !node->second.halted)
+        return verdict::failed("the halt of node " + asked.node + " was taken back by " + node->second.halted_by.actor);
+    if (auto why = why_unproven_on(now, id); !why.empty())
+        return verdict::failed(why + ". The halt of node " + asked.node + " stays in force");
+    auto failures = failed_halts(now, id);
+    if (failures.others_active) return {};
+    if (!failures.text.empty())
+        return verdict::failed(failures.text + ". The halt of node " + asked.node +
+                               " stays in force: clean up there, then " + failures.remedy + "; hactl node run " +
+                               asked.node + " takes it back");
+    // SG: the packages move first; the answer comes when each of them runs elsewhere or can't.
+    std::string waits;
+    for (const auto& [name, item] : now.state.packages) {
+        bool wanted = item.switching || item.wish.to_run();
+        bool will_start = item.phase == package_phase::down && wanted && !now.state.halted && now.choose(name).node;
+        bool starts = item.phase == package_phase::starting;
+        // What it waits for may never come.
+        auto why = starts ? why_it_waits(now, name, item) : std::string();
+        if (!why.empty())
+            waits.append("; ").append(name).append(" still starts on ").append(now.state.node_name(item.owner)) +=
+                ": " + why;
+        if ((starts && why.empty()) || will_start) return {};
+    }
+    std::string down;
+    std::string off;
+    std::string failed_elsewhere;
+    for (const auto& [name, item] : now.state.packages) {
+        bool since = node != now.state.nodes.end() && item.phase_by.when.us >= node->second.halted_by.when.us;
+        if (item.phase == package_phase::down && item.failed && since && item.owner != id && !now.state.halted)
+            failed_elsewhere += (failed_elsewhere.empty() ? "" : ", ") + name;
+        bool here = item.phase == package_phase::down && item.owner == id && name.find('@') == std::string::npos;
+        if (!here || now.state.halted) continue;
+        if (item.switching) down += (down.empty() ? "" : ", ") + name;
+        if (!item.switching && since) off += (off.empty() ? "" : ", ") + name;
+    }
+    if (!down.empty()) down = "; no other node can run " + down + ": hactl explain says why";
+    if (!off.empty()) down += "; " + off + " stays down, because switching is off: hactl package enable";
+    if (!failed_elsewhere.empty())
+        down += "; " + failed_elsewhere + " failed to start elsewhere and is down: hactl explain says why";
+    return verdict::done("node " + asked.node + " is halted" + down + waits);
+}
+
+std::string already_so(const state& current, const node_admin& asked) {
+    auto id = current.find_node(asked.node);
+    if (!id || current.is_detached(id) || current.nodes.at(id).halted == asked.run) return {};
+    if (asked.run) return takes_part(current, id) ? "node " + asked.node + " runs already" : "";
+    return runs_nothing(current, id) ? "node " + asked.node + " is halted already" : "";
+}
+
+// ---- cluster_admin ------------------------------------------------------------------------------
+
+void apply(fold& at, const cluster_admin& body) {
+    if (at.state.halted == !body.run)
+        return at.refuse(body.run ? "the cluster is running already; hactl node run NODE for a node that is halted"
+                                  : "the cluster is halted already");
+    if (!body.run && !at.state.detached.empty())
+        return at.refuse("node " + at.state.node_name(at.state.detached.begin()->first) +
+                         " is detached, what runs there would not halt: hactl cluster attach first");
+    if (!body.run)
+        if (auto wrong = against_halting(at, {}, "hactl cluster halt"); !wrong.empty()) return at.refuse(wrong);
+    at.state.halted = !body.run;
+    at.state.halted_by = at.by(body.run ? "cluster run" : "cluster halt");
+    if (!body.run) {
+        for (auto& [name, item] : at.state.packages) drop_wish(item);
+        return;
+    }
+    // SG 5.3: cluster start sets the flags back to what the configuration says.
+    for (auto& [name, item] : at.state.packages) {
+        const auto* config = at.state.find_package(name);
+        item.switching = config != nullptr && config->auto_run;
+        item.switching_by = at.by("cluster run");
+        item.node_off.clear();
+        forgive(at.state, name, item);
+        end_maintenance(at.state, name, item);
+    }
+}
+
+void describe(story& told, const cluster_admin& body) {
+    told.say(body.run ? "cluster_run" : "cluster_halted", std::string("cluster ") + (body.run ? "run" : "halt"));
+}
+
+verdict done(const waiting& now, const cluster_admin& asked) {
+    if (asked.run) return verdict::done("the cluster runs packages");
+    if (!now.state.halted)
+        return verdict::failed("the halt of the cluster was taken back by " + now.state.halted_by.actor);
+    if (auto why = why_unproven_on(now, {}); !why.empty())
+        return verdict::failed(why + ". The halt of the cluster stays in force");
+    auto failures = failed_halts(now, {});
+    if (failures.others_active) return {};
+    if (!failures.text.empty())
+        return verdict::failed(failures.text + ". The halt of the cluster stays in force: clean up there, then " +
+                               failures.remedy + "; hactl cluster run takes it back");
+    return verdict::done("the cluster is halted");
+}
+
+std::string already_so(const state& current, const cluster_admin& asked) {
+    if (current.halted == asked.run || !current.detached.empty()) return {};
+    if (asked.run) return "the cluster runs already; a node that is halted needs hactl node run NODE";
+    return runs_nothing(current, {}) ? "the cluster is halted already" : "";
+}
+
+// ---- power_action -------------------------------------------------------------------------------
+
+void apply(fold& at, const power_action& body) {
+    auto found = at.state.nodes.find(body.node);
+    if (found == at.state.nodes.end()) return at.refuse("there is no such node");
+    found->second.power_away = body.away;
+}
+
+void describe(story& told, const power_action& body) {
+    told.say(body.away ? "power_drain" : "power_restored",
+             "node " + told.node(body.node) + (body.away ? " gives its packages away: " : " may run packages again: ") +
+                 body.reason);
+}
+
+}  // namespace mainstay::cluster

@@ -1,0 +1,28 @@
+// An administrator waits for a command that the log has accepted. After each entry the command is asked whether it is
+// done.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "cluster/state.hpp"
+
+namespace mainstay::cluster {
+
+struct waiting {
+    struct choice {
+        node_id node;  // 0 = no node can run it
+        std::string reason;
+    };
+    const cluster::state& state;
+    generation before;                                         // of the package, when the command was accepted
+    node_id self;                                              // the node where the administrator waits
+    std::function<choice(const std::string& package)> choose;  // where policy would have the package now
+};
+
+[[nodiscard]] verdict verdict_on(const waiting& now, const command_body& asked);
+
+// "package web runs on n1 already": the command was refused only because it asks for what is so. Else empty.
+[[nodiscard]] std::string is_so_already(const state& current, const command_body& asked);
+
+}  // namespace mainstay::cluster
