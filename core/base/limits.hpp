@@ -82,4 +82,7 @@ inline constexpr rate events{20, duration{500'000}};
 // Lines of one plugin instance in the daemon's log.
 inline constexpr rate log_lines{200, duration{100'000}};
 
+// Up to so many nodes each one beats to all others. In a larger cluster two learners don't beat to each other.
+inline constexpr std::size_t all_hear_all = 8;
+
 }  // namespace mainstay::limits

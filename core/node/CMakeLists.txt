@@ -43,6 +43,7 @@ mainstay_library(node
   packages/services.cpp
   packages/situation.cpp
   packages/steps.cpp
+  peers/audience.cpp
   peers/fork.cpp
   peers/fragment.cpp
   peers/hearing.cpp

@@ -288,7 +288,10 @@ struct publish_beat {
     duration period{0};
     duration stale_after{0};
     bool urgent = false;  // send it now: somebody waits for what has changed in it
-    MAINSTAY_FIELDS(data, period, stale_after, urgent)
+    // On a link of more than limits::all_hear_all nodes only these get it; nothing = all (peers/audience.hpp).
+    std::optional<std::vector<std::string>> audience;
+    bool is_hello = false;  // of a node without a cluster: one of the others gets it too, each in its turn
+    MAINSTAY_FIELDS(data, period, stale_after, urgent, audience, is_hello)
 };
 
 // One atomic, synced change of the store; stored in order, answered by `stored`.

@@ -11,6 +11,7 @@
 #include <set>
 #include <utility>
 
+#include "base/limits.hpp"
 #include "model/links_in_use.hpp"
 #include "model/timing.hpp"
 #include "node/peers/wire.hpp"
@@ -64,6 +65,7 @@ struct peer_record {
     time_point unreadable = time_point::min();  // the newest datagram that the key does not fit
     time_point told = time_point::min();        // in the log
     duration round_trip{0};
+    time_point greeted = time_point::min();  // by us, although it is not in the audience
     loss_window beats;
     session_id session{};  // of the newest datagram over this link ...
     std::uint64_t counter = 0;
@@ -100,6 +102,7 @@ struct links::link {
     duration beat_period{0};
     bool slow = false;  // short forms
     unsigned sent = 0;
+    std::size_t in_turn = 0;  // the end that was greeted last, of those outside the audience
     time_point next_beat = time_point::min();
     time_point next_tick = time_point::min();
     time_point next_ping = time_point::min();
@@ -137,6 +140,8 @@ struct links::worker {
     log_index since;                // the links of this entry are new
     std::set<std::string> reached;  // nodes that have answered by them
     duration beat_period{125'000};
+    std::optional<std::vector<std::string>> audience{std::in_place};  // see node::publish_beat
+    bool says_hello = true;
     time_point known_at = boot_now() + session_known;
     time_point next_beat = time_point::min();
     time_point next_status = time_point::min();
@@ -163,7 +168,11 @@ struct links::worker {
     void woken_by(link& by, bool has_given, time_point now);
     bool read(link& from, time_point now);
     void note_unreadable(link& from, time_point now);
-    void greet(link& on);
+    [[nodiscard]] bool is_in_audience(const link& on, const std::string& peer) const;
+    [[nodiscard]] std::vector<std::uint32_t> audience_on(const link& on) const;
+    void greet(link& on, std::uint32_t peer);
+    void greet_next(link& on, const bytes* hello);
+    void greet_outsider(link& on, const std::string& peer);
     void use_next_key(time_point now);
     void drop_next_key();
     void about_keys(time_point now);
@@ -307,6 +316,10 @@ void links::run() {
         }
         bool look = now >= me.next_look || wanted;
         if (wanted) me.configure(*wanted);
+        if (!beat.data.empty()) {
+            me.audience = std::move(beat.audience);
+            me.says_hello = beat.is_hello;
+        }
         if (beat.period.count() > 0) me.beats_every(beat.period, now);
         for (auto& item : asked) item(me);
         me.about_keys(now);
@@ -465,6 +478,7 @@ void links::worker::everywhere(const std::string& to, plugin::heartbeat_link::se
         if (to.empty()) {
             put(*item, plugin::heartbeat_link::all_peers, kind, sealed);
         } else {
+            greet_outsider(*item, to);
             put(*item, to, kind, sealed);
         }
     }
@@ -484,15 +498,51 @@ void links::worker::send_beat(const bytes& published, duration waited, time_poin
         if (!due && !(all && !item->slow)) continue;
         // By the same clock as the beats: one that came late must not make the next one look early, and be left out.
         if (due) item->next_beat = std::max(item->next_beat + item->beat_period, now + item->beat_period / 2);
-        put(*item, plugin::heartbeat_link::all_peers, plugin::heartbeat_link::send_kind::beat, sealed);
-        if (now < known_at && !item->slow) greet(*item);
+        for (auto end : audience_on(*item)) {
+            put(*item, end, plugin::heartbeat_link::send_kind::beat, sealed);
+            if (now < known_at && !item->slow) greet(*item, end);
+        }
+        greet_next(*item, says_hello ? &sealed : nullptr);
     }
 }
 
-// Who knows this session needs no such word. Right after the start each one may be lost.
-void links::worker::greet(link& on) {
-    for (const auto& word : sealing.hello())
-        give(on, plugin::heartbeat_link::all_peers, plugin::heartbeat_link::send_kind::log, word);
+bool links::worker::is_in_audience(const link& on, const std::string& peer) const {
+    return !audience || on.names.size() <= limits::all_hear_all ||
+           std::find(audience->begin(), audience->end(), peer) != audience->end();
+}
+
+std::vector<std::uint32_t> links::worker::audience_on(const link& on) const {
+    if (!audience || on.names.size() <= limits::all_hear_all) return {plugin::heartbeat_link::all_peers};
+    std::vector<std::uint32_t> ends;
+    for (const auto& peer : *audience)
+        for (auto end : ends_of(on, peer)) ends.push_back(end);
+    return ends;
+}
+
+// A greeting names our session. It is repeated, because each one may be lost.
+void links::worker::greet(link& on, std::uint32_t peer) {
+    for (const auto& word : sealing.hello()) give(on, peer, plugin::heartbeat_link::send_kind::log, word);
+}
+
+// With each beat one node outside the audience is greeted. So all nodes come to know each other's sessions, which a
+// change of the key needs.
+void links::worker::greet_next(link& on, const bytes* hello) {
+    on.in_turn = (on.in_turn + 1) % on.names.size();
+    const auto& peer = on.names[on.in_turn];
+    if (peer == name || is_in_audience(on, peer)) return;
+    auto end = static_cast<std::uint32_t>(on.in_turn);
+    greet(on, end);
+    if (hello != nullptr) put(on, end, plugin::heartbeat_link::send_kind::beat, *hello);
+}
+
+// A node that gets no beats may not know our session yet. The message is lost then, and its repetition gets through.
+void links::worker::greet_outsider(link& on, const std::string& peer) {
+    if (is_in_audience(on, peer)) return;
+    auto now = boot_now();
+    auto& greeted_at = on.peers[peer].greeted;
+    if (greeted_at != time_point::min() && now - greeted_at < probe_period) return;
+    greeted_at = now;
+    for (auto end : ends_of(on, peer)) greet(on, end);
 }
 
 void links::worker::ping(time_point now) {
@@ -501,16 +551,18 @@ void links::worker::ping(time_point now) {
         auto period = since && !item->slow ? probe_period : ping_period;
         item->next_ping = now + std::max(period, 16 * item->beat_period / (item->slow ? 1 : 16));
         if (since) probe(*item);
-        greet(*item);
         auto sealed = sealing.seal(frame_kind::ping, with_time(boot_now()));
-        put(*item, plugin::heartbeat_link::all_peers, plugin::heartbeat_link::send_kind::log, sealed);
+        for (auto end : audience_on(*item)) {
+            greet(*item, end);
+            put(*item, end, plugin::heartbeat_link::send_kind::log, sealed);
+        }
     }
 }
 
 // An answer shows that the other node is there at this very end. The log's entry names what was asked.
 void links::worker::probe(link& on) {
     for (std::size_t i = 0; i < on.names.size(); ++i) {
-        if (!on.current[i] || on.names[i] == name) continue;
+        if (!on.current[i] || on.names[i] == name || !is_in_audience(on, on.names[i])) continue;
         auto body = with_time(boot_now()) + with_time(time_point{duration{static_cast<std::int64_t>(since.value)}});
         put(on, static_cast<std::uint32_t>(i), plugin::heartbeat_link::send_kind::log,
             sealing.seal(frame_kind::ping, std::move(body), on.names[i]));
@@ -685,7 +737,7 @@ bool links::worker::is_dead(link& item, time_point now) const {
     return item.dead;
 }
 
-// Before the silence that follows from it lasts for T: the core must not blame the others (D5).
+// Faults of our own links are reported at once, or this node would think that the others are dead (D5).
 void links::worker::tell_faults(time_point at) {
     node::links_seen now;
     now.links.assign(unusable.begin(), unusable.end());
@@ -716,7 +768,8 @@ std::vector<link_status> links::worker::status(time_point now) const {
                         state.local_fault, without_controls(state.text),
                         item->beat_period, {}};
         for (const auto& peer : std::set<std::string>(item->names.begin(), item->names.end())) {
-            if (peer == name) continue;
+            // No beats are expected of a learner that gets none from us. Without a cluster all are of interest.
+            if (peer == name || (!says_hello && !is_in_audience(*item, peer))) continue;
             auto found = item->peers.find(peer);
             peer_status status;
             status.name = peer;

@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <sstream>
 
+#include "base/limits.hpp"
 #include "base/text.hpp"
 #include "cluster/staying.hpp"
 #include "sim/machine.hpp"
@@ -66,6 +67,7 @@ void world::act(machine& where, const node::send& item) {
 
 void world::act(machine& where, node::publish_beat item) {
     check_beat(where, item.data);
+    where.audience = item.is_hello ? std::nullopt : std::move(item.audience);
     where.beat = std::move(item.data);
     where.published = now_;
     bool sooner = item.period < std::exchange(where.beat_period, item.period);
@@ -89,8 +91,11 @@ void world::beat_fires(machine& where, std::uint64_t life) {
 
 void world::send_beat(machine& where) {
     auto data = node::beat_to_send(where.beat, now_ - where.published, clock(where).now);
+    const auto& audience = where.audience;
+    bool to_all = !audience || machines_.size() <= limits::all_hear_all;
     for (auto& [name, other] : machines_)
-        if (name != where.name) transmit(where, *other, data);
+        if (name != where.name && (to_all || std::count(audience->begin(), audience->end(), name) > 0))
+            transmit(where, *other, data);
 }
 
 // ---- disk --------------------------------------------------------------------------------------------

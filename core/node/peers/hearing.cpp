@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/mutation.hpp"
+#include "node/peers/audience.hpp"
 #include "node/replica.hpp"
 
 namespace mainstay::node {
@@ -59,6 +60,7 @@ bool is_deaf(const view& now, node_id other, duration more) {
     const auto* known = now.heard.find(other);
     auto patience = 2 * now.times.member_timeout + more;
     if (other == now.self.id || known == nullptr || now.is_silent(other)) return false;
+    if (!beat_to_each_other(now, now.self.id, other)) return false;
     auto since = std::max({known->steady, now.clock.started_at, now.clock.paced_since,
                            now.heard.echoed(other, now.self.id, now.self.boot)});
     return now.at - since > patience;
@@ -134,7 +136,7 @@ bool is_outlived(const view& now) {
         return found != now.state.nodes.end() && found->second.status != cluster::node_status::unseen;
     });
     auto here = std::count_if(now.state.nodes.begin(), now.state.nodes.end(), [&](const auto& item) {
-        return item.first == now.self.id || !now.is_silent(item.first);
+        return item.first == now.self.id || seems_there(now, item.first);
     });
     return gone >= here;
 }
@@ -154,8 +156,7 @@ bool is_led(const view& now) {
 
 bool hears(const view& now, const std::string& name) {
     if (!now.state.formed() || name == now.self.name) return true;
-    const auto* known = now.heard.find(now.state.find_node(name));
-    return known != nullptr && now.at - known->heard <= now.times.member_timeout;
+    return seems_there(now, now.state.find_node(name));
 }
 
 std::set<std::string> heard_nodes(const view& now) {

@@ -4,6 +4,7 @@
 
 #include "base/mutation.hpp"
 #include "cluster/configuration.hpp"
+#include "node/peers/audience.hpp"
 #include "node/requests.hpp"
 
 namespace mainstay::node {
@@ -72,7 +73,8 @@ void own_links::keep_file_links(const view& now) {
     }
     if (!by_file_since_ || !by_file_ || reached_since_ != links_told_.since || !links_told_.since) return;
     by_file_ = std::any_of(now.state.nodes.begin(), now.state.nodes.end(), [&](const auto& item) {
-        return item.first != now.self.id && !reached_.contains(item.second.name) && !now.is_silent(item.first);
+        return item.first != now.self.id && !reached_.contains(item.second.name) &&
+               beat_to_each_other(now, now.self.id, item.first) && !now.is_silent(item.first);
     });
 }
 
@@ -109,7 +111,8 @@ std::set<node_id> own_links::unreached(const view& now) const {
     std::set<node_id> list;
     if (!now.state.former_links || reached_since_ != now.state.former_links->since) return list;
     for (const auto& [id, item] : now.state.nodes)
-        if (id != now.self.id && item.status == cluster::node_status::up && !reached_.contains(item.name))
+        if (id != now.self.id && item.status == cluster::node_status::up && beat_to_each_other(now, now.self.id, id) &&
+            !reached_.contains(item.name))
             list.insert(id);
     return list;
 }

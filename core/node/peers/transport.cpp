@@ -4,6 +4,7 @@
 
 #include "base/limits.hpp"
 #include "base/mutation.hpp"
+#include "node/peers/audience.hpp"
 #include "node/replica.hpp"
 
 namespace mainstay::node {
@@ -105,7 +106,8 @@ node_id next_hop(const view& now, node_id to) {
     auto limit = now.times.member_timeout / 2;
     bool reaches = now.heard.direct(to, now.at, limit) && now.heard.direct_to(to, now.self.id, limit);
     const auto* known = now.heard.find(to);
-    if (reaches || known == nullptr || known->echo == time_point::min()) return to;
+    bool never_heard = known == nullptr || known->echo == time_point::min();
+    if (reaches || (never_heard && beat_to_each_other(now, now.self.id, to))) return to;
     for (const auto& [other, heard] : now.heard.all())
         if (other != to && now.heard.direct(other, now.at, limit) && now.heard.direct_to(other, to, limit))
             return other;
@@ -151,6 +153,7 @@ std::optional<received> transport::receive(turn& now, peers& heard, const datagr
     auto whole = open_datagram(item.data);
     if (!whole) return now.out.drop(), std::nullopt;
     const auto& around = whole->message;
+    if (!now.cluster_name() && !std::holds_alternative<form_hello>(around.body)) callers_[item.peer] = now.at;
     if (now.state.formed() && around.cluster)
         heard.note_cluster(item.peer, around.cluster == now.state.cluster, now.at);
     if (around.cluster == now.cluster_name() && is_other_node(now.state, item.peer, around.from))
@@ -239,8 +242,10 @@ bool asks_in_vain(const view& now, node_id from, const consensus::message& said)
 void pass_on(turn& now, node_id from, const bytes& data) {
     if (mutated(mutation::fence_what_majority_hears)) return;
     auto limit = now.times.member_timeout / 2;
-    if (!now.heard.direct(from, now.at, limit)) return;
+    // In a large cluster the voters are relays enough.
+    if (!now.heard.direct(from, now.at, limit) || (is_large(now) && !now.raft.is_voter(now.self.id))) return;
     for (const auto& [other, known] : now.heard.all()) {
+        if (!beat_to_each_other(now, from, other)) continue;
         if (other == from || !now.heard.direct(other, now.at, limit) || now.heard.direct_to(other, from, limit))
             continue;
         now.out.add(send{now.state.node_name(other), datagram_of(wrap(now, relay{other, data}))});
@@ -302,6 +307,11 @@ bool transport::publish(turn& now) {
     out.period = now.times.heartbeat_interval;
     out.stale_after = now.times.member_timeout / 2;
     if (!now.cluster_name()) {
+        constexpr duration lately{3'000'000};
+        std::erase_if(callers_, [&](const auto& item) { return now.at - item.second > lately; });
+        out.audience.emplace();
+        for (const auto& [name, when] : callers_) out.audience->push_back(name);
+        out.is_hello = true;
         out.data =
             datagram_of(envelope{{},
                                  {},
@@ -311,6 +321,7 @@ bool transport::publish(turn& now) {
         now.out.add(std::move(out));
         return false;
     }
+    out.audience = audience_of(now);
     beat item;
     if (life_to_tell(now))
         item.life = own_life{now.self.store, now.self.kernel, now.self.watchdog, now.self.feature_level};

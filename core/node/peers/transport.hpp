@@ -28,7 +28,7 @@ public:
     // Ends each turn: the beat that the heartbeat thread repeats. True if it acknowledges the others' leases.
     bool publish(turn& now);
 
-    MAINSTAY_FIELDS(fragments_, large_sent_, slow_sent_, told_leader_, told_acknowledges_)
+    MAINSTAY_FIELDS(fragments_, callers_, large_sent_, slow_sent_, told_leader_, told_acknowledges_)
 
 private:
     [[nodiscard]] std::optional<received> admit(turn& now, peers& heard, opened item, const std::string& link);
@@ -39,6 +39,7 @@ private:
     std::vector<fragment> next_pieces(const view& now, const std::string& to, const bytes& data);
 
     reassembly fragments_;
+    std::map<std::string, time_point> callers_;        // without a cluster: nodes that have one, or found one
     std::map<std::string, std::uint32_t> large_sent_;  // to whom, how many
     std::map<std::string, slow_message> slow_sent_;    // to whom, by a serial cable alone
     bool told_leader_ = false;                         // as in the last beat

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/peers/audience.hpp"
 #include "runtime/clock.hpp"
 
 namespace mainstay::runtime {
@@ -30,8 +31,8 @@ policy::standing standing_of(const node::node& core, const std::vector<link_stat
     out.self = core.self();
     out.at = wall_now();
     for (const auto& [id, item] : state.nodes) {
-        bool present = id == core.self() || (!core.heard().silent(id, {}, now, core.times().member_timeout) &&
-                                             !is_deaf(core.look(now), id) && !is_parted(core.look(now), id));
+        bool present = id == core.self() || (seems_there(core.look(now), id) && !is_deaf(core.look(now), id) &&
+                                             !is_parted(core.look(now), id));
         present = present && !is_joining(core.look(), id);
         if (present && item.status == cluster::node_status::up) out.present.insert(id);
     }

@@ -9,6 +9,7 @@
 #include "cluster/unfit_node.hpp"
 #include "model/timing.hpp"
 #include "model/value.hpp"
+#include "node/peers/audience.hpp"
 #include "policy/decide.hpp"
 #include "policy/explain.hpp"
 #include "policy/next_nodes.hpp"
@@ -107,8 +108,7 @@ public:
 
 private:
     [[nodiscard]] bool present(node_id id) const {
-        return id == core_.self() ||
-               (!core_.heard().silent(id, {}, now_, core_.times().member_timeout) && !is_parted(core_.look(now_), id));
+        return id == core_.self() || (seems_there(core_.look(now_), id) && !is_parted(core_.look(now_), id));
     }
 
     // Of a node that was stopped or halted nothing is missed. Without a cluster it is those of the own cluster file.
