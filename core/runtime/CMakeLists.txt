@@ -36,14 +36,22 @@ mainstay_library(runtime
   admin/added_services.cpp
   admin/explain.cpp
   admin/forecast.cpp
+  admin/handlers_commands.cpp
+  admin/handlers_configuration.cpp
+  admin/handlers_forecast.cpp
+  admin/handlers_key.cpp
+  admin/handlers_reading.cpp
+  admin/handlers_submit.cpp
   admin/history.cpp
   admin/json_text.cpp
   admin/link_hints.cpp
+  admin/method_table.cpp
   admin/methods.cpp
   admin/parameters.cpp
   admin/plugins.cpp
   admin/problem.cpp
   admin/quorum.cpp
+  admin/request.cpp
   admin/resource.cpp
   admin/script_calls.cpp
   admin/server.cpp

@@ -30,10 +30,14 @@ def event_problems():
 
 
 def method_problems():
-    code = text_of("core/runtime/admin/methods.cpp")
+    code = text_of("core/runtime/admin/method_table.cpp")
     page = text_of("docs/reference/admin-api.md")
-    for method in set(re.findall(r'method == "([a-z]+\.[a-z_]+)"', code)):
-        if f"`{method}`" not in page:
+    methods = re.findall(r'\{"([a-z_.]+)",\s*(?:changes|reads),', code)
+    if not methods:
+        yield "core/runtime/admin/method_table.cpp: no row was found; tests/checks/pages.py has to learn their form"
+    headings = {word for line in re.findall(r"^## (.*)$", page, re.M) for word in line.split(", ")}
+    for method in methods:
+        if f"`{method}`" not in page and method not in headings:
             yield f"docs/reference/admin-api.md: the method {method} is missing"
 
 

@@ -35,3 +35,11 @@ TEST_CASE("a name that a method does not know is refused, and the nearest named"
     CHECK_FALSE(wrong_parameter("cluster.halt", {{"node", "node2"}}).empty());
     CHECK(wrong_parameter("no.such", {{"node", 1}}).empty());
 }
+
+TEST_CASE("every method has one row, and a handler") {
+    for (const auto& method : all_admin_methods()) {
+        INFO(method.name);
+        CHECK(find_admin_method(method.name) == &method);
+        CHECK(method.handle != nullptr);
+    }
+}

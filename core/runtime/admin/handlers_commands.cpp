@@ -1,0 +1,105 @@
+// The commands that need more than one line in the table: which log command they mean, and what they look up first.
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "model/problem.hpp"
+#include "runtime/admin/handlers.hpp"
+#include "runtime/admin/json_text.hpp"
+#include "runtime/admin/quorum.hpp"
+#include "runtime/admin/script_calls.hpp"
+#include "runtime/clock.hpp"
+#include "runtime/host_addresses.hpp"
+
+namespace mainstay::runtime::handlers {
+
+bool look_up_package(admin_request& r) {
+    auto name = r.text("package");
+    if (name.empty()) return true;
+    if (r.state().formed() && r.state().find_package(name) == nullptr) {
+        std::vector<std::string_view> words;
+        for (const auto& known : r.state().config.packages) words.push_back(known.name);
+        r.error(not_found, "there is no package " + name, {{"nearest", nearest_word(name, words)}});
+        return false;
+    }
+    auto where = r.node_name();
+    if (auto given = r.text("node"); !given.empty() && given != where) {
+        r.error(bad_params, name + " is not on node " + given);
+        return false;
+    }
+    return where.empty() || !r.state().formed() || r.needs_node(where);
+}
+
+std::string node_of_resource(const admin_request& r) { return r.has("node") ? r.text("node") : r.core().name(); }
+
+bool look_up_resource(admin_request& r) {
+    if (!r.needs_cluster()) return false;
+    auto name = r.text("resource");
+    if (name.empty()) return true;
+    if (r.state().find_resource(name) != nullptr) return r.needs_node(node_of_resource(r));
+    std::vector<std::string_view> words;
+    for (const auto& package : r.state().config.packages)
+        for (const auto& item : package.generic_resources) words.push_back(item.name);
+    r.error(not_found, "no package has a generic resource " + name, {{"nearest", nearest_word(name, words)}});
+    return false;
+}
+
+void package_start(admin_request& r) {
+    auto without = r.params().find("without");
+    bool given = without != r.params().end();
+    if (!r.has("to") && !given) return submit(r, cluster::package_run{r.package_name(), r.node_name()});
+    auto steps = r.names_in("without");
+    if (given && (!without->is_array() || without->size() != steps.size()))
+        return r.error(bad_params, "without is a list of steps", {{"expected", "[\"service\"]"}});
+    submit(r, cluster::package_run_partly{r.package_name(), r.node_name(), r.text("to"), std::move(steps)});
+}
+
+void package_halt(admin_request& r) {
+    auto name = r.package_name();
+    auto where = r.node_name();
+    if (r.is_true("partial")) {
+        if (where.empty()) return submit(r, cluster::package_stop_partly{name});
+        return r.error(bad_params, "what was started partly runs on one node", {{"expected", "no node"}});
+    }
+    if (where.empty()) return submit(r, cluster::package_stop{name});
+    submit(r, cluster::package_stop_on{name, where});
+}
+
+void package_maintenance(admin_request& r) {
+    auto name = r.package_name();
+    cluster::package_maintenance asked{name, r.node_name(), r.is_true("on"), r.text("reason"), r.until()};
+    auto found = r.state().packages.find(name);
+    bool looks = !asked.on && !r.is_true("plan") && found != r.state().packages.end() && found->second.maintained &&
+                 found->second.phase == cluster::package_phase::running;
+    if (!looks) return submit(r, std::move(asked));
+    // The end of maintenance depends on which parts are up now, so a new look goes into the log first. If nobody can
+    // look, the last look counts.
+    r.backend().ask(
+        cluster::command_body{cluster::parts_look{name, {}}}, r.actor(), r.patience(), [](const auto&) {},
+        [self = r.shared_from_this(), asked](const node::admin_done&) { submit(*self, asked); });
+}
+
+// Without `confirm` it only shows what the administrator has to see first (R5).
+void cluster_certify(admin_request& r) {
+    node::certify_down asked;
+    asked.nodes = r.names_in("nodes");
+    asked.abandon = r.is_true("abandon");
+    bool named = !asked.nodes.empty() && asked.nodes.size() == r.params().at("nodes").size();
+    if (!r.is_true("confirm")) {
+        auto wrong = named ? against_certifying(r.core().look(), asked) : std::string();
+        if (!wrong.empty()) return r.error(refused, wrong);
+        return r.answer(json::parse(certify_json(r.core(), boot_now())));
+    }
+    if (!named) return r.error(bad_params, "nodes is missing", {{"expected", "[\"node2\"]"}});
+    ask_node(r, std::move(asked), json::object(), json());
+}
+
+void script_call(admin_request& r, std::string_view verb) {
+    if (r.is_deeper_than(1)) return r.error(bad_params, "params has to be a flat object");
+    auto asked = read_script_call(verb, dump(r.params()));
+    if (!asked) return r.error(bad_params, asked.error().message);
+    auto wrong = against_host_address(*asked, host_addresses(), r.core().here().runners());
+    if (!wrong.empty()) return r.error(refused, wrong);
+    ask_node(r, std::move(*asked), json::object(), json());
+}
+
+}  // namespace mainstay::runtime::handlers

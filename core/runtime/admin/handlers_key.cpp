@@ -1,0 +1,68 @@
+// The methods about the cluster's key. A node that keeps the former key is not heard any more.
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "runtime/admin/handlers.hpp"
+#include "runtime/clock.hpp"
+
+namespace mainstay::runtime::handlers {
+
+namespace {
+
+void key_changed(admin_request& r, const std::string& key, const std::vector<std::string>& without) {
+    std::string left_out;
+    for (const auto& name : without) left_out += (left_out.empty() ? "" : ", ") + name;
+    auto text = "the cluster has a new key, " + key;
+    if (!left_out.empty())
+        text += "; " + left_out +
+                " has not got it, and is not heard from now on: copy /etc/mainstay/key there "
+                "before its service starts again";
+    cluster::cluster_event event{r.state().find_node(r.core().name()), "", "key_changed", "info", {{"key", key}}};
+    if (!left_out.empty()) event.details.emplace_back("without", left_out);
+    // The key has changed even if no leader takes the event, so the answer is good in any case.
+    r.backend().ask(
+        cluster::command_body{std::move(event)}, r.actor(), r.patience(), [](const auto&) {},
+        [self = r.shared_from_this(), text, key](const node::admin_done&) {
+            self->answer({{"text", text}, {"key", key}});
+        });
+}
+
+}  // namespace
+
+void cluster_key(admin_request& r) {
+    if (!r.state().formed()) return r.error(not_formed, "this node is in no cluster yet: hactl key new makes its key");
+    const auto& own = r.core().name();
+    auto without = r.names_in("without");
+    std::vector<std::string> nodes;
+    for (const auto& name : without) {
+        if (!r.needs_node(name)) return;
+        if (name == own) return r.error(refused, "this node gives the key out: ask another one");
+    }
+    for (const auto& node : r.state().config.cluster.nodes) {
+        if (node.name == own || std::find(without.begin(), without.end(), node.name) != without.end()) continue;
+        if (!hears(r.core().look(boot_now()), node.name))
+            return r.error(refused, "node " + node.name +
+                                        " is not heard, and would be left with the former key: start " +
+                                        "it first, or leave it out with --without " + node.name);
+        nodes.push_back(node.name);
+    }
+    // The nodes that are left out go on with the former key, so they must not be able to win.
+    const auto& voters = r.core().log().active().back().set.voters;
+    auto with = std::count_if(voters.begin(), voters.end(), [&](const auto& item) {
+        auto name = r.state().node_name(item.node);
+        return name == own || std::find(nodes.begin(), nodes.end(), name) != nodes.end();
+    });
+    if (!without.empty() && 2 * static_cast<std::size_t>(with) <= voters.size())
+        return r.error(refused, "the nodes with the new key would have no quorum: switch " + without.front() +
+                                    " off first (hactl node fence " + without.front() + ")");
+    r.backend().change_key(nodes, [self = r.shared_from_this(), without](const result<std::string>& key) {
+        if (!key) return self->error(failed, key.error().message);
+        key_changed(*self, *key, without);
+    });
+}
+
+void cluster_key_given(admin_request& r) {
+    submit(r, cluster::cluster_event{r.core().self(), "", "key_given", "info", {{"to", r.text("name")}}});
+}
+
+}  // namespace mainstay::runtime::handlers

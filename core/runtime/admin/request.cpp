@@ -1,0 +1,131 @@
+#include "runtime/admin/request.hpp"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "model/problem.hpp"
+#include "runtime/admin/json_text.hpp"
+#include "runtime/clock.hpp"
+
+namespace mainstay::runtime {
+
+namespace {
+
+using json = nlohmann::ordered_json;
+
+bool deeper_than(const json& item, int levels) {
+    if (!item.is_structured()) return false;
+    return levels == 0 ||
+           std::any_of(item.begin(), item.end(), [levels](const json& each) { return deeper_than(each, levels - 1); });
+}
+
+const json& given_or_null(const json& params, std::string_view name) {
+    static const json not_given;
+    auto found = params.find(std::string(name));
+    return found == params.end() ? not_given : *found;
+}
+
+}  // namespace
+
+std::string error_text(const json& id, std::int64_t code, const std::string& message, json data) {
+    json error{{"code", code}, {"message", message}};
+    if (!data.is_null()) error["data"] = std::move(data);
+    return dump({{"jsonrpc", "2.0"}, {"id", id}, {"error", std::move(error)}});
+}
+
+struct admin_request::parsed {
+    json id;
+    json params;
+};
+
+admin_request::admin_request(admin_backend& backend, std::string actor, admin_methods::send_line send, json id,
+                             json params)
+    : backend_(backend),
+      actor_(std::move(actor)),
+      send_(std::move(send)),
+      parsed_(std::make_unique<const parsed>(parsed{std::move(id), std::move(params)})) {}
+
+admin_request::~admin_request() = default;
+
+std::shared_ptr<const cluster::state> admin_request::copy_of_state() const {
+    return std::make_shared<const cluster::state>(state());
+}
+
+const json& admin_request::params() const { return parsed_->params; }
+
+bool admin_request::has(std::string_view name) const { return !given_or_null(params(), name).is_null(); }
+
+std::string admin_request::text(std::string_view name) const {
+    const auto& value = given_or_null(params(), name);
+    return value.is_string() ? value.get<std::string>() : std::string();
+}
+
+std::int64_t admin_request::number(std::string_view name, std::int64_t otherwise) const {
+    const auto& value = given_or_null(params(), name);
+    return value.is_number_integer() ? value.get<std::int64_t>() : otherwise;
+}
+
+bool admin_request::is_true(std::string_view name) const { return given_or_null(params(), name) == true; }
+
+std::vector<std::string> admin_request::names_in(std::string_view list) const {
+    std::vector<std::string> names;
+    const auto& value = given_or_null(params(), list);
+    if (!value.is_array()) return names;
+    for (const auto& item : value)
+        if (item.is_string()) names.push_back(item.get<std::string>());
+    return names;
+}
+
+std::string admin_request::package_name() const {
+    auto name = text("package");
+    return name.substr(0, name.find('@'));
+}
+
+std::string admin_request::node_name() const {
+    auto name = text("package");
+    auto at = name.find('@');
+    return at == std::string::npos ? text("node") : name.substr(at + 1);
+}
+
+std::optional<wall_time> admin_request::until() const {
+    auto when = number("until", 0);
+    return when > 0 ? std::optional(wall_time{std::min(when, codec::longest_span)}) : std::nullopt;
+}
+
+duration admin_request::patience() const {
+    return duration{std::clamp<std::int64_t>(number("wait_ms", 30'000), 1, 3'600'000) * 1000};
+}
+
+bool admin_request::is_deeper_than(int levels) const { return deeper_than(params(), levels); }
+
+void admin_request::answer(json value) const {
+    send_(dump({{"jsonrpc", "2.0"}, {"id", parsed_->id}, {"result", std::move(value)}}));
+}
+
+void admin_request::error(admin_error code, const std::string& message) const { error(code, message, nullptr); }
+
+void admin_request::error(admin_error code, const std::string& message, json data) const {
+    send_(error_text(parsed_->id, static_cast<std::int64_t>(code), message, std::move(data)));
+}
+
+void admin_request::progress(const std::string& text) const {
+    send_(dump({{"jsonrpc", "2.0"},
+                {"method", "progress"},
+                {"params", {{"id", parsed_->id}, {"time", wall_now().us}, {"text", text}}}}));
+}
+
+bool admin_request::needs_cluster() const {
+    if (!state().formed()) error(admin_error::not_formed, "this node is in no cluster yet");
+    return state().formed();
+}
+
+bool admin_request::needs_node(const std::string& name) const {
+    if (state().find_node(name)) return true;
+    std::vector<std::string_view> words;
+    for (const auto& known : state().config.cluster.nodes) words.push_back(known.name);
+    error(admin_error::not_found, "there is no node " + name + " in the configuration",
+          {{"nearest", nearest_word(name, words)}});
+    return false;
+}
+
+}  // namespace mainstay::runtime
