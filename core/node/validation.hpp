@@ -1,58 +1,30 @@
-// One round of having external scripts called with `validate` on several nodes: one after the other on each node, asked
-// again when nothing comes back, and not for ever. Reads no clock and sends nothing: `due` says what is to be sent.
+// The round that has nodes call external scripts with `validate`, one script at a time.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <string>
-#include <vector>
-
-#include "base/time.hpp"
 #include "model/rules/validations.hpp"
+#include "node/question_round.hpp"
 
 namespace mainstay::node {
 
-inline constexpr duration validation_repeat{1'000'000};
-inline constexpr duration validation_limit{30'000'000};     // of one script, which is killed then
-inline constexpr duration validation_patience{37'000'000};  // for each question: that, the killing, and the way
-inline constexpr duration validation_longest{120'000'000};  // of all that one node is asked
+inline constexpr duration validation_limit{30'000'000};  // a script is killed after so long
+// The patience covers that limit, the killing, and the way there and back.
+inline constexpr waiting_times validation_times{
+    .repeat = duration{1'000'000}, .patience = duration{37'000'000}, .longest = duration{120'000'000}};
 
-class validation_round {
+struct script_asked {
+    std::string node;
+    std::uint64_t id = 0;
+    std::string package;
+    std::string path;
+    std::vector<std::pair<std::string, std::string>> environment;
+};
+
+class validation_round : public question_round<script_asked, validation_result> {
 public:
-    struct question {
-        std::string node;
-        std::uint64_t id = 0;
-        std::string package;
-        std::string path;
-        std::vector<std::pair<std::string, std::string>> environment;
-    };
-
-    // `first_id` and those after it are this round's own, one for each script and node.
     validation_round(const std::vector<script_to_validate>& scripts, std::uint64_t first_id);
 
-    void leave_out(const std::string& node, std::string why);
-    // What is to be sent now.
-    [[nodiscard]] std::vector<question> due(time_point now);
-    // False when no such question is open.
+    // Returns false when no such question is open.
     bool answered(const std::string& node, std::uint64_t id, const validation_seen& seen);
-    [[nodiscard]] time_point deadline() const;  // `never` when nothing is waited for
-    [[nodiscard]] bool over() const;
-    [[nodiscard]] const validation_results& result() const { return results_; }
-    [[nodiscard]] std::uint64_t questions() const { return count_; }
-
-private:
-    struct respondent {
-        std::vector<question> scripts;
-        std::size_t done = 0;
-        time_point begun = never;  // the first of them
-        time_point since = never;  // asked; never = the next one was not asked yet
-        time_point again = never;
-    };
-    [[nodiscard]] bool over(const std::string& node, const respondent& item) const;
-
-    std::map<std::string, respondent> nodes_;
-    validation_results results_;
-    std::uint64_t count_ = 0;
 };
 
 }  // namespace mainstay::node

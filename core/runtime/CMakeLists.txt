@@ -18,10 +18,9 @@ mainstay_library(runtime
   plugin_hosts.cpp
   processes.cpp
   program_files.cpp
-  program_surveys.cpp
   punctual.cpp
+  questions.cpp
   rights.cpp
-  script_validations.cpp
   seal.cpp
   standstill.cpp
   store.cpp

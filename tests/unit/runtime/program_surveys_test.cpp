@@ -1,7 +1,7 @@
 // Looking at programs on a real disk, and asking other nodes for it.
 #include <utility>
 
-#include "runtime/program_surveys.hpp"
+#include "runtime/questions.hpp"
 
 #include <sys/stat.h>
 

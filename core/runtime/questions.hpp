@@ -1,5 +1,5 @@
-// Asks all nodes to call external scripts with `validate`, for the administration API, and answers such questions from
-// other nodes. The guard runs the scripts. Use it only from the loop.
+// Asks all nodes about a new configuration, for the administration API, and answers such questions from other nodes.
+// Use it only from the loop.
 #pragma once
 
 #include <functional>
@@ -10,13 +10,34 @@
 
 #include "model/rules/validations.hpp"
 #include "node/io.hpp"
-
-namespace boost::asio {
-class io_context;
-}
+#include "runtime/program_files.hpp"
 
 namespace mainstay::runtime {
 
+// Asks which programs the nodes have.
+class program_surveys {
+public:
+    using handler = std::function<void(const program_looks&)>;
+    using feed_handler = std::function<void(node::input)>;
+
+    // `first_id` is the first request id of this life of the daemon.
+    program_surveys(boost::asio::io_context& loop, std::string own_name, std::uint64_t first_id, feed_handler feed);
+    ~program_surveys();
+    program_surveys(const program_surveys&) = delete;
+    program_surveys& operator=(const program_surveys&) = delete;
+
+    // Nodes in `out_of_reach` need not be asked. `done` is called later, within some seconds.
+    void begin(const std::map<std::string, std::vector<std::string>>& paths_by_node,
+               const std::vector<std::string>& out_of_reach, handler done);
+    void look(const node::look_at_programs& asked);
+    void told(const node::programs_told& item);
+
+private:
+    struct body;
+    std::unique_ptr<body> body_;
+};
+
+// Asks the nodes to call external scripts with `validate`. The guard runs the scripts.
 class script_validations {
 public:
     using handler = std::function<void(const validation_results&)>;
