@@ -22,6 +22,7 @@ mainstay_library(hactl
   help.cpp
   invitation.cpp
   join_port.cpp
+  keyword_help.cpp
   letting_in.cpp
   moment.cpp
   one_change.cpp

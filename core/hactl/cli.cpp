@@ -66,7 +66,10 @@ exit_code run(const std::vector<std::string>& arguments, const surroundings& aro
     auto& words = given->words;
     bool asks_help = given->help || (!words.empty() && words.front() == "help");
     if (asks_help) {
-        if (!words.empty() && words.front() == "help") words.erase(words.begin());
+        if (!words.empty() && words.front() == "help") {
+            words.erase(words.begin());
+            if (auto why = words.empty() ? "" : no_help_about(words.front()); !why.empty()) return misused(why);
+        }
         around.to.out(help_text(words));
         return exit_code::done;
     }

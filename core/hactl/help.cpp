@@ -9,6 +9,9 @@
 #include <sstream>
 
 #include "hactl/fields.hpp"
+#include "hactl/keyword_help.hpp"
+#include "model/events.hpp"
+#include "model/problem.hpp"
 
 namespace mainstay::hactl {
 
@@ -136,6 +139,12 @@ std::vector<std::string> names_of(const surroundings& around, const char* what) 
 
 std::string help_text(const std::vector<std::string>& words) {
     auto list = commands_for(words);
+    if (list.empty()) {
+        std::string out;
+        for (const auto& text : keyword_help(words.front()))
+            out += (out.empty() ? "" : "\n") + folded(text, 0, 0) + '\n';
+        if (!out.empty()) return out;
+    }
     if (list.size() == 1) {
         const auto& item = *list.front();
         return "usage: hactl " + folded(called(item) + (item.options.empty() ? "" : " [options]"), 13, 13) + "\n\n  " +
@@ -144,8 +153,21 @@ std::string help_text(const std::vector<std::string>& words) {
     }
     std::string out = "usage: hactl COMMAND\n\n";
     for (const auto* item : list) out += row(called(*item), item->help, 32);
-    out += "\nhactl COMMAND --help tells its options. Exit codes:\n\n" + codes_text();
+    out +=
+        "\nhactl help KEYWORD explains a keyword of the configuration.\nhactl COMMAND --help tells its options. Exit "
+        "codes:\n\n" +
+        codes_text();
     return out;
+}
+
+std::string no_help_about(const std::string& word) {
+    if (word == "help" || !commands_for({word}).empty() || !keyword_help(word).empty()) return {};
+    std::vector<std::string_view> known;
+    for (const auto& item : commands()) known.push_back(item.name.substr(0, item.name.find(' ')));
+    for (auto name : keyword_names()) known.push_back(name);
+    auto nearest = nearest_word(keyword_spelling(word), known);
+    return "there is no command or keyword " + word +
+           (nearest.empty() ? "; hactl help lists the commands" : "; did you mean hactl help " + nearest + "?");
 }
 
 std::string manual_page() {
@@ -175,11 +197,27 @@ std::string manual_page() {
            "its packages\n.SH SEE ALSO\n.I /usr/share/doc/mainstay/docs/manual.md\n";
 }
 
+std::vector<std::string> words_for_argument(const surroundings& around, std::string_view argument) {
+    std::vector<std::string> out;
+    for (const auto& [word, what] : {std::pair{"PACKAGE", "packages"}, std::pair{"NODE", "nodes"}})
+        if (argument.find(word) != std::string_view::npos)
+            for (auto& known : names_of(around, what)) out.push_back(std::move(known));
+    if (argument.find("EVENT") != std::string_view::npos)
+        for (const auto& kind : event_kinds()) out.emplace_back(kind.name);
+    return out;
+}
+
 std::vector<std::string> completions(const surroundings& around, const std::vector<std::string>& words) {
     auto begun = words.empty() ? std::string() : words.back();
     std::vector<std::string> before(words.begin(), words.end() - (words.empty() ? 0 : 1));
     std::erase_if(before, [](const auto& word) { return word.starts_with('-'); });
     std::set<std::string> found;
+    // A command or a keyword follows `help`, but no argument of the command.
+    bool after_help = !before.empty() && before.front() == "help";
+    if (before.empty()) found.insert("help");
+    if (after_help) before.erase(before.begin());
+    if (after_help && before.empty())
+        for (auto name : keyword_names()) found.emplace(name);
     const command* chosen = nullptr;
     for (const auto& item : commands()) {
         auto blank = item.name.find(' ');
@@ -189,7 +227,7 @@ std::vector<std::string> completions(const surroundings& around, const std::vect
         if (before.size() == 1 && before.front() == noun && !verb.empty()) found.insert(verb);
         bool whole =
             !before.empty() && before.front() == noun && (verb.empty() || (before.size() > 1 && before[1] == verb));
-        if (whole) chosen = &item;
+        if (whole && !after_help) chosen = &item;
     }
     if (chosen != nullptr && begun.starts_with('-')) {
         for (const auto& option : options_of(*chosen)) found.insert("--" + option.name);
@@ -200,9 +238,7 @@ std::vector<std::string> completions(const surroundings& around, const std::vect
         std::string name;
         for (std::size_t i = 0; i <= place && names >> name; ++i)
             if (i < place) name.clear();
-        for (const auto& [word, what] : {std::pair{"PACKAGE", "packages"}, std::pair{"NODE", "nodes"}})
-            if (name.find(word) != std::string::npos)
-                for (auto& known : names_of(around, what)) found.insert(std::move(known));
+        for (auto& known : words_for_argument(around, name)) found.insert(std::move(known));
     }
     std::erase_if(found, [&begun](const auto& word) { return !word.starts_with(begun); });
     return {found.begin(), found.end()};

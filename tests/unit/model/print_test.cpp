@@ -1,6 +1,7 @@
 // Canonical text: every member comes back from it, and printing again gives the same bytes.
 #include <catch2/catch.hpp>
 #include <set>
+#include <sstream>
 
 #include "model/syntax/builder.hpp"
 #include "model/syntax/parse.hpp"
@@ -29,8 +30,11 @@ configuration full() {
     c.cluster.lease_halt_timeout = duration{7'000'000};
     c.cluster.fencing = cluster_config::fencing_mode::none;
     c.cluster.fence_action = cluster_config::after_off::off;
+    c.cluster.tie_break = cluster_config::tie::proof;
+    c.cluster.fence_limit = 3;
+    c.cluster.fence_limit_time = duration{90'000'000};
     c.cluster.heartbeat_port = 6000;
-    c.cluster.subnets = {"10.0.0.0/24"};
+    c.cluster.subnets = {"10.0.0.0/24", "10.1.0.0/24"};  // the first would follow from the nodes
     c.cluster.sites = {"east", "west"};
     c.cluster.nodes = {{.name = "a",
                         .interfaces = {{"eth0", {"10.0.0.1/24"}, {"10.0.0.9/24"}, "sw-a"}},
@@ -38,6 +42,7 @@ configuration full() {
                         .power_source = "ups",
                         .watchdog_device = "/dev/watchdog",
                         .capacities = {{"cpu", 2'500}, {"memory", 64'000}}}};
+    c.cluster.nodes[0].watchdog_timeout = duration{20'000'000};
     c.cluster.weight_defaults = {{"cpu", 1}};
     plugin_instance link;
     link.name = "cable";
@@ -61,6 +66,7 @@ configuration full() {
     arbitrator_config tie;
     tie.name = "tie";
     tie.plugin = "arbitrator-server";
+    tie.timeout = duration{4'000'000};
     dress(tie);
     tie.nodes.clear();  // every node asks it
     c.cluster.arbitrators = {tie};
@@ -94,6 +100,8 @@ configuration full() {
     web.node_fail_fast = true;
     web.failover_policy = package_config::failover::min_package_node;
     web.failback_policy = package_config::failback::automatic;
+    web.failover_limit = 2;
+    web.failover_limit_time = duration{600'000'000};
     web.priority = 17;
     web.successor_halt_timeout = duration{0};
     web.log_level = 3;
@@ -147,8 +155,29 @@ configuration full() {
     other.command = "/bin/other";
     other.restart_max = 3;
     web.services = {service, other};
-    c.packages = {web};
+    // A second package has the values that don't go together with those of the first.
+    package_config everywhere;
+    everywhere.name = "everywhere";
+    everywhere.type = package_config::kind::multi_node;
+    everywhere.halt_script_timeout = duration{30'000'000};
+    c.packages = {web, everywhere};
     return c;
+}
+
+std::string without_lines_of(const parsing::keyword& row, const std::string& text) {
+    std::string out;
+    std::istringstream lines(text);
+    for (std::string line; std::getline(lines, line);) {
+        std::string word;
+        std::istringstream(line) >> word;
+        if (parsing::find_keyword(std::span(&row, 1), word) == nullptr) out += line + '\n';
+    }
+    return out;
+}
+
+std::string read_and_printed(const std::string& text) {
+    named_text file{"canonical", text};
+    return print_configuration(parse_configuration(std::span(&file, 1)).config);
 }
 
 }  // namespace
@@ -212,6 +241,35 @@ TEST_CASE("every keyword comes back in the canonical text") {
             CHECK(found);
         }
     }
+}
+
+TEST_CASE("every keyword has a help text") {
+    for (auto table : {parsing::cluster_keywords(), parsing::package_keywords()}) {
+        for (const auto& row : table) {
+            CAPTURE(row.name);
+            CHECK_FALSE(row.help.empty());
+        }
+    }
+}
+
+// A new row fails here until full() gives it a value. A value is not the default if the text reads differently
+// without its line.
+TEST_CASE("every row that writes has a value that is not its default, and that value is read back") {
+    auto whole = print_configuration(full());
+    REQUIRE(read_and_printed(whole) == whole);
+    // Some words are keywords in both tables, so each table is tried on its own part of the text.
+    auto cluster = print_cluster(full().cluster);
+    auto packages = whole.substr(cluster.size());
+    auto check = [&whole](const parsing::keyword& row, const std::string& shorter) {
+        if (row.write == nullptr) return;
+        INFO("full() has to give " << row.name << " a value that is not its default");
+        bool has_line = shorter != whole;
+        bool is_default = read_and_printed(shorter) == whole;
+        CHECK(has_line);
+        CHECK_FALSE(is_default);
+    };
+    for (const auto& row : parsing::cluster_keywords()) check(row, without_lines_of(row, cluster) + packages);
+    for (const auto& row : parsing::package_keywords()) check(row, cluster + without_lines_of(row, packages));
 }
 
 TEST_CASE("a package prints the same from its own file and from the whole") {
