@@ -46,22 +46,22 @@ bool look_up_resource(admin_request& r) {
 void package_start(admin_request& r) {
     auto without = r.params().find("without");
     bool given = without != r.params().end();
-    if (!r.has("to") && !given) return submit(r, cluster::package_run{r.package_name(), r.node_name()});
+    if (!r.has("to") && !given) return submit(r, cluster::package_start_asked{r.package_name(), r.node_name()});
     auto steps = r.names_in("without");
     if (given && (!without->is_array() || without->size() != steps.size()))
         return r.error(bad_params, "without is a list of steps", {{"expected", "[\"service\"]"}});
-    submit(r, cluster::package_run_partly{r.package_name(), r.node_name(), r.text("to"), std::move(steps)});
+    submit(r, cluster::partial_start_asked{r.package_name(), r.node_name(), r.text("to"), std::move(steps)});
 }
 
 void package_halt(admin_request& r) {
     auto name = r.package_name();
     auto where = r.node_name();
     if (r.is_true("partial")) {
-        if (where.empty()) return submit(r, cluster::package_stop_partly{name});
+        if (where.empty()) return submit(r, cluster::partial_halt_asked{name});
         return r.error(bad_params, "what was started partly runs on one node", {{"expected", "no node"}});
     }
-    if (where.empty()) return submit(r, cluster::package_stop{name});
-    submit(r, cluster::package_stop_on{name, where});
+    if (where.empty()) return submit(r, cluster::package_halt_asked{name});
+    submit(r, cluster::package_halt_asked_on{name, where});
 }
 
 void package_maintenance(admin_request& r) {

@@ -3,10 +3,10 @@
 #include <nlohmann/json.hpp>
 
 #include "cluster/change_refusals.hpp"
+#include "cluster/log/waiting.hpp"
 #include "cluster/newer_keywords.hpp"
 #include "cluster/plan_id.hpp"
 #include "policy/next_nodes.hpp"
-#include "runtime/admin/already_so.hpp"
 #include "runtime/admin/forecast.hpp"
 #include "runtime/admin/handlers.hpp"
 #include "runtime/admin/json_text.hpp"
@@ -102,7 +102,7 @@ void plan(admin_request& r, const node::admin_body& body, json more) {
     more["plan_id"] = cluster::plan_id_of(r.state(), *asked);
     answer_forecast(
         r,
-        [item = policy::asked{r.actor(), *asked}, so = !already_so(r.state(), body).empty()](
+        [item = policy::asked{r.actor(), *asked}, so = !cluster::is_so_already(r.state(), *asked).empty()](
             const cluster::state& now, const policy::outset& from) {
             return or_refusal(so ? policy::foresee(now, from, {}) : policy::foresee(now, from, {item}));
         },

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "cluster/log/waiting.hpp"
 #include "cluster/plan_id.hpp"
-#include "runtime/admin/already_so.hpp"
 #include "runtime/admin/handlers.hpp"
 #include "runtime/admin/link_hints.hpp"
 #include "runtime/clock.hpp"
@@ -30,7 +30,9 @@ admin_error error_for(node::admin_result outcome) {
 
 void tell_outcome(const admin_request& r, const node::admin_body& body, const node::admin_done& outcome, json more,
                   const json& if_refused) {
-    auto so = outcome.result == node::admin_result::refused ? already_so(r.state(), body) : "";
+    const auto* command = std::get_if<cluster::command_body>(&body);
+    bool was_refused = command != nullptr && outcome.result == node::admin_result::refused;
+    auto so = was_refused ? cluster::is_so_already(r.state(), *command) : "";
     if (outcome.result == node::admin_result::done || !so.empty()) {
         if (!so.empty()) more["changed"] = false;
         more["text"] = so.empty() ? outcome.text : so;
