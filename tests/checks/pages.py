@@ -1,4 +1,5 @@
 """What the pages name is there: events as in core/model/events.cpp, methods as in the administration API's code."""
+import os
 import re
 
 from tree import ROOT, files
@@ -11,8 +12,10 @@ def text_of(name):
 
 def events_of_code():
     """name -> severity and meaning; a meaning may be written in several pieces."""
-    rows = re.findall(r'event_kind\{"(\w+)",\s*severity::(\w+),\s*((?:"[^"]*"\s*)+)\}', text_of("core/model/events.cpp"))
-    return {name: f"{severity} | " + "".join(re.findall(r'"([^"]*)"', meaning)) for name, severity, meaning in rows}
+    row = r'event_kind\{"(\w+)",\s*severity::(\w+),\s*((?:"[^"]*"\s*)+)\}'
+    rows = re.findall(row, text_of("core/model/events.cpp"))
+    return {name: f"{severity} | " + "".join(re.findall(r'"([^"]*)"', meaning))
+            for name, severity, meaning in rows}
 
 
 def event_problems():
@@ -41,5 +44,25 @@ def method_problems():
             yield f"docs/reference/admin-api.md: the method {method} is missing"
 
 
+def recipe_problems():
+    """Each place that a recipe names is there, and its example stands in no other file of core/."""
+    page = "docs/design/house.md"
+    recipes = re.findall(r"^### To add (.*?)\n(.*?)(?=^#)", text_of(page), re.M | re.S)
+    if len(recipes) < 4:
+        yield f"{page}: fewer than four recipes were found"
+    sources = {name: text_of(name) for name in files(".cpp", ".hpp", under=("core",))}
+    for title, text in recipes:
+        places = re.findall(r"^\| `([^`]+)` \|(?: `([^`]+)`:)?", text, re.M)
+        for path, word in places:
+            if not os.path.exists(f"{ROOT}/{path}") or (word and word not in text_of(path)):
+                yield f"{page}: to add {title}: there is no {word or 'such place'} in {path}"
+        for example in re.findall(r"^Example: `([^`]+)`", text, re.M):
+            found = [name for name, code in sources.items() if re.search(rf"(?<!\w){re.escape(example)}(?!\w)", code)]
+            for name in [name for name in found if not name.startswith(tuple(path for path, _ in places))]:
+                yield f"{page}: to add {title}: {example} also stands in {name}, which the recipe does not name"
+            if not found:
+                yield f"{page}: to add {title}: the example {example} is not in core/"
+
+
 def problems():
-    return [*event_problems(), *method_problems()]
+    return [*event_problems(), *method_problems(), *recipe_problems()]

@@ -8,7 +8,7 @@ MACRO = re.compile(r"X\((\w+)\)")
 
 
 def mutation_names():
-    with open(os.path.join(tree.ROOT, "core", "model", "mutation.hpp"), encoding="utf-8") as text:
+    with open(os.path.join(tree.ROOT, "core", "base", "mutation.hpp"), encoding="utf-8") as text:
         return [name for name in MACRO.findall(text.read()) if name != "name"]
 
 
