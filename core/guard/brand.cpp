@@ -1,9 +1,16 @@
 #include "guard/brand.hpp"
 
+#include <linux/audit.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <charconv>
+#include <cstddef>
+#include <iterator>
 
 namespace mainstay::guard {
 
@@ -26,6 +33,46 @@ std::string_view next_word(std::string_view& rest) {
     auto word = rest.substr(0, rest.find('/'));
     rest.remove_prefix(word.size() < rest.size() ? word.size() + 1 : word.size());
     return word;
+}
+
+// The numbers of system calls depend on the architecture. All of these store the low half of an argument first.
+#if defined(__x86_64__)
+constexpr std::uint32_t architecture = AUDIT_ARCH_X86_64;
+#elif defined(__AARCH64EL__)
+constexpr std::uint32_t architecture = AUDIT_ARCH_AARCH64;
+#elif defined(__powerpc64__) && defined(__LITTLE_ENDIAN__)
+constexpr std::uint32_t architecture = AUDIT_ARCH_PPC64LE;
+#else
+constexpr std::uint32_t architecture = 0;  // the filter matches no call
+#endif
+
+// pam_limits sets every limit anew in su and runuser (Debian 12), and that would erase the brand. This filter is
+// inherited, and makes each change of that one limit do nothing. The change seems to work, because pam_limits may
+// refuse the session otherwise. The C library sets all limits with prlimit64(pid, resource, new, old).
+void keep_brand() {
+    constexpr std::uint16_t load = BPF_LD | BPF_W | BPF_ABS;
+    constexpr std::uint16_t if_equal = BPF_JMP | BPF_JEQ | BPF_K;  // the two numbers are lines to skip: if so, if not
+    constexpr std::uint16_t answer = BPF_RET | BPF_K;
+    constexpr std::uint32_t resource = offsetof(seccomp_data, args) + sizeof(std::uint64_t);
+    constexpr std::uint32_t new_limit = resource + sizeof(std::uint64_t);
+    sock_filter lines[] = {
+        {load, 0, 0, offsetof(seccomp_data, arch)},
+        {if_equal, 0, 9, architecture},
+        {load, 0, 0, offsetof(seccomp_data, nr)},
+        {if_equal, 0, 7, SYS_prlimit64},
+        {load, 0, 0, resource},
+        {if_equal, 0, 5, RLIMIT_LOCKS},
+        {load, 0, 0, new_limit},  // a null pointer means that the call only reads
+        {if_equal, 0, 2, 0},
+        {load, 0, 0, new_limit + sizeof(std::uint32_t)},
+        {if_equal, 1, 0, 0},
+        {answer, 0, 0, SECCOMP_RET_ERRNO},  // with the error number 0
+        {answer, 0, 0, SECCOMP_RET_ALLOW},
+    };
+    const sock_fprog filter{static_cast<unsigned short>(std::size(lines)), lines};
+    // Without the flag, kernels before 5.16 slow the package down to protect it like a sandbox. The call needs
+    // CAP_SYS_ADMIN, because the other way, no_new_privs, would break the package's set-user-id programs.
+    (void)::syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW, &filter);
 }
 
 }  // namespace
@@ -52,7 +99,7 @@ void take_brand(std::uint64_t brand) {
     if (brand == 0) return;
     // Where that is not allowed the mark in the environment stands alone.
     const rlimit limit{brand, brand};
-    (void)::setrlimit(RLIMIT_LOCKS, &limit);
+    if (::setrlimit(RLIMIT_LOCKS, &limit) == 0) keep_brand();
 }
 
 std::uint64_t read_brand(std::string_view limits) {

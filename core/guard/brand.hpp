@@ -1,7 +1,8 @@
 // A brand is a mark that a process can't lose. The mark in the environment is lost when a program overwrites it (as
 // PostgreSQL's children do, to show their state) or starts with a clean environment (su -). But resource limits are
 // inherited, whatever a process does to its session, parent or environment. Linux has ignored the limit for file locks
-// (RLIMIT_LOCKS) since 2.4.25, so we use its value to say whose process it is.
+// (RLIMIT_LOCKS) since 2.4.25, so we use its value to say whose process it is. A seccomp filter keeps su and others
+// from changing that value.
 #pragma once
 
 #include <cstdint>

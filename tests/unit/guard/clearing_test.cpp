@@ -7,6 +7,7 @@
 #include <catch2/catch.hpp>
 #include <fstream>
 #include <iterator>
+#include <sstream>
 #include <string>
 
 #include "guard/brand.hpp"
@@ -26,6 +27,11 @@ constexpr pid_t nobody = 1 << 29;  // above what the kernel gives away: no signa
 // Leaves a server that has its own session, and ends well.
 std::string leaves_server(const line_pipe& pids) {
     return "setsid sh -c 'echo $$ > " + pids.path() + "; exec sleep 1000' > /dev/null 2>&1 &";
+}
+
+std::string whole(const std::string& path) {
+    std::ifstream file(path);
+    return {std::istreambuf_iterator<char>(file), {}};
 }
 
 }  // namespace
@@ -77,11 +83,7 @@ TEST_CASE("a stranger's process with the package's mark and brand is none of the
         ::execlp("sleep", "sleep", "1000", nullptr);
         ::_exit(127);
     }
-    auto has_mark = [&] {
-        std::ifstream file("/proc/" + std::to_string(stranger) + "/environ");
-        return std::string{std::istreambuf_iterator<char>(file), {}}.find(variable) != std::string::npos;
-    };
-    while (!has_mark()) ::sched_yield();
+    while (whole("/proc/" + std::to_string(stranger) + "/environ").find(variable) == std::string::npos) ::sched_yield();
 
     g.send(clear_package{request_id{70}, "web"});
     auto told = g.expect<package_cleared>();
@@ -118,6 +120,46 @@ TEST_CASE("a server without mark, session and parent of its package is ended") {
     g.send(clear_package{request_id{70}, "web"});
     CHECK(g.expect<package_cleared>().ended == std::vector<std::string>{std::to_string(left) + " sleep"});
     CHECK_FALSE(is_alive(left));
+}
+
+TEST_CASE("a server that su -l has started is ended, although it has left its control group") {
+    if (::geteuid() != 0) {
+        WARN("su needs root: not tested here");
+        return;
+    }
+    real_guard g;
+    g.connect();
+    line_pipe pids(g.path("pids"));
+    // pam_systemd moves the session out of the package's group. That is the same as a machine without groups.
+    auto outside = own_group(whole("/proc/self/cgroup"), whole("/proc/self/mounts"));
+    auto leaves_group = outside.empty() ? "" : "echo $$ > " + outside + "/cgroup.procs; ";
+    // pam_limits sets every limit anew. It may not raise one in a container, so the script lowers this one as well.
+    auto sets_limit = "prlimit --pid $$ --locks=1000:1000; ";
+    auto server = "setsid -f sh -c 'echo \\$\\$ > " + pids.path() + "; exec sleep 1000' > /dev/null 2>&1";
+    g.run(leaves_group + sets_limit + "su -l root -s /bin/sh -c \"" + server + '"',
+          {.label = "run_script", .package = "web"});
+    auto left = static_cast<pid_t>(std::stol(pids.read_line()));
+    CHECK(g.expect<exited>().exit_code == 0);
+    g.send(clear_package{request_id{70}, "other"});
+    CHECK(g.expect<package_cleared>().ended.empty());
+    g.send(clear_package{request_id{71}, "web"});
+    CHECK(g.expect<package_cleared>().ended == std::vector<std::string>{std::to_string(left) + " sleep"});
+    CHECK_FALSE(is_alive(left));
+    if (is_alive(left)) ::kill(left, SIGKILL);
+}
+
+TEST_CASE("a package reads its brand as a limit, and sets its other limits as usual") {
+    real_guard g;
+    g.connect();
+    g.run("ulimit -n 99 && ulimit -n && prlimit --locks --raw --noheadings -o SOFT && echo $MAINSTAY_PROCESS",
+          {.label = "run_script", .package = "web"});
+    std::istringstream said(g.expect<exited>().tail);
+    std::uint64_t files = 0;
+    std::uint64_t locks = 0;
+    std::string mark;
+    REQUIRE(said >> files >> locks >> mark);
+    CHECK(files == 99);
+    CHECK(locks == brand_of(mark));
 }
 
 TEST_CASE("what a plugin has started belongs to its package, its host does not") {
