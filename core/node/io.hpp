@@ -353,7 +353,8 @@ struct call_plugin {
     MAINSTAY_FIELDS(request, instance, verb, arguments, timeout)
 };
 
-// Ends the calls of this instance that are under way. They are answered as usual, most likely with `unknown`.
+// Ends the calls of this instance that are under way. They are answered as usual, most likely with `unknown`. A call
+// for a part of a package is answered only when its processes are gone.
 struct break_off_calls {
     static constexpr const char* name_ = "break_off_calls";
     std::string instance;

@@ -54,6 +54,8 @@ std::optional<plugin::verb> verb_of(const std::string& word) {
 // a configuration has a blank.
 std::string probe_of(const std::string& device) { return device + " probe"; }
 
+bool is_of_a_package(const std::string& instance) { return instance.find('/') != std::string::npos; }
+
 // Added to the name of a resource for the look on a node where its package does not run. It has no blank, so the
 // programs of this look join the control group of the package like those of the resource itself.
 constexpr const char* apart = ":apart";
@@ -75,7 +77,7 @@ struct plugin_hosts::host {
     std::array<char, 16384> buffer{};
     bytes writing;
     bool keep = false;                     // an event source that has to run
-    bool makes_way = false;                // ... is being ended, for a call that can't wait
+    bool makes_way = false;                // it is being ended; new calls wait for the next process
     bool outdated = false;                 // the configuration has changed or lost it; ends when its calls are answered
     std::vector<node::call_plugin> later;  // asked while it was ending
     std::uint64_t life = 0;                // handlers of an older one do nothing
@@ -220,8 +222,15 @@ void plugin_hosts::call_apart(node::call_plugin item) {
 
 void plugin_hosts::break_off(const std::string& instance) {
     auto found = hosts_.find(instance);
-    if (found == hosts_.end() || !found->second->process || found->second->client.idle()) return;
-    guard_.kill_host(found->second->process);
+    if (found == hosts_.end()) return;
+    auto& item = *found->second;
+    bool busy = item.process && !item.client.idle();
+    if (busy) guard_.kill_host(item.process);
+    if (!is_of_a_package(instance)) return;
+    // The call may still answer by itself. The stop that follows must not go to the host that is being killed.
+    if (busy) item.makes_way = true;
+    for (const auto& waiting : std::exchange(item.later, {}))
+        answered_({waiting.request, node::call_outcome::unknown, instance + ": broken off before it began"});
 }
 
 void plugin_hosts::run_event_sources(std::set<std::string> instances) {
@@ -398,7 +407,7 @@ void plugin_hosts::arm(host& item) {
 // A process that waits for a broken device inside the kernel can't be killed. Another fencing device
 // must not wait for that; the steps of a package must, or its start might end after its stop.
 void plugin_hosts::await_end(host& item) {
-    if (item.config.instance.find('/') != std::string::npos) return;
+    if (!is_of_a_package(item.config.instance)) return;
     item.deadline.expires_after(std::chrono::microseconds(end_patience.count()));
     item.deadline.async_wait([this, &item, name = item.config.instance](const boost::system::error_code& error) {
         auto found = hosts_.find(name);

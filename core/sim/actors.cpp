@@ -372,8 +372,11 @@ void world::resource(machine& where, const node::call_plugin& item) {
     auto life = where.life;
     auto daemon_life = where.daemon_life;
     auto request = item.request;
-    after(wait, [this, &where, life, daemon_life, request, outcome, starts, stops, package, instance = item.instance] {
-        if (where.life != life) return;
+    // A mount that is broken off counts as done, so the checks notice a halt that does not unmount it.
+    bool breakable = !stops && item.instance.find("/filesystem ") != std::string::npos;
+    if (breakable) where.breakable_calls[request] = item.instance;
+    after(wait, [=, this, &where, instance = item.instance] {
+        if ((breakable && where.breakable_calls.erase(request) == 0) || where.life != life) return;
         if (stops && outcome == call_outcome::ok && !outlives_stop(where, instance))
             where.resources[package].erase(instance);
         if (starts && outcome == call_outcome::ok) server_begins(where, instance);
@@ -445,16 +448,16 @@ void world::stonith(machine& where, const node::call_plugin& item) {
     auto done = fixed == "assumed" ? call_outcome::off_assumed : call_outcome::off;
     // Every other call still waits for its device. The rest have told it, and can't be taken back.
     bool waits = fence_time_.count() == 0 && fixed.empty() && wait.count() % 2 == 0;
-    if (waits) where.offs_waiting[request] = item.instance;
+    if (waits) where.breakable_calls[request] = item.instance;
     after(wait, [this, &where, waits, request, target, answer, fails, unknown, cuts, done] {
-        if (waits && where.offs_waiting.erase(request) == 0) return;
+        if (waits && where.breakable_calls.erase(request) == 0) return;
         if (cuts) power_off(powered_by_outlet_of(target));
         answer(fails ? call_outcome::failed : unknown ? call_outcome::unknown : done);
     });
 }
 
 void world::act(machine& where, const node::break_off_calls& item) {
-    std::erase_if(where.offs_waiting, [&](const auto& call) {
+    std::erase_if(where.breakable_calls, [&](const auto& call) {
         if (call.second != item.instance) return false;
         after(duration{1'000}, [this, &where, life = where.daemon_life, request = call.first] {
             if (where.daemon_life == life) deliver(where, node::plugin_answer{request, call_outcome::unknown, "ended"});

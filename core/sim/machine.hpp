@@ -79,13 +79,14 @@ struct world::machine {
     // ---- the daemon's life ----
     std::optional<node::node> daemon;
     std::uint64_t daemon_life = 0;
-    std::map<request_id, std::string> offs_waiting;  // calls that have not reached their device yet
-    std::uint32_t feature_level = 0;                 // of the software that runs
-    bool links_told = false;                         // the daemon knows that its own links are down
-    cluster_config own_file;                         // as it was when the daemon began
-    std::vector<link_in_use> links;                  // as the heartbeat thread has them
-    log_index links_since;                           // the log entry that brought the new links
-    std::set<std::string> reached;                   // nodes that have answered over the new links
+    // Calls that can be broken off, with their instances: fences that have not reached their device, checks and mounts.
+    std::map<request_id, std::string> breakable_calls;
+    std::uint32_t feature_level = 0;  // of the software that runs
+    bool links_told = false;          // the daemon knows that its own links are down
+    cluster_config own_file;          // as it was when the daemon began
+    std::vector<link_in_use> links;   // as the heartbeat thread has them
+    log_index links_since;            // the log entry that brought the new links
+    std::set<std::string> reached;    // nodes that have answered over the new links
     duration paused_until{0};
     std::deque<node::input> inbox;     // came in while it was paused
     std::deque<node::store> unsynced;  // told to the disk, not yet durable

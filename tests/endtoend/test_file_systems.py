@@ -70,6 +70,33 @@ class BusyMountPoint(PackageCase):
         self.assertIsNotNone(busy.wait(timeout=20))
 
 
+class HaltedDuringItsStart(PackageCase):
+    packages = {"data": DATA.replace("node_name node2\n", "auto_run no\n").replace("1m\n", "1m\n  fs_fsck_opt -f\n")}
+
+    def begin(self):
+        pass
+
+    def halt_while_it_hangs(self, **programs):
+        for name, lines in programs.items():
+            self.lab.write("node1", f"/var/lib/misc/{name}", f"#!/bin/sh\n{lines}\n")
+            self.lab.run("node1", "install", f"/var/lib/misc/{name}", "/usr/local/sbin")
+
+        def hangs():
+            return self.lab.run("node1", "pgrep", "-xf", "sleep 1005", check=False).returncode == 0
+
+        self.lab.hactl("node3", "package", "enable", "data")
+        self.lab.wait("it hangs", hangs)
+        self.lab.hactl("node3", "package", "halt", "data")
+        self.assertFalse(hangs())
+        self.assertNotIn(" /var/lib/misc/data ", self.lab.run("node1", "cat", "/proc/self/mountinfo").stdout)
+
+    def test_an_fsck_is_ended(self):
+        self.halt_while_it_hangs(fsck="sleep 1005")
+
+    def test_a_mount_is_ended_and_what_it_has_mounted_is_unmounted(self):
+        self.halt_while_it_hangs(fsck="true", mount='/bin/mount "$@" && sleep 1005')
+
+
 class SeveralAtOnce(PackageCase):
     packages = {"data": SEVERAL}
 

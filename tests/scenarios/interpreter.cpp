@@ -158,7 +158,8 @@ void interpreter::command(const words& said) {
     if (verb == "fence-answers") return world().fence_answers(name);
     if (verb == "exits") return exits(said);
     if (verb == "leaves") return world().script_leaves(name);
-    if (verb == "starts-in") return world().server_starts_in(name, time_of(said.at(2)));
+    if (verb == "starts-in")
+        return world().server_starts_in(name + (said.size() > 3 ? " " + said.at(2) : ""), time_of(said.back()));
     if (verb == "ends-in") return world().services_end_in(name, time_of(said.at(2)));
     if (verb == "stays") return world().server_stays(name, said.size() > 2);
     if (verb == "breaks") return world().server_breaks(name, said.at(2));

@@ -49,7 +49,7 @@ bool runner::may_go_on(effects& out) {
     }
     if (now_.phase == runner_phase::over || resets_node_ || clearing_ || !orphans_.empty()) return false;
     if (now_.phase == runner_phase::starting && (now_.halt_asked || start_failure_)) {
-        // What is under way ends first: a script was told to, and a call has its time limit.
+        // What is under way ends first: a halt has broken it off, or it has its time limit.
         if (!under_way_.empty()) return false;
         if (now_.halt_asked) start_failure_.reset(), failure_detail_.clear();
         now_.phase = now_.halt_asked ? runner_phase::halting : runner_phase::undoing;
@@ -212,9 +212,7 @@ void runner::halt(effects& out, const std::string& why) {
     now_.halt_asked = true;
     services_.stop_asking(out);
     now_.log_frame("halting package " + now_.config.name + (why.empty() ? "" : " (" + why + ")"), out);
-    constexpr duration script_grace{5'000'000};
-    for (const auto& each : under_way_)
-        if (is_script(each.what.kind) && each.to == verb::start) out.add(kill_process{each.request, script_grace});
+    break_off_starts(out);
     if (now_.phase == runner_phase::running || now_.phase == runner_phase::over) now_.phase = runner_phase::halting;
     // A script that is on record and was never run must not get a stop, not even from the next daemon.
     auto never_run = std::find_if(now_.parts.begin(), now_.parts.end(), [](const auto& held) {
@@ -222,6 +220,17 @@ void runner::halt(effects& out, const std::string& why) {
     });
     if (never_run != now_.parts.end()) now_.parts.forget(never_run->what);
     go_on(out);
+}
+
+// A script, an fsck or a mount may take hours. Each step stays under way until its answer, which comes only when its
+// processes are gone. Other plugins are left to finish, because half of their start may be hard to undo.
+void runner::break_off_starts(effects& out) const {
+    constexpr duration script_grace{5'000'000};
+    for (const auto& each : under_way_) {
+        if (each.to != verb::start && each.to != verb::check) continue;
+        if (is_script(each.what.kind)) out.add(kill_process{each.request, script_grace});
+        if (each.what.kind == part_kind::file_system) out.add(break_off_calls{now_.plugin_instance_of(each.what)});
+    }
 }
 
 void runner::set_config(package_config config) {

@@ -111,6 +111,7 @@ private:
     void begin(step next, effects& out);
     void begin_service_stops(part_kind kind, effects& out);
     void arrived(effects& out);
+    void break_off_starts(effects& out) const;
     [[nodiscard]] bool awaits_services() const;
     [[nodiscard]] bool resume_start();
     [[nodiscard]] const step* under_way(request_id request) const;

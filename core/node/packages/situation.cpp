@@ -33,6 +33,8 @@ void situation::log_step(const std::string& text, effects& out) const {
     if (config.log_level > 0) out.add(write_log{config.name, config.script_log_file, text});
 }
 
+std::string situation::plugin_instance_of(const part& item) const { return config.name + "/" + name_of(item); }
+
 request_id situation::call(const held_part& held, std::string_view verb, effects& out) const {
     const auto& what = held.what;
     auto arguments = environment;
@@ -42,7 +44,7 @@ request_id situation::call(const held_part& held, std::string_view verb, effects
         arguments.emplace_back("address", what.name);
         arguments.emplace_back("subnet", what.detail);
     }
-    return out.call(asker::package, config.name + "/" + name_of(what), std::string(verb), std::move(arguments),
+    return out.call(asker::package, plugin_instance_of(what), std::string(verb), std::move(arguments),
                     limit_of(*this, what.kind, verb));
 }
 

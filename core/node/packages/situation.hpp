@@ -76,6 +76,7 @@ struct situation {
     request_id run_script(const part& script, bool start, effects& out) const;
     // Empty if the package has no run_script, or no halt_script.
     [[nodiscard]] const std::string& path_of(const part& script, bool start) const;
+    [[nodiscard]] std::string plugin_instance_of(const part& item) const;
 
     MAINSTAY_FIELDS(generation, own_node, environment, parts, phase, halt_asked, failed, hurried, maintained, behind,
                     unsteady_until, news)

@@ -145,14 +145,14 @@ TEST_CASE("what can't be added is halted with the package all the same") {
           words{"stop disk", "stop nginx", "stop address 10.77.0.100", "stop filesystem /b", "stop filesystem /a"});
 }
 
-TEST_CASE("a halt in the middle waits for the call, and halts what it has begun") {
+TEST_CASE("a halt in the middle breaks the mount off, waits for its end, and halts what it has begun") {
     added_storage_lab lab;
     lab.takes(with_storage({}, {"/a", "/b", "/c"}));
     lab.recorded();
     lab.item.halt(lab.out);
-    CHECK(lab.asked().empty());
+    CHECK(lab.asked() == words{"break off web/filesystem /b"});
     bool mounted = GENERATE(true, false);
-    CHECK(lab.answers(mounted ? call_outcome::ok : call_outcome::failed) ==
+    CHECK(lab.answers(mounted ? call_outcome::ok : call_outcome::unknown) ==
           words{"kill service:probe", "kill service:feed"});
     CHECK(lab.told().empty());
     CHECK(lab.go_on({"kill service:probe", "kill service:feed"}) ==

@@ -72,6 +72,8 @@ public:
                 for (const auto& [word, process] : processes)
                     if (process.request == kill->request) words.push_back("kill" + word.substr(3));
                 graces[kill->request] = kill->grace;
+            } else if (auto* broken = std::get_if<break_off_calls>(&effect)) {
+                words.push_back("break off " + broken->instance);
             } else if (auto* clear = std::get_if<clear_package>(&effect)) {
                 cleared(*clear);
                 for (auto& more : out.take()) effects.push_back(std::move(more));

@@ -117,12 +117,35 @@ TEST_CASE("a check that fails: nothing is mounted") {
     CHECK(lab.news() == words{"start_exit_2"});
 }
 
-TEST_CASE("halted in the middle of several mounts: those under way end first") {
+TEST_CASE("halted in the middle of several checks: they are broken off, and the halt waits for their end") {
+    storage_lab lab(three());
+    lab.begin();
+    CHECK(lab.ok("prepare filesystem /b") == none);
+    CHECK(lab.stop() == words{"break off web/filesystem /a", "break off web/filesystem /c"});
+    CHECK(lab.answer("prepare filesystem /a", call_outcome::unknown) == none);
+    CHECK(lab.news() == none);
+    CHECK(lab.answer("prepare filesystem /c", call_outcome::unknown) == none);
+    CHECK(lab.news() == words{"halted"});
+}
+
+TEST_CASE("a halt breaks off neither the activation of a volume group nor an unmount") {
+    auto config = with_mounts({{"/dev/x/a", "/a"}});
+    config.volume_groups.push_back({"x", {}});
+    storage_lab lab(config);
+    auto asked = lab.begin();
+    if (GENERATE(false, true)) {
+        lab.go_on(asked, "start filesystem /a");
+        CHECK(lab.answer("start filesystem /a", call_outcome::failed) == words{"stop filesystem /a"});
+    }
+    CHECK(lab.stop() == none);
+}
+
+TEST_CASE("halted in the middle of several mounts: they are broken off, and unmounted after their end") {
     storage_lab lab(three());
     lab.go_on(lab.begin(), "start filesystem /b");
-    CHECK(lab.stop() == none);
+    CHECK(lab.stop() == words{"break off web/filesystem /a", "break off web/filesystem /b"});
     CHECK(lab.ok("start filesystem /a") == none);
-    CHECK(lab.answer("start filesystem /b", call_outcome::failed, "no") ==
+    CHECK(lab.answer("start filesystem /b", call_outcome::unknown, "ended") ==
           words{"stop filesystem /b", "stop filesystem /a"});
     CHECK(lab.ok("stop filesystem /b") == none);
     CHECK(lab.ok("stop filesystem /a") == none);
