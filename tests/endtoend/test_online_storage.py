@@ -59,6 +59,9 @@ class StorageComes(PackageCase):
         self.assertTrue(self.mounted(OUTER))
         said = [item["text"] for item in self.lab.history() if item["kind"] == "storage_not_added"]
         self.assertIn(f"filesystem {INNER}: {INNER} is no directory", said[0])
+        self.lab.wait("it stands in the status",
+                      lambda: f"storage not added: filesystem {INNER}" in
+                      self.lab.hactl("node3", "status", check=False).stdout)
         self.untouched()
         # The daemon that has it on record dies: the next one tries it.
         self.lab.kill("node1", "mainstayd")
