@@ -23,6 +23,10 @@ namespace {
 
 constexpr const char* format_now = "2";
 constexpr const char* sum_key = "sum";
+constexpr const char* unreadable_record =
+    "its record of the packages on this node can't be read, and they may still run. If a newer version of Mainstay "
+    "wrote it, install that version again. Otherwise run systemctl stop mainstay and hactl node reset, then reboot "
+    "this machine";
 
 // Of this life of the machine: others are over.
 bool names_packages(const bytes& local, std::uint32_t machine) {
@@ -220,6 +224,8 @@ result<void> store::read_identity(const std::string& kernel_boot) {
     for (std::size_t i = 0; i < 8; ++i) identity_.kernel = identity_.kernel << 8 | hash[i];
     if (auto read = read_log(); !read) return read;
     if (auto whole = db.compare_sum(transactions_); !whole) return whole;
+    // If it passed for an empty record, nobody would halt the packages that it names.
+    if (!identity_.local.empty() && !node::read_stored_form(identity_.local)) return fail(unreadable_record);
     // Without the two founding entries it does not know who it is: as good as empty, and the first write makes it so.
     constexpr std::uint64_t founding_entries = 2;
     if (identity_.went_back && identity_.log.last().value < founding_entries) identity_.log = {};

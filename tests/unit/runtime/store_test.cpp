@@ -118,6 +118,8 @@ TEST_CASE("two lives: each start counts, the machine only with another kernel bo
 
 TEST_CASE("log, term, commit and the local record are there after a restart") {
     temp_dir dir;
+    node::local_record record;
+    record.packages["web"].machine = 1;
     {
         auto item = open(dir);
         confirmed done;
@@ -125,7 +127,7 @@ TEST_CASE("log, term, commit and the local record are there after a restart") {
         item->write(log_write(1, 0, 0, {"a", "b", "c"}));
         item->write(log_write(2, 1, 3, {"d"}));
         node::store local;
-        local.local = bytes("here\0too", 8);
+        local.local = node::stored_form(record);
         item->write(local);
         REQUIRE(done.wait(3));
         CHECK(done.count == 3);
@@ -135,7 +137,24 @@ TEST_CASE("log, term, commit and the local record are there after a restart") {
     CHECK(back->identity().log.term == (term{2, node_id{1}}));
     CHECK(back->identity().log.commit == log_index{1});
     CHECK(back->identity().log.log[0].term == (term{1, node_id{1}}));
-    CHECK(back->identity().local == bytes("here\0too", 8));
+    CHECK(back->identity().local == node::stored_form(record));
+}
+
+TEST_CASE("a local record that can't be read is refused: it must not pass for one without packages") {
+    temp_dir dir;
+    {
+        auto item = open(dir);
+        confirmed done;
+        done.watch(*item);
+        node::store newer;
+        newer.local = node::stored_form({}) + "what a newer version adds";
+        item->write(newer);
+        REQUIRE(done.wait(1));
+    }
+    auto said = refusal(dir);
+    CHECK_THAT(said, Catch::Contains("mainstay.db: its record of the packages on this node can't be read"));
+    CHECK_THAT(said, Catch::Contains("hactl node reset"));
+    CHECK(refusal(dir) == said);
 }
 
 TEST_CASE("a write may truncate before it appends") {
