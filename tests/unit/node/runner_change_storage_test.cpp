@@ -84,7 +84,7 @@ TEST_CASE("groups before file systems, each on record before it is called for, i
     CHECK(lab.told() == "halted: ");
 }
 
-TEST_CASE("what is added with it comes after it, and what ends ends when it is there") {
+TEST_CASE("a new file system is mounted first, then old services stop and new parts start") {
     added_storage_lab lab;
     auto config = with_storage({}, {"/a", "/b"});
     config.addresses.push_back({"10.77.0.101", "10.77.0.0/24", {}});

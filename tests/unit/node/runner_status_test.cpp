@@ -57,7 +57,7 @@ TEST_CASE("what is gone twice in a row fails the package") {
     CHECK(lab.answer("status nginx", call_outcome::not_running).empty());
 }
 
-TEST_CASE("gone once is nothing") {
+TEST_CASE("a single not_running does not fail the package") {
     status_lab lab;
     lab.up();
     for (int i = 0; i < 3; ++i) lab.look_with("status nginx", i == 1 ? call_outcome::ok : call_outcome::not_running);

@@ -26,7 +26,7 @@ TEST_CASE("a script's request is read") {
     CHECK(address->text == "10.0.0.0");
 }
 
-TEST_CASE("what is none is refused") {
+TEST_CASE("a request without a valid script id is refused") {
     for (const char* process : {"", "web", "1.2//7", "1.2/web/", "1.2/web/x", "1.2/web/7x", "1.2/web/0", "/7",
                                 "1.2/web/99999999999999999999"}) {
         CAPTURE(process);
