@@ -33,7 +33,7 @@ enum class alarm_kind : std::uint8_t {
 // `about`: the name of the package, node, event source or notifier.
 [[nodiscard]] std::string subject_of(alarm_kind kind, const std::string& about = {});
 
-// All that may stand about a package or a node. Nobody would clear them once it is out of the configuration.
+// All alarm subjects of a package or a node. Nobody would clear these alarms once it is out of the configuration.
 [[nodiscard]] std::vector<std::string> subjects_of_package(const std::string& name);
 [[nodiscard]] std::vector<std::string> subjects_of_node(const std::string& name);
 

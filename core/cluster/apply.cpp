@@ -12,8 +12,8 @@
 namespace mainstay::cluster {
 namespace {
 
-// Each node says for itself that a fencing device or an arbitrator does not answer it. The first of them is told to
-// people, and when it is over for all.
+// Each node reports for itself that a fencing device or an arbitrator does not answer it. People are notified only of
+// the first report, and when the trouble is over for all nodes.
 bool is_told_already(const state& current, const consensus::entry& item, const description& what) {
     bool counts = what.event == device_event || what.event == arbitrator_event;
     const auto* data = std::get_if<consensus::payload>(&item.body);
@@ -28,13 +28,13 @@ bool is_told_already(const state& current, const consensus::entry& item, const d
     return stands && std::next(first) != current.alarms.end() && std::next(first)->first.starts_with(begin);
 }
 
-// Which notifiers want to hear of an entry: remembered in the state, so that exactly one sender
-// delivers it and a new leader knows what is still owed.
+// Notes in the state which notifiers want to hear of an entry. So exactly one sender delivers each notice, and a new
+// leader knows which ones are still owed.
 void queue_notices(state& current, log_index index, const consensus::entry& item, const applied& outcome) {
     constexpr std::size_t notices_max = 1000;
     if (current.config.cluster.notifiers.empty() || outcome.duplicate) return;
     auto what = describe(current, item, outcome);
-    // A call about a call would never end.
+    // A notice about a notice would cause another one, without end.
     bool about_itself = what.event == "notified" || what.event == "notify_failed";
     if (about_itself) return;
     pending_notice notice{index, what.event, what.text, what.details, {}};
@@ -48,7 +48,7 @@ void queue_notices(state& current, log_index index, const consensus::entry& item
             notifier.events.empty() ? what.severity == "alarm" : names(what.event) || (fenced && names("node_fenced"));
         if (wanted) notice.notifiers.push_back(notifier.name);
     }
-    // Each try fails alike: one word is enough, until a fence succeeds.
+    // Each try fails in the same way, so one notice is enough until a fence succeeds.
     auto alarm = current.alarms.find(subject_of(alarm_kind::fence_failed, what.node));
     auto fence = current.fences.find(current.find_node(what.node));
     bool repeated = what.event == "fence_failed" && alarm != current.alarms.end() && fence != current.fences.end() &&
@@ -91,7 +91,8 @@ applied apply(state& current, log_index index, const consensus::entry& item) {
         if (decoded && readable(decoded->body)) {
             outcome = apply_command(current, index, *decoded);
         } else {
-            // D2: never skipped. The node stops here and says so; a newer version goes on.
+            // An unknown entry is never skipped (D2). The node stops applying here and says so; a newer version goes
+            // on.
             outcome.accepted = false;
             outcome.unknown = true;
             outcome.refusal = "entry " + std::to_string(index.value) + " is of a kind this version does not know";

@@ -1,6 +1,6 @@
-// One log entry in, the next state out. Deterministic: the same entries give the same state on
-// every node. What an administrator asks is accepted or refused here, so every node agrees on that
-// too. Never fails: an entry that makes no sense is refused with a reason, and counted.
+// Applies one log entry to the state. The same entries give the same state on every node. The command of an
+// administrator is accepted or refused here, so all nodes agree on that too. Applying never fails: an entry that makes
+// no sense is refused with a reason, and counted.
 #pragma once
 
 #include <string>
@@ -14,19 +14,19 @@ namespace mainstay::cluster {
 struct applied {
     bool accepted = true;
     bool duplicate = false;             // this submission had been counted before
-    bool unknown = false;               // unreadable to this version: the state did not move
+    bool unknown = false;               // this version can't read the entry; the state is unchanged
     std::string refusal;                // a sentence for whoever asked
     std::vector<std::string> packages;  // whose state may have changed
     bool configuration_changed = false;
     bool links_changed = false;     // former heartbeat links are not used any more
-    bool watchdog_changed = false;  // a boot entry of a life that is known and goes on
-    bool leads = false;             // ... in which nothing is new: its node leads from here on
-    log_index planned_at;           // refused because something has changed since this entry; 0 = not for that
+    bool watchdog_changed = false;  // a boot entry changes the watchdog of a known life
+    bool leads = false;             // a boot entry with nothing new: its node leads from here on
+    log_index planned_at;           // refused because of a change since this entry; 0 = not for that
 };
 
 applied apply(state& current, log_index index, const consensus::entry& item);
 
-// Of the end of a node: the packages that ended with it, blanks between.
+// A detail of the event about the end of a node: the packages that ended with it, separated by blanks.
 inline constexpr const char* ended_detail = "ended";
 
 // How an event is called for notifiers and history ("node_lost", "package_failed" ...), and its

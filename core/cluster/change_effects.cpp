@@ -24,7 +24,8 @@ std::string step_text(const part& item, bool start) {
     }
 }
 
-// In the order of runner::next_change(): storage comes first, then old parts end, then new ones start.
+// The order is that of next_step() in node/packages/steps.cpp: storage comes first, then old parts end, then new ones
+// start.
 std::vector<std::string> steps_of_change(const package_config& from, const package_config& to) {
     std::vector<std::string> lines;
     auto add = [&lines](const std::vector<part>& parts, while_running which, bool start) {
@@ -40,7 +41,7 @@ std::vector<std::string> steps_of_change(const package_config& from, const packa
     return lines;
 }
 
-// As fold::prune_pins() has it.
+// This must agree with prune_pins() in log/pins.cpp.
 bool keeps_pin(const package_config* package, const configuration& wanted, const std::string& node) {
     if (package == nullptr || package->everywhere()) return false;
     const auto& nodes = wanted.cluster.nodes;
@@ -63,7 +64,7 @@ std::vector<std::string> effects_on_packages(const state& now, const configurati
         for (const auto& keyword : differing(*from, without_added_storage(*to, *from)))
             if (auto when = counts_from(keyword); !when.empty()) say(keyword + " counts from " + std::string(when));
     }
-    // As fold::add_instances() has it: the cluster runs.
+    // This must agree with add_instances() in log/configuration.cpp, for a cluster that runs.
     for (const auto& package : wanted.packages)
         if (now.find_package(package.name) == nullptr && package.type != package_config::kind::system_multi_node)
             list.push_back("package " + package.name + ": does not start by itself, hactl package enable " +

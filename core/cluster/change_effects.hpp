@@ -1,4 +1,4 @@
-// What a new configuration does to the packages that run: told before it is applied. Nothing is decided by it.
+// Tells what a new configuration would do to running packages, before it is applied. No decision depends on this.
 #pragma once
 
 #include <string>
@@ -9,8 +9,7 @@
 
 namespace mainstay::cluster {
 
-// One line for each thing that happens, or does not happen yet: `package web on n1: halts service probe`. In the order
-// in which they would.
+// Returns one line for each thing that happens or is put off, in their order: `package web on n1: halts service probe`.
 [[nodiscard]] std::vector<std::string> effects_on_packages(const state& now, const configuration& wanted);
 
 }  // namespace mainstay::cluster

@@ -12,7 +12,7 @@ namespace mainstay::cluster {
 
 namespace {
 
-// What of the package can't change as it is, the first difference first.
+// The keywords that can't change in the package's present state, the first difference first.
 std::vector<std::string> held_keywords(const state& now, const package_state& item, const package_config& from,
                                        const package_config& to) {
     // SG 7.2
@@ -20,7 +20,7 @@ std::vector<std::string> held_keywords(const state& now, const package_state& it
     return needs_down(from, to, now.parts_may_change(item));
 }
 
-// Else both would have it for a while.
+// A part can't move to another package in one change: both would have it for a while.
 std::string against_moving_parts(const package_config& from, const package_config& to, const state& after) {
     auto going = parts_only_in(from, to);
     std::erase_if(going, [](const part& item) { return !is_exclusive(item.kind); });
@@ -37,7 +37,7 @@ std::string against_moving_parts(const package_config& from, const package_confi
     return {};
 }
 
-// A mount is not moved from under another: its users would go on with what nobody sees any more.
+// A new mount must not hide another: the users of the hidden one would go on with files that nobody else sees.
 std::string against_hiding(const package_config& from, const package_config& to) {
     auto found = hides_mounted(from, to);
     if (found.added == nullptr) return {};
@@ -62,7 +62,7 @@ std::string against_restarts(const std::string& instance, const package_state& i
     return {};
 }
 
-// The first of `to` that is not like its counterpart in `from` and has such a line, else of all that have one.
+// Finds the keyword's line in the first item of `to` that differs from its counterpart in `from`; else in any item.
 template <class Item>
 const source_position* line_among(const std::vector<Item>& from, const std::vector<Item>& to,
                                   const std::string& keyword, bool (*same)(const Item&, const Item&)) {
@@ -138,7 +138,7 @@ source_position place_of(const package_config& from, const package_config& to, c
     return to.where;
 }
 
-// Sections that came or went differ in all their lines: the line that opens them is named, and what the files say.
+// A section that came or went differs in all its lines. So only its opening line is named, and what the files say.
 std::vector<std::string> worth_naming(const std::vector<std::string>& keywords) {
     static const std::vector<std::pair<std::string, std::string>> sections{
         {"fs_name", "fs_"},
@@ -168,7 +168,7 @@ problem told(source_position where, std::string keyword, const std::string& text
     return wrong;
 }
 
-// No keyword of it can't change, but together they can't.
+// The problem when each keyword alone may change, but the change as a whole is refused.
 problem told_of_whole(const package_config& from, const package_config& to, const std::string& text) {
     const auto* added = hides_mounted(from, to).added;
     if (added == nullptr) return told(to.where, "package_name", text);
@@ -217,7 +217,8 @@ std::string whereabouts(const state& now, const package_config& package) {
 
 }  // namespace
 
-// By name: packages, and nodes. An old file applied again must not take anything out by being silent about it.
+// Packages and nodes are removed only by name. An old file that is applied again must not remove what it does not
+// mention.
 problems left_out(const state& now, const configuration& wanted, const std::vector<std::string>& meant) {
     problems found;
     auto is_meant = [&meant](const std::string& name) {
@@ -298,7 +299,7 @@ std::string against_change(const state& now, const std::string& instance, const 
     auto keywords = held_keywords(now, item, from, *to);
     if (!keywords.empty()) return head + first + " before " + keywords.front() + " is changed";
     if (!item.active()) return {};
-    // Who may activate them is written on them: the name of the cluster.
+    // Volume groups are tagged with the name of the cluster that may activate them.
     if (!from.volume_groups.empty() && now.config.cluster.name != after.config.cluster.name)
         return head + "halt it before cluster_name is changed: its volume groups are marked with the name";
     if (auto wrong = against_hiding(from, *to); !wrong.empty()) return head + wrong;

@@ -1,4 +1,4 @@
-// A state that came from elsewhere: is it one that folding a log can make? Everything after it relies on that.
+// Checks that a state from elsewhere could have been made by folding a log. All later code relies on that.
 #include <algorithm>
 
 #include "cluster/state.hpp"
@@ -29,7 +29,7 @@ bool package_agrees(const state& value, const package_state& item) {
     return known_or_none(value, item.wish.node) && known_or_none(value, item.wish.avoid);
 }
 
-// A package for every instance that is configured.
+// Every configured instance has a package_state.
 bool packages_agree(const state& value) {
     for (const auto& config : value.config.packages)
         for (const auto& name : value.instances(config))

@@ -26,7 +26,7 @@ bool holds(const generic_resource_config::criterion& wanted, std::int32_t value)
     }
 }
 
-// Empty = it is up there.
+// Empty = the resource is up on that node.
 std::string against_resource(const state& now, const generic_resource_config& item, node_id node) {
     auto known = now.resources.find(item.name);
     auto value = known == now.resources.end() ? decltype(known->second.find(node)){} : known->second.find(node);

@@ -1,4 +1,4 @@
-// What resets a node (SG 4.9): asked by the node itself, and by the forecast.
+// Says which failures reset a node (SG 4.9). The node and the forecast both ask here.
 #pragma once
 
 #include "cluster/log/commands.hpp"
@@ -6,7 +6,8 @@
 
 namespace mainstay::cluster {
 
-// With node_fail_fast_enabled, where something may be left behind that nobody can end. Not in maintenance (SG 7.2).
+// True with node_fail_fast_enabled if the failure may leave something that nobody can end. Never in maintenance (SG
+// 7.2).
 [[nodiscard]] bool resets_node(const package_config& package, bool maintained, report how);
 
 }  // namespace mainstay::cluster

@@ -8,7 +8,7 @@ namespace mainstay::cluster {
 
 namespace {
 
-// Another generation has none of it: that one began with the configuration of its time.
+// A newer generation has none of these parts, because it began with the newer configuration.
 bool is_of_now(const state& now, const std::string& instance, const leaving_parts& item) {
     auto found = now.packages.find(instance);
     return found != now.packages.end() && found->second.active() && found->second.generation == item.generation;

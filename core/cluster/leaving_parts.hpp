@@ -1,5 +1,5 @@
-// What a change has taken out of a running package (SG 3.11) may still be there: its node halts it first, or is out of
-// reach. Until that node says that it is gone, or the package is over, no other package may have it.
+// A part that a change took out of a running package (SG 3.11) may still be there: its node has to halt it first, or is
+// out of reach. No other package may have the part until that node says that it is gone, or the package is over.
 #pragma once
 
 #include <optional>
@@ -15,11 +15,11 @@ namespace mainstay::cluster {
     return kind == part_kind::address || kind == part_kind::service;
 }
 
-// As in alarms about parts.
+// The names of parts, as alarms write them.
 [[nodiscard]] inline std::string service_part(const std::string& name) { return "service " + name; }
 [[nodiscard]] inline std::string address_part(const std::string& address) { return "address " + address; }
 
-// The configuration in `current` has just replaced `former`, by that entry.
+// Called when `entry` has just replaced `former` with the configuration in `current`.
 void note_leaving_parts(state& current, const configuration& former, log_index entry);
 
 // The first service or address of `wanted` that is still leaving another package.

@@ -32,7 +32,7 @@ std::string against_dependency(const state& now, const std::string& instance, co
         auto found = now.packages.find(name);
         if (found == now.packages.end()) continue;
         bool there = at_place(item.location, found->second.owner, node);
-        // SG 7.2: what is in maintenance is nothing to rely on; two that are ignore each other.
+        // No package may rely on one in maintenance. Two packages in maintenance ignore each other (SG 7.2).
         if (found->second.maintained && maintained) return {};
         if (found->second.maintained && item.up) {
             why = ", and it is in maintenance";
@@ -151,7 +151,7 @@ std::vector<std::string> state::active_dependents(const std::string& instance) c
     auto name = package_of(instance);
     auto own = packages.find(instance);
     std::vector<std::string> list;
-    // Asked in every turn, and mostly nothing depends on it.
+    // This is asked in every turn, and mostly no package depends on this one.
     bool any = std::any_of(config.packages.begin(), config.packages.end(), [&name](const auto& package) {
         return std::any_of(package.dependencies.begin(), package.dependencies.end(),
                            [&name](const auto& link) { return link.up && link.package == name; });

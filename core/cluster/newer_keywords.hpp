@@ -1,6 +1,5 @@
-// D2: which keywords and commands came with which feature level. An older node would refuse the entry that carries such
-// a keyword, and go on with another configuration than the others; one that carries such a command it can't read at
-// all.
+// Refuses keywords and commands that are too new for some node (D2). An older node would refuse an entry with such a
+// keyword, and then run with another configuration than the others. It can't read an entry with such a command at all.
 #pragma once
 
 #include <string>

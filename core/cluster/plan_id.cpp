@@ -8,7 +8,7 @@ namespace mainstay::cluster {
 
 namespace {
 
-// FNV-1a: nobody gains anything by a collision, the administrator's own command is all it guards.
+// FNV-1a is enough: the hash guards only the administrator's own command, so nobody gains by a collision.
 std::uint64_t hash_of(std::string_view text) {
     std::uint64_t value = 0xcbf29ce484222325U;
     for (char c : text) {
@@ -41,7 +41,7 @@ void put_packages(codec::writer& out, const state& now) {
     }
 }
 
-// Only when there are any: an id is the same on nodes of all versions.
+// Nothing is written if there are none, so that an id is the same on nodes of all versions.
 void put_partial_starts(codec::writer& out, const state& now) {
     for (const auto& [name, item] : now.partial_starts) {
         out.put(name);

@@ -249,7 +249,7 @@ std::string device_alarm(const std::string& device, const std::string& node, con
 bool is_unproven(const state& current, node_id node) {
     auto known = current.nodes.find(node);
     auto fence = current.fences.find(node);
-    // What came of a fence says nothing of a later life, nor of a node that is left alone.
+    // The result of a fence says nothing about a later life, nor about a detached node.
     return known != current.nodes.end() && known->second.status == node_status::lost && !current.is_detached(node) &&
            fence != current.fences.end() && fence->second.request.boot.machine == known->second.boot.machine &&
            fence->second.done && fence->second.result.outcome != fence_outcome::off_confirmed &&
@@ -274,7 +274,7 @@ bool is_distrusted(const state& current, const std::string& device) {
 
 bool fences_in_vain(const state& current, const stonith_device& device) {
     if (is_distrusted(current, device.name)) return true;
-    // One that does not answer about that node at all, as a management controller of its own, says nothing of others.
+    // A device may be silent about one node only, such as that node's own BMC. That says nothing about other nodes.
     auto silent_about = [&](const std::string& target) {
         return std::any_of(current.nodes.begin(), current.nodes.end(), [&](const auto& item) {
             return current.alarms.contains(device_alarm(device.name, item.second.name, target));

@@ -64,11 +64,11 @@ struct node_state {
                     kernel, fence_asked_by, fenced_times)
 };
 
-// SG 7.4: the node's packages run on without their cluster. Only the end of its machine proves that they are over: it
-// holds to no lease. It stays so until the node has said that it does again.
+// The packages of a detached node run on without the cluster (SG 7.4). The node has no lease, so only the end of its
+// machine proves that they are over. This lasts until the node says that its lease binds it again.
 struct detachment {
     provenance by;
-    log_index since;              // of the entry, which names it
+    log_index since;              // the entry that detached the node; it names this detachment
     bool let_go = false;          // the node has said that it leaves its packages alone
     std::string attach_asked_by;  // hactl node attach, until the node has answered
     MAINSTAY_FIELDS(by, since, let_go, attach_asked_by)
@@ -92,12 +92,12 @@ enum class package_phase : std::uint8_t { down, starting, running, halting, halt
 
 // SG 7.2: failures are ignored, and nothing but a command starts, halts or moves the package.
 struct maintenance {
-    node_id node;   // the one it may run on
+    node_id node;   // the node that the package may run on
     provenance by;  // with the administrator's reason
     std::optional<wall_time> until;
     std::set<std::string> services_down;  // ended meanwhile
     log_index look;                       // the newest entry that asks for a look at its parts
-    log_index looked;                     // ... and that has been answered
+    log_index looked;                     // the newest such entry that has been answered
     MAINSTAY_FIELDS(node, by, until, services_down, look, looked)
     [[nodiscard]] bool awaits_look() const { return looked < look; }
 };
@@ -110,7 +110,7 @@ struct pin {
     MAINSTAY_FIELDS(node, by, until)
 };
 
-// What an administrator has asked of a package, until it has come true or can't any more. Policy goes by it.
+// The wish of an administrator for a package. It lasts until it is fulfilled or impossible. Policy follows it.
 struct admin_wish {
     node_id node;           // start or move it there
     bool anywhere = false;  // start or move it, to the node that policy chooses
@@ -139,9 +139,9 @@ struct package_state {
     std::map<std::string, std::uint32_t> restarts;  // of this generation: services by name; restarts_of_resource + name
     bool failing = false;  // failed, and halts as soon as what depends on it has halted (SG 5.9)
     std::optional<maintenance> maintained;
-    bool failed = false;               // the newest generation: its end, a failure, makes the next start a failover
+    bool failed = false;               // the newest generation has failed, so the next start is a failover
     std::vector<wall_time> failovers;  // of the last failover_limit_time, newest last
-    // How long its last start and its last halt took that went well: for forecasts, nothing is decided by them.
+    // How long the last good start and the last good halt took. Only forecasts use these times.
     std::optional<duration> start_took;
     std::optional<duration> halt_took;
     MAINSTAY_FIELDS(phase, generation, owner, owner_boot, proof, switching, node_off, switching_by, wish, start_by,
@@ -156,7 +156,7 @@ struct leaving_parts {
     MAINSTAY_FIELDS(generation, parts)
 };
 
-// SG 7.2: the one generation of a package that takes these steps and no others.
+// One generation of a package that takes only these steps (SG 7.2).
 struct partial_start {
     mainstay::generation generation;  // the next one while it is asked for, then the newest
     std::vector<part_kind> steps;
@@ -180,7 +180,7 @@ struct switching_off {
     MAINSTAY_FIELDS(request, longest)
 };
 
-// It, or it among those that had to act together.
+// True if the result names this device, alone or among devices that had to act together.
 [[nodiscard]] bool names_device(const fence_result& result, const std::string& device);
 struct state;
 // The node is off, and no device of an earlier level had failed before.
@@ -220,7 +220,7 @@ struct subnet_status {
 struct lacking {
     report what = report::subnet_down;  // how the package fails if it runs
     std::string text;                   // "generic resource lun is down"
-    // Nobody has said anything about it in this life of the node: it can't start; nothing that runs fails by it.
+    // Nothing was reported about it in this life of the node. The package can't start, but a running one does not fail.
     bool unknown = false;
 };
 
@@ -230,7 +230,7 @@ struct alarm {
     MAINSTAY_FIELDS(text, since)
 };
 
-// Something is out of order that somebody has to see to, now; not only a thing to know.
+// True if somebody has to act on this alarm now. Other alarms are only good to know.
 [[nodiscard]] bool is_critical(const std::string& subject, const alarm& item);
 
 // A notification that waits for its delivery to be logged.
@@ -252,41 +252,42 @@ inline constexpr const char* power_on_event = "powered_on";
 inline constexpr const char* power_on_failed_event = "power_on_failed";
 inline constexpr const char* tie_fence_failed_event = "tie_fence_failed";
 inline constexpr const char* lived_on_event = "lived_on";
-// `about`: only that node could not be switched off from there.
+// `about`: the device fails only for that target when `node` asks it.
 [[nodiscard]] std::string device_alarm(const std::string& device, const std::string& node,
                                        const std::string& about = {});
 [[nodiscard]] std::string asked_by(const std::string& node, const std::string& about);  // node1 for node3
-// It said "off" of a machine that lived. Swapped cables look like that: its next word may cost another healthy machine,
-// and proves nothing.
+// The alarm for a device that said "off" of a living machine. Swapped cables look like that. So the next fence by this
+// device may hit another healthy machine, and proves nothing.
 [[nodiscard]] std::string wrong_device_alarm(const std::string& device, const std::string& node);
-// It was wrong about some node, and has not switched that one off since.
+// The device was wrong about some node, and has not switched that node off since.
 [[nodiscard]] bool is_distrusted(const state& current, const std::string& device);
 // The node is detached and not heard, so nothing is known of its packages.
 [[nodiscard]] bool is_silent_detached(const state& current, node_id node);
-// It is lost, and the last try to switch it off has failed: what runs there waits for a proof.
+// The node is lost, and the last try to switch it off has failed. Its packages wait for a proof.
 [[nodiscard]] bool is_unproven(const state& current, node_id node);
-// Its status has failed when `from` asked, about `target` at least.
-// It can't switch off a node whose packages wait for that, and is told to again and again: what it says when it is
-// asked for a status counts for nothing meanwhile.
+// The device is distrusted, or it fails again and again to switch off a node whose packages wait for that. Meanwhile
+// its answers to status questions count for nothing.
 [[nodiscard]] bool fences_in_vain(const state& current, const stonith_device& device);
 [[nodiscard]] bool has_unproven_packages(const state& current, node_id node);
+// The device failed when `from` asked it for a status, for all nodes or for `target`.
 [[nodiscard]] bool device_fails(const state& current, const std::string& device, const std::string& from,
                                 const std::string& target);
 // A heartbeat link over which a node hears nobody, while it hears them over others.
 inline constexpr const char* link_event = "link_down";
 [[nodiscard]] std::string link_alarm(const std::string& link, const std::string& node);
-// What was added to the running package and did not start: elsewhere its start would fail with it. In words, or empty.
+// Names the parts that were added to the running package and did not start, or is empty. A start on another node would
+// fail because of them.
 [[nodiscard]] std::string failed_to_add(const state& current, const std::string& instance);
-// Its start waits for an address that another station has: which one, in words; or empty.
+// Names the address that the start waits for because another machine has it, or is empty.
 [[nodiscard]] std::string waits_for_address(const state& current, const std::string& instance);
 // A node has an address or a disk of a package by itself, and the package does not run there.
 inline constexpr const char* stray_event = "stray_part";
 // A node lacks a script or program of a package, and could not run it.
 inline constexpr const char* program_event = "program_missing";
 [[nodiscard]] std::string stray_alarm(const std::string& package, const std::string& node);
-// The clock of a node is another one than the leader's.
+// The clock of a node differs from the leader's.
 inline constexpr const char* clock_event = "clock_off";
-// An arbitrator that does not answer a node; the same.
+// An arbitrator does not answer a node.
 inline constexpr const char* arbitrator_event = "arbitrator_lost";
 [[nodiscard]] std::string arbitrator_alarm(const std::string& arbitrator, const std::string& node);
 
@@ -296,8 +297,8 @@ struct replaced_links {
     log_index since;  // the entry that replaced them
     provenance by;
     std::string text;              // the former configuration of the cluster, without packages
-    std::set<node_id> reached_by;  // who has said so
-    std::set<node_id> there;       // who was up: one that is lost since may only have lost its links
+    std::set<node_id> reached_by;  // the nodes that have said so
+    std::set<node_id> there;       // nodes that were up; if one is lost later, maybe only its links are
     MAINSTAY_FIELDS(since, by, text, reached_by, there)
 };
 
@@ -327,14 +328,15 @@ struct state {
     std::vector<wall_time> fence_times;                                  // confirmed fences, for the storm brake
     std::map<std::string, std::map<node_id, resource_value>> resources;  // a node that is missing: unknown
     std::map<node_id, std::map<std::string, subnet_status>> subnets;     // a subnet that is missing: unknown
-    // Newest of all packages that were taken out: one that is put in again goes on from there (invariant 4).
+    // The newest generation of all removed packages. A package that is added again counts on from there, so that no
+    // generation is used twice (invariant 4).
     generation generation_floor;
     std::map<node_id, detachment> detached;
     std::map<std::string, pin> pins;  // by package
     // By package, while such a start is asked for or its generation is active
     std::map<std::string, partial_start> partial_starts;
     std::optional<replaced_links> former_links;
-    // Switched off by a device (`fence_action cycle`), and no device has said yet that they have power again.
+    // Nodes that a device has switched off (`fence_action cycle`). No device has said yet that they have power again.
     std::set<node_id> to_power_on;
     switching_off off_times;
     std::map<node_id, log_index> machine_boots;    // entry of the newest one
@@ -351,8 +353,8 @@ struct state {
     // The times in force. A node that was added and has not joined yet does not count: two nodes have to break a tie as
     // before while the third one is still to come.
     [[nodiscard]] timings times() const;
-    void remember_times();  // that they were in force, for `longest`
-    // What a node that was lost may still go by: each time as large as any that was ever committed.
+    void remember_times();  // notes the times in force, for longest()
+    // The times that a lost node may still use: of each, the largest value that was ever committed.
     [[nodiscard]] timings longest(timings now) const;
     [[nodiscard]] std::uint64_t lineage() const { return lineages.empty() ? 0 : lineages.front().first; }
     [[nodiscard]] bool formed() const { return static_cast<bool>(cluster); }
@@ -367,45 +369,45 @@ struct state {
     // Why a command may not start the package there as things stand: dependencies, exclusions, room
     // (SG 5.2: a command never drags or halts another package). Empty = nothing.
     [[nodiscard]] std::string against_start(const std::string& instance, node_id node) const;
-    // What would fail the running package now that the configuration is another one than in `before` (SG 3.11);
-    // what stood against it already is not counted. Empty = nothing.
+    // Says why the running package would fail because the configuration has changed since `before` (SG 3.11). Reasons
+    // that existed before do not count. Empty = none.
     [[nodiscard]] std::string against_staying(const std::string& instance, const state& before) const;
-    // SG 3.11: services and addresses come and go where it runs, but not in the middle of its start or its end.
+    // Services and addresses may come and go while the package runs, but not while it starts or halts (SG 3.11).
     [[nodiscard]] bool parts_may_change(const package_state& item) const;
-    // The steps that its newest generation, which is active, was started with; null = all of them.
+    // The steps that the active generation was started with; null = all of them.
     [[nodiscard]] const partial_start* runs_partly(const std::string& instance) const;
-    // What speaks against ending its maintenance; empty = nothing.
+    // Says why the maintenance of the instance can't end; empty = it can.
     [[nodiscard]] std::string against_leaving_maintenance(const std::string& instance) const;
     // Subnets and generic resources of the package that are not up on the node.
     [[nodiscard]] std::vector<lacking> lacks(const package_config& package, node_id node) const;
     // The first of them that has to be up before the package starts; empty = none.
     [[nodiscard]] std::string lacks_to_start(const package_config& package, node_id node) const;
-    // A node that is in the cluster has not said yet what a monitored subnet of the package is like; it will at once.
+    // The node is in the cluster, but has not reported a monitored subnet of the package yet. It will do so at once.
     [[nodiscard]] bool subnets_untold(const package_config& package, node_id node) const;
-    // Its failover_limit is used up, and it is down by a failure: when it may start again by itself.
+    // When the package may start again by itself, if it has failed and its failover_limit is used up.
     [[nodiscard]] std::optional<wall_time> failover_waits_until(const package_config& package,
                                                                 const package_state& item) const;
-    // One failure more, its node's included, and it stays down for a while.
+    // True if one more failure, of the package or of its node, keeps the package down for a while.
     [[nodiscard]] static bool has_spent_failovers(const package_config& package, const package_state& item,
                                                   wall_time now);
-    // Whose heartbeat links are in use: the present configuration, and the one whose links are being replaced.
+    // The configurations whose heartbeat links are in use: the present one, and the one whose links are being replaced.
     [[nodiscard]] std::vector<cluster_config> link_configurations() const;
     // Null when no package uses it. All uses agree on whether it is up or down, or has a value.
     [[nodiscard]] const generic_resource_config* find_resource(const std::string& name) const;
     // up, down, unknown or a number.
     [[nodiscard]] std::string resource_text(const std::string& name, node_id node) const;
-    // Of all packages, sorted.
+    // The monitored subnets of all packages, sorted.
     [[nodiscard]] std::vector<std::string> monitored_subnets() const;
     // The node waits for subnet_grace before it reports the loss of this subnet. It does so for a package that runs,
     // but not while one starts: that start would fail, and be tried here again and again.
     [[nodiscard]] bool has_subnet_grace(node_id node, const std::string& subnet) const;
     [[nodiscard]] node_id find_node(const std::string& name) const;  // 0 = unknown
     [[nodiscard]] std::string node_name(node_id node) const;
-    // The event source that feeds it is on battery, as far as is known since the machine's last boot.
+    // The state of the node's power source, if that was reported on battery since the machine's last boot; else null.
     [[nodiscard]] const power_state* battery_of(node_id node) const;
     [[nodiscard]] log_index boot_of(node_id node) const;
-    // ... for as long as it allows, and it is to halt then, or its battery is nearly empty: nothing runs there. Else
-    // its packages go to nodes on mains where those can run them.
+    // Nothing may run on the node: it has been on battery for as long as its source allows, and the action is `halt` or
+    // the battery is nearly empty. In other cases its packages only move if a node on mains can run them.
     [[nodiscard]] bool lacks_power(node_id node) const;
     [[nodiscard]] std::string node_names(const std::vector<node_id>& list) const;  // n1, n2
     // The pin of that package, or null.
@@ -416,36 +418,35 @@ struct state {
     [[nodiscard]] std::string site_of(node_id node) const;
     // SG: the site where the package was last started; empty = nowhere yet, or that node was removed.
     [[nodiscard]] std::string current_site(const std::string& package) const;
-    // SG site_preferred_manual: that node is at another site than the current one, where only a command that names
-    // it, or a pin, starts the package.
+    // The node is at another site than the current one (SG site_preferred_manual). The package starts there only by a
+    // pin, or by a command that names the node.
     [[nodiscard]] bool across_sites(const package_config& package, node_id node) const;
     // The node list of a package: "*" and an absent list mean all nodes, in cluster order.
     [[nodiscard]] std::vector<node_id> node_list(const package_config& package) const;
-    // The node that reads the event source: the first of its list that is up, and can. Nothing while none is.
+    // The node that reads the event source: the first of its list that is up and can read it; 0 = none.
     [[nodiscard]] node_id reader_of(const event_source& source) const;
-    // SG 7.4; its packages are where they are, whatever is heard of it.
+    // The packages of a detached node stay where they are, whether the node is heard or not (SG 7.4).
     [[nodiscard]] bool is_detached(node_id node) const { return detached.contains(node); }
-    // Somebody asks a device to switch it off just now. Of a request whose executor has begun a new life nothing is
-    // left.
+    // A device is being asked to switch the node off. A request does not count if its executor has begun a new life.
     [[nodiscard]] bool being_fenced(node_id node) const;
-    // Others stay longer (staying.hpp). Where all are detached, or all stop, the votes stay where they are: who comes
-    // back first must not be one without.
+    // True if other nodes stay longer (staying.hpp). If all nodes are detached, or all stop, the votes do not move: the
+    // node that comes back first must not be without a vote.
     [[nodiscard]] bool gives_vote_up(node_id node) const;
-    // What speaks against asking something of the package where it is: it is detached there; empty = nothing.
+    // Refuses a command for an instance whose node is detached; empty = no objection.
     [[nodiscard]] std::string against_touching(const std::string& instance) const;
     // This node may start packages: it is up, and not halted, on battery, detached or too old.
     [[nodiscard]] bool may_host(node_id node) const;
     // D2: the lowest level that any node's newest life has announced; 0 while one has never been in the cluster.
     [[nodiscard]] std::uint32_t common_feature_level() const;
-    // D2: its newest life can't read what others may write by now: it has a vote and does nothing else.
+    // The node's software can't read what the others may write by now (D2). So the node votes and does nothing else.
     [[nodiscard]] bool too_old(node_id node) const;
 };
 
-// mail of mail@node1; a name that is no instance's is its own package.
+// Returns `mail` for `mail@node1`. A name without a node is returned as it is.
 [[nodiscard]] std::string package_of(const std::string& instance);
 [[nodiscard]] std::string instance_name(const package_config& package, const std::string& node);
 
-// What is named in it exists, as folding the log would have it. False: it was not made by folding.
+// True if everything that the state names exists. A state that was made by folding the log is always coherent.
 [[nodiscard]] bool coherent(const state& value);
 
 // Reads a state back from its byte form, configuration included; nothing when the bytes are bad or not coherent.

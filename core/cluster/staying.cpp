@@ -40,10 +40,10 @@ bool has_only_failed_halts(const state& now, node_id node) {
     });
 }
 
-// Of several that an administrator has halted one is enough: the leader.
+// Of several nodes that an administrator has halted, only one needs a vote: the leader.
 bool gives_vote_up(const state& now, node_id node, stay longest) {
     auto own = stay_of(now, node);
-    // Without its vote the next failure may need a tie-break, which takes longer than its lease.
+    // A halting node keeps its vote. Else the next failure may need a tie-break, which takes longer than its lease.
     if (own == stay::halting && !has_only_failed_halts(now, node)) return false;
     return own > longest || own == stay::halted;
 }

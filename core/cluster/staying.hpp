@@ -1,5 +1,5 @@
-// Who stays the longest: of the nodes that are up, these have the votes, and one of them leads. Whoever is about to go
-// gives its vote up before it falls silent.
+// Ranks the nodes that are up by how long they will stay. Those that stay longest have the votes, and one of them
+// leads. A node that is about to go gives its vote up before it falls silent.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,7 @@
 
 namespace mainstay::cluster {
 
-// Who stays longer comes first.
+// The longest stay comes first.
 enum class stay : std::uint8_t {
     in_cluster,
     halting,    // it is halted or its service stops, and packages of its own are not over yet: they need its lease
@@ -19,24 +19,24 @@ enum class stay : std::uint8_t {
     stopping,   // its service is ending, and it has nothing left to do
 };
 
-// It is halted because its service or its machine is being stopped, not by a command.
+// The node is halted because its service or its machine is being stopped, not by a command.
 [[nodiscard]] bool is_shutting_down(const state& now, node_id node);
 [[nodiscard]] stay stay_of(const state& now, node_id node);
-// The first that any node has which is up and `could` have a vote now; `stopping` when there is none.
+// The longest stay among the nodes that are up and `could` have a vote now; `stopping` if there is no such node.
 [[nodiscard]] stay longest_stay(const state& now, const std::function<bool(node_id)>& could);
 // No package of that node runs or halts any more, but some may have failed to halt.
 [[nodiscard]] bool has_only_failed_halts(const state& now, node_id node);
-// It ought to leave its vote to others while `longest` is what they have.
+// The node should leave its vote to others, whose stay is `longest`.
 [[nodiscard]] bool gives_vote_up(const state& now, node_id node, stay longest);
 
-// Mains is out for all that are up, they are halted for it, and nothing of a package is left: as in a halted cluster
-// nobody has more to do than the others.
+// More than two nodes are up, all of them are halted for lack of power, and no package is active. As in a halted
+// cluster, no node has more to do than the others.
 [[nodiscard]] bool all_rest_for_power(const state& now);
 
-// An instance of a multi-node package whose node was halted, stopped or lost: nobody misses it by itself.
+// True for an instance of a multi-node package whose node was halted, stopped or lost. That alone is no fault.
 [[nodiscard]] bool is_away(const state& now, const std::string& instance);
 
-// Silent, and nothing is wrong with that: it was halted or its service stopped, and nothing of it is active there.
+// The node is silent for a good reason: it was halted or its service stopped, and no package is active there.
 [[nodiscard]] bool has_left(const state& now, node_id node);
 
 }  // namespace mainstay::cluster

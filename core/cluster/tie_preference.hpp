@@ -1,4 +1,4 @@
-// Which half of the voters need not wait in a tie (R3): asked by the nodes, and by the forecast of a split.
+// Says which half of the voters need not wait in a tie (R3). The nodes and the forecast of a split both ask here.
 #pragma once
 
 #include <set>
@@ -9,13 +9,13 @@
 
 namespace mainstay::cluster {
 
-// The half that runs more package weight, then the one with the lowest number. Both ascending and without a common
-// node.
+// The half that runs more package weight is preferred, then the half with the lowest node number. Both lists are
+// ascending and have no node in common.
 [[nodiscard]] bool preferred_in_tie(const state& now, const std::vector<node_id>& half,
                                     const std::vector<node_id>& silent);
 
-// What the two halves fight for could not be reached on that node: somebody has pulled its cable, or its switch is
-// dead. `down`: the monitored subnets that it has lost.
+// Clients could not reach an active package on that node: its cable is pulled, or its switch is dead. `down`: the
+// monitored subnets that the node has lost.
 [[nodiscard]] bool serves_nobody(const state& now, const std::string& node, const std::set<std::string>& down);
 
 }  // namespace mainstay::cluster

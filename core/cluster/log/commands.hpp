@@ -1,5 +1,5 @@
-// What the cluster writes down. Every configuration, decision, report and command of an administrator is one of these
-// (D2). Each is declared here, and has its functions in the file of its subject in this folder:
+// The commands of the log. Every configuration, decision, report and request of an administrator is one of these (D2).
+// Each is declared here, and has its functions in the file of its subject in this folder:
 //
 //     apply(fold&, body)             changes the state, or refuses
 //     describe(story&, body)         says how it reads in the history
@@ -100,9 +100,8 @@ struct fence_request {
     MAINSTAY_FIELDS(id, node, boot, executor, executor_boot, reason)
 };
 
-// Unknown means not fenced.
-// Assumed: the device was told to, and can't tell whether it did (assume_off_after). Good for packages, with an alarm;
-// never for a tie.
+// `unknown` counts as not fenced. `off_assumed`: the device was told to switch off, and can't tell whether it did
+// (assume_off_after). That is enough to start packages, with an alarm, but never to break a tie.
 enum class fence_outcome : std::uint8_t { off_confirmed, failed, unknown, cancelled, off_assumed, count_ };
 [[nodiscard]] constexpr const char* to_string(fence_outcome value) {
     switch (value) {
@@ -181,7 +180,7 @@ struct package_halt {
     MAINSTAY_FIELDS(package, generation, reason)
 };
 
-// What a node says of a generation it runs. The flags' consequences are SG's matrix (4.9).
+// A node reports one of these about a generation that it runs. SG 4.9 says what follows for the flags.
 enum class report : std::uint8_t {
     running,               // all steps done
     start_exit_1,          // run script exit 1: no restart anywhere
@@ -197,7 +196,7 @@ enum class report : std::uint8_t {
     failing_fast,          // node_fail_fast_enabled: the node resets, and its new boot is the proof
     subnet_down,           // a monitored subnet was lost there; being halted
     before_resource_down,  // a generic resource of before_package_start; being halted
-    during_resource_down,  // ... of during_package_start
+    during_resource_down,  // the same with during_package_start
     count_
 };
 [[nodiscard]] constexpr const char* to_string(report value) {
@@ -335,7 +334,7 @@ struct feature_level {
     MAINSTAY_FIELDS(level)
 };
 
-// Who has asked for what nobody asked for, as the log names it.
+// The actor that the log names for decisions that no administrator asked for.
 inline constexpr const char* decided_by = "policy";
 
 // The one sender of a notification says that it was delivered, or gave up.
@@ -381,7 +380,7 @@ struct resource_set {
     MAINSTAY_FIELDS(resource, node, value)
 };
 
-// A node about its own interface on a monitored subnet; only changes are written down.
+// A node reports its own interface on a monitored subnet. Only changes are written down.
 struct subnet_seen {
     MAINSTAY_COMMAND(subnet_seen, first_feature_level)
     node_id node;
@@ -413,8 +412,8 @@ struct service_down {
     MAINSTAY_FIELDS(package, generation, service, detail)
 };
 
-// One of these (not another `planned`) that an administrator asks for on condition that what its plan rested on is
-// as it was (plan_id.hpp). The command is packed inside this entry, so that other entries keep their format.
+// A command (not another `planned`) that counts only if the facts of its plan are unchanged (plan_id.hpp). The command
+// is packed inside this entry, so that other entries keep their format.
 struct planned {
     MAINSTAY_COMMAND(planned, first_feature_level)
     std::string plan;  // the id that --plan showed
@@ -430,7 +429,7 @@ struct node_detach {
     MAINSTAY_FIELDS(node, reason)
 };
 
-// hactl node attach N, hactl cluster attach: to be watched again, as soon as the node holds to its lease.
+// hactl node attach N, hactl cluster attach: the packages are watched again as soon as the lease binds the node.
 struct node_attach {
     MAINSTAY_AWAITED_COMMAND(node_attach, first_feature_level)
     friend std::string already_so(const state& current, const node_attach& asked);
@@ -438,18 +437,18 @@ struct node_attach {
     MAINSTAY_FIELDS(node)
 };
 
-// What a detached node says of itself: that it holds to no lease any more and lets its packages be, or that it holds to
-// its lease again, so that its end proves something from here on.
+// A detached node reports one of two things. Either it has given up its lease and leaves its packages alone. Or the
+// lease binds it again, so that the end of the lease is a proof from here on.
 struct detachment_report {
     MAINSTAY_COMMAND(detachment_report, first_feature_level)
     node_id node;
     boot_id boot;
-    log_index detachment;  // which one: it may have been detached again before it heard of it
+    log_index detachment;  // which one; the node may not know yet that it was detached again
     bool attached = false;
     MAINSTAY_FIELDS(node, boot, detachment, attached)
 };
 
-// hactl cluster run --certify-down NODE, while there is a leader: it is off for sure, and no device says so.
+// hactl cluster run --certify-down NODE, while there is a leader: the node is surely off, but no device says so.
 struct certify_detached {
     MAINSTAY_AWAITED_COMMAND(certify_detached, first_feature_level)
     std::string node;
@@ -503,7 +502,7 @@ struct links_reached {
     MAINSTAY_FIELDS(node, boot, since)
 };
 
-// That has not come true in time: the leader takes the change of links back (D15).
+// Not all nodes were reached by the new links in time, so the leader takes the change of links back (D15).
 struct links_back {
     MAINSTAY_COMMAND(links_back, first_feature_level)
     log_index since;
@@ -512,8 +511,8 @@ struct links_back {
     MAINSTAY_FIELDS(since, text, reason)
 };
 
-// The parts of a package in maintenance are to be looked at now, whoever asks; and its node's answer, after it has told
-// what is down.
+// Asks for a look at the parts of a package in maintenance. The node of the package answers with the same command,
+// after it has reported the parts that are down.
 struct parts_look {
     MAINSTAY_AWAITED_COMMAND(parts_look, first_feature_level)
     std::string package;
@@ -542,9 +541,9 @@ struct command {
     MAINSTAY_FIELDS(when, actor, origin, origin_boot, serial, body)
 };
 
-// What is reckoned from a moment, as "5 minutes on battery", begins by the clock of the leader, which decides when it
-// is over; so does `--until 1h`, a time by the clock of the node where it is typed. `ahead`: the leader's clock of the
-// sender's. Nothing when they are alike.
+// Converts the times in a command from the sender's clock to the leader's. The leader decides when a span like "5
+// minutes on battery" or `--until 1h` is over, so the span must begin by its clock too. `ahead`: how far the leader's
+// clock is ahead of the sender's. Returns nothing if the clocks differ by less than a second.
 [[nodiscard]] std::optional<command> by_clock_of(duration ahead, const command& item);
 
 // "Packages": a lease acknowledgement names the newest of these in the leader's log.
@@ -554,7 +553,7 @@ struct command {
 
 namespace mainstay {
 
-// Made once, in commands.cpp: each of them is as much to compile as a small file.
+// These are instantiated once, in commands.cpp, because each takes as long to compile as a small file.
 extern template bytes encode(const cluster::command&);
 extern template bytes encode(const cluster::command_body&);
 extern template std::optional<cluster::command> decode(std::string_view);

@@ -35,8 +35,8 @@ bool may_be_corrected(const std::vector<stonith_device>& devices, const stonith_
     return true;
 }
 
-// That a device has switched a node off says nothing of what it does since it was changed: the name goes, and with it
-// the word that this device has been seen to work.
+// An earlier fence says nothing about a device that has been changed since. So the fence result loses the name of the
+// device, and the device no longer counts as seen to work.
 void forget_what_it_did(state& state, const configuration& former) {
     const auto& notifiers = state.config.cluster.notifiers;
     for (const auto& one : former.cluster.notifiers)
@@ -62,8 +62,9 @@ void forget_what_it_did(state& state, const configuration& former) {
     }
 }
 
-// SG 4.1: a package configured into a running cluster does not start by itself. One more instance of a package does as
-// the others do, and a system_multi_node package always starts with its node (SG 3.1): no command would switch it on.
+// A package that is added to a running cluster does not start by itself (SG 4.1). If a multi-node package gets a new
+// node, it starts there if it is switched on elsewhere. A system_multi_node package always starts with its node (SG
+// 3.1), because no command would switch it on.
 void add_instances(fold& at, const package_config& package, const std::vector<std::string>& names) {
     bool follows = !at.founding && package.everywhere();
     bool always = follows && package.type == package_config::kind::system_multi_node;
@@ -86,7 +87,7 @@ void add_instances(fold& at, const package_config& package, const std::vector<st
     at.state.packages.merge(added);
 }
 
-// A service that runs another command from now on has never been restarted.
+// A service with a new command counts its restarts from 0.
 void forget_services(fold& at, const configuration& former) {
     for (auto& [name, item] : at.state.packages) {
         const auto* from = find_package(former, package_of(name));
@@ -97,7 +98,7 @@ void forget_services(fold& at, const configuration& former) {
     }
 }
 
-// What an event source has said counts as long as it can take it back.
+// The reports of an event source count only while it exists and can take them back.
 void forget_sources(fold& at, const configuration& former) {
     const auto& now = at.state.config.cluster.event_sources;
     for (const auto& source : former.cluster.event_sources) {
@@ -114,7 +115,7 @@ void forget_sources(fold& at, const configuration& former) {
     }
 }
 
-// Nobody asks any more, so nobody would ever say that it works again.
+// Nobody asks a removed device any more, so nobody would ever clear its alarms.
 void forget_devices(fold& at) {
     const auto& cluster = at.state.config.cluster;
     std::erase_if(at.state.alarms, [&](const auto& entry) {
@@ -163,8 +164,8 @@ void forget_devices(fold& at) {
     });
 }
 
-// What was started has to be halted by the same steps; the rest may change while it runs, if that would not
-// fail it.
+// A package has to be halted by the same steps that started it. Other settings may change while it runs, if that would
+// not make it fail.
 bool packages_may_change(fold& at, const configuration& wanted) {
     auto after = at.state;
     after.config = wanted;
@@ -189,7 +190,7 @@ bool nodes_may_go(fold& at, const cluster_config& cluster) {
     return wrong.empty();
 }
 
-// R1: an id is given once; a node that is taken out and put in again is another one.
+// An id is given only once (R1). So a node that is removed and added again is another node.
 void take_nodes(fold& at, const configure& body) {
     for (const auto& [name, id] : body.ids) {
         at.state.ids.emplace(name, id);
@@ -233,7 +234,7 @@ void take_configuration(fold& at, const configure& body, configuration parsed) {
     at.state.configuration_text = body.text;
     auto former = std::exchange(at.state.config, std::move(parsed));
     at.outcome.configuration_changed = true;
-    // "Packages": waits use the largest L ever committed, and the largest of what else a node out of reach goes by.
+    // Waits use the largest times ever committed, because a node out of reach may still go by them ("Packages").
     take_nodes(at, body);
     at.state.remember_times();
     forget_services(at, former);
@@ -277,7 +278,7 @@ void describe(story& told, const found_cluster& body) {
 void apply(fold& at, const configure& body) {
     auto parsed = parse_canonical(body.text);
     if (!parsed) return at.refuse(parsed.error().message);
-    // SG 7.4: a node that does not listen would come back to another configuration than its packages were started with.
+    // A detached node would come back to another configuration than its packages were started with (SG 7.4).
     if (auto wrong = against_detached(at.state); !wrong.empty()) return at.refuse(wrong);
     if (!at.founding && (!nodes_may_go(at, parsed->cluster) || !packages_may_change(at, *parsed))) return;
     if (auto wrong = against_links(at, parsed->cluster); !wrong.empty()) return at.refuse(wrong);

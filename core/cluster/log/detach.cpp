@@ -11,7 +11,7 @@ std::string in_maintenance(const std::string& package, const std::string& node) 
     return "package " + package + " is in maintenance on " + node + ": hactl package maintenance off " + package;
 }
 
-// Nothing is in the middle of something, where nobody would bring it to its end.
+// Nothing may be under way on the node, because after the detach nobody would finish it.
 std::string against_detaching(const fold& at, node_id id) {
     const auto& node = at.state.nodes.at(id);
     if (at.state.is_detached(id)) return "node " + node.name + " is detached already";
@@ -64,7 +64,7 @@ void apply(fold& at, const node_detach& body) {
     if (auto wrong = against_newer_command(at.state, body); !wrong.empty()) return at.refuse(std::move(wrong));
     if (auto wrong = against_reason(body.reason); !wrong.empty()) return at.refuse(std::move(wrong));
     auto list = named_or_all(at, body.node);
-    // Of a whole cluster those that run nothing and are not there have nothing to detach.
+    // When the whole cluster is detached, nodes that are away and run nothing are skipped.
     if (body.node.empty()) std::erase_if(list, [&](node_id id) { return has_nothing_to_detach(at, id); });
     if (list.empty() && at.outcome.accepted) return at.refuse("there is no node that could be detached");
     for (auto id : list)
@@ -81,7 +81,7 @@ void describe(story& told, const node_detach& body) {
                                   (body.reason.empty() ? "" : ": " + body.reason));
 }
 
-// Until the nodes know it themselves their services must not be stopped.
+// The command waits until the nodes know that they are detached. Before that their services must not be stopped.
 verdict done(const waiting& now, const node_detach& asked) {
     bool holds =
         asked.node.empty() ? !now.state.detached.empty() : now.state.is_detached(now.state.find_node(asked.node));
@@ -143,7 +143,7 @@ std::string already_so(const state& current, const node_attach& asked) {
 
 // ---- detachment_report --------------------------------------------------------------------------
 
-// From a life that is over it says nothing: the one after it may not hold to its lease yet.
+// A report from a life that is over counts for nothing: the lease may not bind the next life yet.
 void apply(fold& at, const detachment_report& body) {
     auto* node = at.life(body.node, body.boot);
     if (node == nullptr) return;

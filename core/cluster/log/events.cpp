@@ -20,7 +20,6 @@ void forget_failed_fences(state& current, const cluster_event& body) {
     }
 }
 
-// What came of switching a node on again.
 std::string link_text(const cluster_event& body) {
     auto who = "heartbeat link " + body.source + " of node " + detail_of(body, "target");
     return body.severity == "alarm" ? who + " is down: nothing comes over it, other links work" : who + " works again";
@@ -50,7 +49,7 @@ std::string stray_text(const cluster_event& body) {
            std::string(stray_blocks_start);
 }
 
-// On a lost node it may run on, and serve: nothing is known of it.
+// The package may still run and serve on a lost node; nothing is known of it.
 std::string package_down_text(const cluster_event& body) {
     auto lost = detail_of(body, "lost");
     if (body.severity != "alarm") return "package " + body.source + " can run again";
@@ -72,7 +71,7 @@ std::string lived_on_text(const cluster_event& body) {
            "): mend what said so, and try it: hactl node fence " + node;
 }
 
-// A plugin may give each of its alarms another name, and each stands until it is taken back: the oldest go.
+// A plugin may give each alarm a new name, and each stands until it is taken back. So the oldest ones are dropped.
 void make_room_for_alarm(fold& at, const std::string& source) {
     constexpr std::size_t alarms_max = 16;
     if (source.empty()) return;
@@ -96,7 +95,7 @@ void note_reader(fold& at, const cluster_event& body) {
     }
 }
 
-// From the node that runs it, in words.
+// Describes an event that the node of a package has sent in its own words.
 bool about_package(story& told, const cluster_event& body) {
     if (!body.source.empty() || body.details.empty() || body.details.front().first != "package") return false;
     told.out.package = body.details.front().second;
@@ -141,7 +140,7 @@ void apply(fold& at, const cluster_event& body) {
     } else if (body.event == device_event && body.severity == "alarm") {
         at.raise(subject, "fencing device " + body.source + " does not work from " + detail_of(body, "target") + ": " +
                               detail_of(body, "said"));
-        // Once all machines are on again, each outlet says "on" and nothing can be seen of it.
+        // Remember the fault now. Once all machines are on again, each outlet says "on" and the fault can't be seen.
         if (auto lives = detail_of(body, "lives"); !lives.empty()) distrust_device(at, body.source, lives);
     } else if (body.event == arbitrator_event && body.severity == "alarm") {
         at.raise(subject, "arbitrator " + body.source + " does not answer " + detail_of(body, "target"));

@@ -66,7 +66,7 @@ void proven_dead(state& current, applied& outcome, node_id target, boot_id boot,
     }
 }
 
-// Its node may run it, and nobody can say for how long.
+// The package may still run on its node, and nobody can say for how long.
 std::string why_unproven(const waiting& now, const std::string& package, const package_state& item) {
     if (!item.active() || !is_unproven(now.state, item.owner)) return {};
     auto owner = now.state.node_name(item.owner);
@@ -208,7 +208,8 @@ verdict done(const waiting& now, const fence_node& asked) {
 
 // ---- certify_detached ---------------------------------------------------------------------------
 
-// Where no device and no boot will ever prove it: an administrator's promise, as with certify-down (R5).
+// If no device and no boot will ever prove that the node is off, an administrator may promise it, as with certify-down
+// (R5).
 void apply(fold& at, const certify_detached& body) {
     auto id = at.state.find_node(body.node);
     if (!id) return at.refuse("there is no node " + body.node + " in the configuration");

@@ -64,9 +64,9 @@ bool takes_part(const state& current, node_id id);
 
 // ---- fold.cpp
 void touch_packages_of(fold& at, node_id node);
-// By the wall clocks of two nodes, which may differ: nothing when the end lies before the beginning.
+// The times come from two nodes, whose clocks may differ. Returns nothing if the end lies before the beginning.
 [[nodiscard]] std::optional<duration> between(wall_time begin, wall_time end);
-// What an administrator writes stands in tables and histories, on one line; empty = it does.
+// The reason that an administrator gives must fit on one line of a table or a history; empty = it fits.
 [[nodiscard]] std::string against_reason(const std::string& reason);
 
 // ---- fences.cpp
@@ -87,13 +87,13 @@ void describe_boot(story& told, const consensus::boot_entry& life);
 void describe_voters(story& told, const consensus::voter_set& set);
 
 // ---- wishes.cpp
-// An administrator has seen to it: what has failed before is not counted any more.
+// An administrator has dealt with the package, so its earlier failures do not count any more.
 void forgive(state& current, const std::string& name, package_state& item);
 // Nothing is left of a start or a move that was asked for.
 void drop_wish(package_state& item);
 // Forgets the wish if the generation that has just ended, or begun to run, was started because of it.
 void end_wish(package_state& item);
-// False, and refused, when the failover package can't be started there by command; `where` empty = by policy.
+// Refuses and returns false if a command can't start the failover package there. Empty `where` = policy chooses.
 bool run_failover(fold& at, const std::string& name, std::string where);
 // Refused when something active needs the package and would not come along.
 bool nothing_needs(fold& at, const std::string& instance, const package_config& package, bool moves);
@@ -105,7 +105,7 @@ bool all_instances(const state& current, const std::string& package, const std::
                    const instance_test& test);
 
 // ---- pins.cpp
-// After a new configuration: pins of what is gone, or to a node that is not in the package's list any more.
+// After a new configuration: drops a pin if its package or node is gone, or the node has left the package's list.
 void prune_pins(fold& at);
 
 // ---- partly.cpp
@@ -126,11 +126,11 @@ void forget_parts(fold& at, const std::string& package);
 void forget_absent_parts(fold& at, const std::string& package, const package_config& package_now);
 
 // ---- conditions.cpp
-// After a new configuration: values of what is gone, or means something else now, are forgotten.
+// After a new configuration: forgets the values of things that are gone, or that mean something else now.
 void prune_conditions(fold& at, const configuration& former);
 
 // ---- maintenance.cpp
-// Maintenance of the package is over; so is what was said about it.
+// Ends the maintenance of the package, and forgets what was reported during it.
 void end_maintenance(state& current, const std::string& name, package_state& item);
 // The same for all packages that are in maintenance on the node: it halted, or its life is over.
 void end_maintenance_on(state& current, node_id node);

@@ -8,8 +8,8 @@
 namespace mainstay::cluster {
 namespace {
 
-// R3, R5: what broke a tie is good for the packages of the silent nodes as well.
-// It stands with the others, so that status knows that the device works, and `hactl proof` when it was.
+// The fence that broke a tie is a proof for the packages of the silent node too (R3, R5). It is stored with the other
+// fences, so that the status knows that the device works, and `hactl proof` knows the time.
 void note_tie_fence(state& current, const consensus::voter_set& body) {
     const auto& proof = *body.proof;
     if (!current.nodes.contains(proof.node)) return;
@@ -33,13 +33,13 @@ void note_tie_fence(state& current, const consensus::voter_set& body) {
     asked = std::move(off);
 }
 
-// A daemon that finds packages of its node to take over has never left.
+// A node has never left if its new daemon finds packages to take over.
 bool runs_something(const state& current, node_id node) {
     return std::any_of(current.packages.begin(), current.packages.end(),
                        [node](const auto& item) { return item.second.active() && item.second.owner == node; });
 }
 
-// A machine that boots has power again: what its source had said before is of the time before.
+// A machine that boots has power again, so earlier reports of its power source are out of date.
 void forget_power(state& current, node_id node, log_index index) {
     current.machine_boots[node] = index;
     for (const auto& source : current.config.cluster.event_sources) {
@@ -93,7 +93,7 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
     outcome.leads = body.boot == node.boot && !outcome.watchdog_changed;
     // The others have not reached this life yet.
     if (current.former_links && body.boot > node.boot) current.former_links->reached_by.clear();
-    // It was switched off, was silent, and comes back: whoever did that works.
+    // The node was switched off, was silent, and has booted. So the device that did it works.
     auto fence = current.fences.find(body.node);
     if (new_machine && node.status == node_status::fenced && fence != current.fences.end())
         for (const auto& device : current.config.cluster.stonith)
@@ -114,7 +114,7 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
     if (first) current.remember_times();
     node.status = node_status::up;
     node.status_by = {"cluster", body.when, new_machine ? "booted" : "daemon restarted"};
-    // Halted by its own orderly shutdown: back with its daemon, as with cmrunnode at boot.
+    // A node that was halted by its own orderly shutdown runs again when its daemon is back, as with cmrunnode at boot.
     bool orderly = node.halted && node.halted_by.actor.starts_with("shutdown@");
     if (orderly) node.halted = false;
     // SG 5.3: node flags are enabled again when the node rejoins.

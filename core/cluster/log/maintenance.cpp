@@ -39,7 +39,7 @@ node_id maintenance_node(fold& at, const std::string& name, const package_state&
 void end_maintenance(state& current, const std::string& name, package_state& item) {
     if (!item.maintained) return;
     item.maintained.reset();
-    // SG 7.2: what was started partly is good for maintenance only.
+    // A package that was started partly may run only in maintenance (SG 7.2).
     if (current.runs_partly(name) != nullptr) {
         if (item.wish.halt_by.empty()) item.wish.halt_by = "the end of its maintenance, it runs partly";
     } else if (current.partial_starts.contains(name)) {
@@ -81,7 +81,7 @@ void apply(fold& at, const package_maintenance& body) {
     if (item->failing) return at.refuse("package " + name + " has failed and is about to halt");
     if (auto wrong = at.state.against_touching(name); !wrong.empty())
         return at.refuse("package " + name + ": " + wrong);
-    // SG 7.2: so that nothing of it moves when maintenance ends, in whatever way.
+    // Switching must be off, so that the package does not move when its maintenance ends, in whatever way (SG 7.2).
     if (item->switching) return at.refuse("switching of package " + name + " is on: hactl package disable " + name);
     for (const auto& other : item->active() ? at.state.active_dependents(name) : std::vector<std::string>{})
         if (!at.state.packages[other].maintained)
@@ -145,8 +145,8 @@ void apply(fold& at, const service_down& body) {
         item->maintained->services_down.insert(body.service);
         return;
     }
-    // It ended just before its maintenance did, whose end had been decided by then: its node has left it alone, and
-    // nobody would start it again. The leader has the package halted.
+    // The service ended just before the maintenance did, whose end was already decided. Its node has left the service
+    // alone, and nobody would start it again. So the leader halts the package.
     if (item->phase != package_phase::running || item->failing) return;
     auto reason = "service_failed: service " + body.service + " has ended (" + body.detail + ") as maintenance ended";
     at.state.alarms[subject_of(alarm_kind::package_failed, body.package)] = {

@@ -10,7 +10,8 @@
 namespace mainstay::cluster {
 namespace {
 
-// Nobody can say that mains is back, so whoever has seen it is believed. False when somebody reads the source.
+// If no node reads the source, only the administrator can say that mains is back, and is believed. Returns false if a
+// node reads the source.
 bool forget_unread_battery(fold& at, node_id node) {
     for (const auto& each : at.state.config.cluster.nodes) {
         if (each.name != at.state.node_name(node)) continue;
@@ -24,7 +25,7 @@ bool forget_unread_battery(fold& at, node_id node) {
     return false;
 }
 
-// SG 4.8: what failed to halt there (0 = anywhere) and can be seen to; empty = nothing.
+// Names the packages that failed to halt on the node (0 = anywhere) and can be dealt with (SG 4.8); empty = none.
 std::string against_halting(const fold& at, node_id node, const std::string& command) {
     std::set<std::string> failed;
     std::set<std::string> ways_out;
@@ -49,7 +50,7 @@ struct halt_failures {
     bool others_active = false;  // and may still halt
 };
 
-// Of any package there; `node` 0 = anywhere.
+// why_unproven() for any package on the node; `node` 0 = anywhere.
 std::string why_unproven_on(const waiting& now, node_id node) {
     for (const auto& [name, item] : now.state.packages)
         if (auto why = !node || item.owner == node ? why_unproven(now, name, item) : ""; !why.empty()) return why;
@@ -90,7 +91,7 @@ bool runs_nothing(const state& current, node_id id) {
 
 }  // namespace
 
-// What a node has told of its own links and of what it has: it will say so again when it is back.
+// Forgets the node's reports about its own links and about what it has. It will report them again when it is back.
 void forget_words_of(state& current, const std::string& node) {
     std::vector<std::string> ends{link_alarm("", node), stray_alarm("", node),
                                   std::string(" ") + program_event + ' ' + node, arbitrator_alarm("", node)};
@@ -162,7 +163,7 @@ void apply(fold& at, const node_admin& body) {
     auto& node = at.state.nodes[id];
     if (at.state.is_detached(id))
         return at.refuse("node " + body.node + " is detached: hactl node attach " + body.node + " first");
-    // What the policy has halted for want of power runs again with mains back, and what somebody has halted does not.
+    // A node that policy halted for lack of power runs again when mains is back. A node that a person halted does not.
     bool by_policy = node.halted && node.halted_by.actor == decided_by && at.entry.actor != decided_by;
     bool takes_over = !body.run && by_policy;
     if (node.halted == !body.run && !takes_over)
@@ -175,12 +176,12 @@ void apply(fold& at, const node_admin& body) {
             "node " + body.node +
             " is on battery: it takes part again when mains is back. Where that is not so, take on_battery_after "
             "out of its event source");
-    // It may be gone any moment: what would be started there now would be missed, and the node shot for it.
+    // A stopping node may be gone any moment. A package started there now would be missed, and the node fenced for it.
     bool stopping = node.status == node_status::up && node.halted_by.actor.starts_with("shutdown@");
     if (body.run && stopping)
         return at.refuse("the service of node " + body.node +
                          " is stopping: the node takes part again when it is started");
-    // A service that ends takes what it can with it, whatever it leaves behind.
+    // A service that is stopping can't be refused. It halts what it can, even if something is left behind.
     bool goes_anyway = at.entry.actor.starts_with("shutdown@");
     if (!body.run && !goes_anyway)
         if (auto wrong = against_halting(at, id, "hactl node halt " + body.node); !wrong.empty())
@@ -220,7 +221,7 @@ verdict done(const waiting& now, const node_admin& asked) {
         bool wanted = item.switching || item.wish.to_run();
         bool will_start = item.phase == package_phase::down && wanted && !now.state.halted && now.choose(name).node;
         bool starts = item.phase == package_phase::starting;
-        // What it waits for may never come.
+        // The start may wait for something that never comes.
         auto why = starts ? why_it_waits(now, name, item) : std::string();
         if (!why.empty())
             waits.append("; ").append(name).append(" still starts on ").append(now.state.node_name(item.owner)) +=

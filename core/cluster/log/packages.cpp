@@ -19,7 +19,7 @@ void count_failover(package_state& item, const package_config& config, wall_time
     item.failovers.erase(item.failovers.begin(), item.failovers.end() - static_cast<std::ptrdiff_t>(kept));
 }
 
-// SG 4.9: it runs nowhere else, so not where it was asked to go either.
+// The package may run nowhere else (SG 4.9), so it does not go to the node that was asked for either.
 void switched_off(fold& at, package_state& item, const std::string& reason) {
     item.switching = false;
     item.switching_by = at.by(reason);
@@ -29,7 +29,7 @@ void switched_off(fold& at, package_state& item, const std::string& reason) {
 // SG 4.9 and 5.3: what each end does to the flags.
 void failed_or_halted(fold& at, package_state& item, const package_report& body, const std::string& reason) {
     if (body.what != report::halted) item.failed = true;
-    // "Anywhere" goes on at the next node, and what a node ended because it lost its lease is begun again.
+    // A wish for "anywhere" goes on at the next node. A package that ended with its node's lease is started again.
     bool lost = body.what == report::lease_ended;
     if (lost ? !at.entry.origin : static_cast<bool>(item.wish.node)) end_wish(item);
     if (body.what != report::halted && body.what != report::lease_ended) {
@@ -58,7 +58,7 @@ void failed_or_halted(fold& at, package_state& item, const package_report& body,
         case report::subnet_down:
         case report::before_resource_down:
             item.phase_by = at.by(reason);
-            // SG 5.9: what depends on it halts first, then the leader has it halted.
+            // The packages that depend on this one halt first; then the leader halts it (SG 5.9).
             item.failing = item.phase == package_phase::running && !at.state.active_dependents(body.package).empty();
             if (!item.failing) item.phase = package_phase::halting;
             break;
@@ -95,7 +95,7 @@ void failed_or_halted(fold& at, package_state& item, const package_report& body,
     }
 }
 
-// What a generation that was started partly consists of.
+// Names the steps of a generation that was started partly.
 std::string partly_text(const story& told, const std::string& package) {
     const auto* item = told.state.runs_partly(package);
     return item == nullptr ? std::string() : "; partly: " + listed(item->steps);
@@ -126,7 +126,7 @@ void apply(fold& at, const package_start& body) {
     item->start_by = at.by(body.reason);
     item->phase_by = item->start_by;
     item->wish.avoid = node_id{};
-    // The node that was asked for could not be had: it is not to move there as soon as it runs.
+    // The node that was asked for was not available. Drop the wish, or the package would move there as soon as it runs.
     if (item->wish.node && item->wish.node != body.node) drop_wish(*item);
 }
 
@@ -159,7 +159,7 @@ void apply(fold& at, const package_report& body) {
     auto* item = at.generation(body.package, body.generation);
     if (item == nullptr) return;
     if (item->owner != body.node) return at.refuse("that node does not own the package");
-    // A daemon that has restarted says it again, and does not know any more why it was.
+    // A restarted daemon reports the failed halt again, but no longer knows the reason. Keep the first report.
     bool said = item->phase == package_phase::halt_failed && body.what == report::halt_exit_1;
     if (said) return;
     auto reason = std::string(to_string(body.what)) + (body.detail.empty() ? "" : ": " + body.detail);

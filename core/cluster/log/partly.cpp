@@ -73,7 +73,7 @@ verdict done(const waiting& now, const partial_halt_asked& asked) { return wait_
 
 // ---- restarts_reset -----------------------------------------------------------------------------
 
-// SG 3.11: without that a smaller service_restart is refused until the package is halted.
+// Without this command a smaller service_restart is refused until the package is halted (SG 3.11).
 void apply(fold& at, const restarts_reset& body) {
     auto list = at.instances(body.package);
     if (list.empty()) return;

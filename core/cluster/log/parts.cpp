@@ -1,5 +1,5 @@
-// What a node says of a part of its package: in doubt, down in maintenance, slow to start, well again. It stands in
-// `hactl status` until the node takes it back, or the package has ended.
+// A node's reports about a part of its package: in doubt, down in maintenance, slow to start, well again. A report
+// stands in `hactl status` until the node takes it back, or the package has ended.
 #include <algorithm>
 
 #include "cluster/log/fold.hpp"
@@ -49,14 +49,14 @@ bool on_part(fold& at, const cluster_event& body) {
 }
 
 void forget_parts(fold& at, const std::string& package) {
-    // The second: what the plugin of a resource said by itself.
+    // `own`: the alarms that the plugin of a resource has raised by itself.
     std::erase_if(at.state.alarms, [head = part_alarm(package), own = package + '/'](const auto& entry) {
         return entry.first.starts_with(head) || entry.first.starts_with(own);
     });
 }
 
-// Of parts that it has no more nobody would take back what was said. Services and plugin resources go only while it is
-// down, and so does what was said of them.
+// Nobody would clear the alarms of addresses and scripts that the package no longer has. The alarms of services and
+// plugin resources are not touched here.
 void forget_absent_parts(fold& at, const std::string& package, const package_config& package_now) {
     std::set<std::string> parts;
     for (const auto& item : parts_of(package_now)) parts.insert(name_of(item));
@@ -69,7 +69,7 @@ void forget_absent_parts(fold& at, const std::string& package, const package_con
 }
 
 bool is_critical(const std::string& subject, const alarm& item) {
-    // Whoever is in doubt, slow or late may still be well; a battery lasts for a while.
+    // A part that is in doubt, slow or late may still be well. A battery lasts for a while, unless it is low.
     if (subject.starts_with(subject_of(alarm_kind::on_battery)) && item.text.ends_with("battery low")) return true;
     return !is_only_warning(subject) && !subject.starts_with("part ") &&
            subject.find(link_alarm("", "")) == std::string::npos;

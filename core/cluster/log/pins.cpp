@@ -11,7 +11,7 @@ namespace {
 void unpin(fold& at, const package_pin& body) {
     const auto* held = at.state.find_pin(body.package);
     if (held == nullptr) return at.refuse("package " + body.package + " is not pinned");
-    // Another one than the leader saw: its time is not over.
+    // This is not the pin that the leader saw, so its time is not over.
     if (body.until && held->until != body.until) return at.refuse("that pin of package " + body.package + " is over");
     at.state.pins.erase(body.package);
 }
@@ -49,7 +49,7 @@ void apply(fold& at, const package_pin& body) {
         return at.refuse("package " + name + " is in maintenance on " + at.state.node_name(item->maintained->node) +
                          ": hactl package maintenance off " + name);
     at.state.pins[name] = pin{node, at.by(body.reason), body.until};
-    // The newest word counts: a start or a move to another node is taken back. What it starts on is left alone.
+    // The newest command counts: a wish for another node is taken back, unless the package is already starting there.
     bool begun = item->phase == package_phase::starting && item->wish.node == item->owner;
     if (item->wish.node && item->wish.node != node && !begun) {
         item->wish.node = node_id{};
@@ -66,7 +66,7 @@ void describe(story& told, const package_pin& body) {
              text + (body.reason.empty() ? "" : ": " + body.reason));
 }
 
-// A pin halts nothing: what runs elsewhere is the administrator's to move.
+// A pin halts nothing. If the package runs elsewhere, the administrator has to move it.
 verdict done(const waiting& now, const package_pin& asked) {
     auto found = now.state.packages.find(asked.package);
     if (asked.node.empty()) {

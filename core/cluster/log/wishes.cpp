@@ -91,7 +91,7 @@ void run_everywhere(fold& at, const package_start_asked& body) {
     if (!any) at.refuse(wrong.empty() ? "node " + body.node + " is not in the node list of " + body.package : wrong);
 }
 
-// Nobody need wait for its end any more; or empty.
+// Says why it is useless to wait for the end of the package; empty = go on waiting.
 std::string why_it_goes_on(const waiting& now, const std::string& package, const package_state& item) {
     if (item.phase == package_phase::halt_failed)
         return "package " + package + " failed to halt: " + item.phase_by.reason;
@@ -128,7 +128,7 @@ verdict wait_for_all(const waiting& now, const std::string& name, const std::vec
     return verdict::done("package " + name + " runs on " + where);
 }
 
-// What needs the package and can't follow it.
+// Names the packages that need the moved one and can't follow it.
 std::string left_down(const waiting& now, const std::string& moved) {
     std::string down;
     for (const auto& [name, item] : now.state.packages) {
@@ -144,7 +144,7 @@ std::string partly_running(const waiting& now, const std::string& name) {
     return item == nullptr ? std::string() : ", partly: " + listed(item->steps);
 }
 
-// It runs, but not where it was sent: that has failed.
+// If the package runs, but not where it was sent, the command has failed.
 verdict wait_for_run_on(const waiting& now, const std::string& name, const std::string& node) {
     auto found = wait_for_run(now, name);
     auto item = now.state.packages.find(name);
@@ -185,7 +185,7 @@ void drop_wish(package_state& item) {
 }
 
 void end_wish(package_state& item) {
-    // One to go elsewhere was asked for while it started here, or runs.
+    // Keep a wish for another node: it was made while the package started or ran here.
     bool own = item.wish.node ? item.wish.node == item.owner : item.wish.anywhere && !item.wish.avoid;
     if (own) drop_wish(item);
 }
@@ -233,8 +233,8 @@ bool nothing_needs(fold& at, const std::string& instance, const package_config& 
     return true;
 }
 
-// SG 7.4: a detached package can be halted as long as its node is in the cluster. One whose halt failed likewise: where
-// nobody tries again, asking for it would only look as if it had been ended.
+// A detached package can be halted only while its node is in the cluster (SG 7.4). The same holds after a failed halt:
+// a lost node does not try again, and the package would only look as if it had been ended.
 bool may_halt_there(fold& at, const std::string& instance) {
     const auto& item = at.state.packages[instance];
     const auto& node = at.state.nodes[item.owner];
@@ -294,7 +294,7 @@ verdict wait_for_run(const waiting& now, const std::string& name) {
     if (item->phase == package_phase::halt_failed)
         return verdict::failed("package " + name + " failed to halt on " + where + ": " + item->phase_by.reason);
     if (auto why = why_unproven(now, name, *item); !why.empty()) return verdict::failed(why);
-    // Nobody can say for how long.
+    // Nobody can say how long the start will wait for the address.
     if (auto why = waits_for_address(now.state, name); !why.empty()) return verdict::failed(why);
     bool wish = item->wish.to_run();
     if (now.state.halted && !wish) return verdict::failed("the cluster is halted: package " + name + " is not started");
@@ -375,7 +375,8 @@ std::string already_so(const state& current, const package_halt_asked& asked) {
 
 // ---- package_halt_asked_on ----------------------------------------------------------------------
 
-// SG 4.8, cmhaltpkg -n: only if it runs there. Of a multi-node package the one instance, whose switching goes off.
+// Halts the package only if it runs on that node (SG 4.8, cmhaltpkg -n). Of a multi-node package, only that instance is
+// halted and switched off.
 void apply(fold& at, const package_halt_asked_on& body) {
     auto list = at.instances(body.package);
     if (list.empty()) return;
@@ -470,7 +471,7 @@ void apply(fold& at, const package_switching& body) {
     auto list = at.instances(body.package);
     if (list.empty()) return;
     const auto& config = *at.state.find_package(body.package);
-    // Enabled it may be: a failure has switched it off.
+    // A system_multi_node package may be enabled, because a failure may have switched it off.
     bool may = body.enabled;
     if (config.type == package_config::kind::system_multi_node && !may)
         return at.refuse("a system_multi_node package starts and ends with its node: hactl node halt, hactl node run");
@@ -506,7 +507,7 @@ void describe(story& told, const package_switching& body) {
                                       told.package_on(body.package, body.node));
 }
 
-// Switched on as a whole it still goes to no node where it has failed.
+// A package that is enabled as a whole still goes to no node where it has failed.
 verdict done(const waiting& now, const package_switching& asked) {
     std::string off;
     if (asked.enabled && asked.node.empty())
