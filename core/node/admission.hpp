@@ -1,5 +1,5 @@
-// What a node hands in for the log fits there: too large a command of an administrator is refused before anything of it
-// is on its way, and what scripts and plugins say is cut to what history keeps.
+// Keeps entries small enough for the log. A command of an administrator that is too large is refused before it is sent.
+// The words of scripts and plugins are cut to the length that the history keeps.
 #pragma once
 
 #include <string>
@@ -11,7 +11,7 @@ namespace mainstay::node {
 // Why the command is too large, with the number; empty = it is not.
 [[nodiscard]] std::string against_size(const cluster::command_body& asked);
 void cut_to_size(std::string& text);
-// Every text of a command, but those that have limits of their own: configurations and plans.
+// Cuts every text of a command, except configurations and plans, which have their own limits.
 void cut_to_size(cluster::command_body& body);
 
 }  // namespace mainstay::node

@@ -18,8 +18,8 @@ bool is_named(const cluster_config& cluster, const std::string& node) {
                        [&node](const auto& item) { return item.name == node; });
 }
 
-// A node that was cut off with the lost store may know lives of it that nobody here has heard of, and is deaf to a
-// number below theirs. No machine starts this often unheard.
+// A node that was cut off together with the lost store may know lives of it that nobody here has heard of. It ignores
+// lower numbers. No machine starts this often without being heard.
 constexpr std::uint32_t unheard_lives = 1000;
 void offer_membership(turn& now, node_id id, const form_hello& item, boot_id heard, boot_id written) {
     if (!now.raft.may_decide() || now.replicated.stopped_applying()) return;
@@ -32,20 +32,20 @@ void offer_membership(turn& now, node_id id, const form_hello& item, boot_id hea
     offer.machine = std::max(known.boot.machine, heard.machine);
     const auto* peer = now.heard.find(id);
     if (peer != nullptr) offer.machine = std::max(offer.machine, peer->boot.machine);
-    // A life that never was in the log was heard by others: who knows a newer one is deaf to what comes with this
-    // number.
+    // Others may have heard a life that never was in the log. A node that knows a newer life ignores datagrams with an
+    // older number.
     for (const auto& [other, witness] : now.heard.all())
         for (const auto& entry : witness.last.heard)
             if (entry.node == id) offer.machine = std::max(offer.machine, entry.boot.machine);
-    // And it may have had its say in the log all the same.
+    // Such a life may also have written into the log.
     offer.machine = std::max(offer.machine, written.machine);
     offer.machine += unheard_lives;
     // A store can be lost while the machine, and packages on it, live on. Only a new life of the kernel shows
     // that they do not.
     if (known.boot && known.kernel == item.kernel)
         offer.refusal = "the store of " + item.name + " was lost while the machine kept running: restart the machine";
-    // A machine that has booted was silent for longer than that. Whose former life still speaks is another machine, and
-    // its packages run there.
+    // A machine that has booted was silent for longer than member_timeout. If the former life still speaks, this is
+    // another machine, and the packages run on the first one.
     if (known.boot && known.kernel != item.kernel && !now.is_silent(id, known.boot))
         offer.refusal = "another machine is in the cluster under the name " + item.name +
                         ": switch one of the two off, or give it another name";
@@ -128,7 +128,7 @@ void formation::on_hello(turn& now, const form_hello& item, boot_id boot, boot_i
     now.wire.transmit(now, item.name, std::move(founding));
 }
 
-// Or belongs to one, which its store does not know yet.
+// Also true if this node belongs to a cluster that its store does not know yet.
 bool formation::has_founded(const turn& now) const {
     return founding_ || now.state.formed() || now.disk.record().joined || now.raft.last_index().value > 0;
 }
@@ -173,7 +173,7 @@ void formation::on_founding_question(turn& now, const founding_question& item) {
     if (has_founded(now)) return;
     if (forming_) {
         bool first = forming_->founder.empty();
-        if (first && !(item.store < now.self.store)) return;  // that node leaves it to this one
+        if (first && !(item.store < now.self.store)) return;  // that node gives way to this one
         if (first)
             now.out.add(
                 admin_progress{forming_->admin, item.name + " forms the cluster at the same time: it goes on there"});
@@ -205,7 +205,7 @@ void formation::end_forming(turn& now) {
     forming_.reset();
 }
 
-// With the first entry of a leader a majority has the founding ones: it outlives whoever founded it.
+// Once a leader's first entry is committed, a majority has the founding entries. The cluster then outlives its founder.
 void formation::answer_founder(turn& now) {
     constexpr std::uint64_t founding_entries = 2;
     if (founding_admin_ == 0) return;
@@ -237,7 +237,7 @@ void formation::form_if_complete(turn& now) {
     voters.when = now.wall;
     for (const auto& member : parsed->cluster.nodes) {
         node_id id{next++};
-        // R8: the rest are learners, taken in one by one.
+        // The other nodes are learners, and are taken in one by one (R8).
         bool here = forming_->stores.contains(member.name);
         if (here && voters.voters.size() < consensus::voters_max)
             voters.voters.push_back({id, forming_->stores.at(member.name)});

@@ -2,9 +2,9 @@
 // node of the configuration has answered with its store's name, and hands the founding entries to
 // exactly those stores. A node that lost its store later is not let in this way (R7).
 //
-// Administrators may ask several nodes at once. A founder needs the word of each other node that it founds none, and
-// who founds one itself gives it only by leaving that to the other. Then of two founders each would have given its word
-// before it began its attempt, and after the other had begun: that can't be.
+// Administrators may ask several nodes at once. So a founder needs a promise from each other node that it founds no
+// cluster. A node that is founding gives this promise only by giving way to the other. With two founders, each would
+// have promised before its own attempt began and after the other's began. That is impossible.
 //
 // An empty store comes into a cluster that exists as a learner, until a voter set names it (R7, "Two lives").
 #pragma once
@@ -24,9 +24,9 @@ struct forming_cluster {
     time_point deadline = never;
     std::map<std::string, store_id> stores;  // of those that are there
     std::uint64_t attempt = 0;
-    std::set<std::string> promised;  // they found none themselves
+    std::set<std::string> promised;  // the nodes that have promised to found no cluster
     time_point ask_at{};
-    std::string founder;  // another node founds one as well, and this one leaves it to that
+    std::string founder;  // another node founds a cluster too, and this node gives way to it
     time_point founder_heard{};
     MAINSTAY_FIELDS(admin, text, deadline, stores, attempt, promised, ask_at, founder, founder_heard)
 };
@@ -48,7 +48,7 @@ public:
     // Why this node is not taken in; empty = it was not refused.
     [[nodiscard]] const std::string& refusal() const { return join_refused_; }
     void form(turn& now, const admin_call& call, const form_cluster& asked);
-    // `written`: the newest life of that node of which this leader has written anything down.
+    // `written`: the newest life of that node that this leader has written anything about.
     void on_hello(turn& now, const form_hello& item, boot_id boot, boot_id written);
     void on_founding_question(turn& now, const founding_question& item);
     void on_founding_promise(turn& now, const founding_promise& item);
@@ -71,7 +71,7 @@ private:
     std::optional<forming_cluster> forming_;
     std::optional<first_entries> founding_;  // derived: it lasts for one input
     std::uint32_t founding_attempts_ = 0;    // in this life
-    std::uint64_t founding_admin_ = 0;       // is answered when the cluster has a leader
+    std::uint64_t founding_admin_ = 0;       // this call is answered when the cluster has a leader
     time_point founding_until_ = never;
     std::map<std::string, store_id> hellos_;  // nodes without a cluster that were heard
     std::string join_refused_;

@@ -11,17 +11,17 @@ struct start_info {
     std::string name;  // own, as in the configuration
     boot_id boot;      // stored before this; unique for ever
     store_id store;
-    std::uint64_t seed = 1;  // of back-off and of a new cluster's name
+    std::uint64_t seed = 1;  // for back-off times and the name of a new cluster
     consensus::durable_state log;
     bytes local;                           // stored_form of a local_record, or empty
     duration watchdog{0};                  // W, read back; 0 = none armed
     std::uint64_t kernel = 0;              // random name of the machine's life
     std::uint64_t snapshot_every = 2'000;  // entries; the same on all nodes, so that snapshots can be compared
     std::uint32_t feature_level = own_feature_level;  // another one only in a simulation
-    bool probes_devices = true;                       // not in a simulation that is not about it
-    // R7: the store has less than it once had, and goes by another name since.
+    bool probes_devices = true;                       // false in simulations that are not about device probes
+    // The store has lost data, so it has a new name and no longer counts as the same voter (R7).
     bool went_back = false;
-    bool record_lost = false;  // ... less of the packages that may be active here
+    bool record_lost = false;  // the record of the packages that may be active here is incomplete
     std::string trouble;       // what happened to the store, in words
     std::string cramped;       // its disk has too little room for it, in words
     MAINSTAY_FIELDS(name, boot, store, seed, log, local, watchdog, kernel, snapshot_every, feature_level,

@@ -17,8 +17,8 @@ struct cases : Case... {
 template <class... Case>
 cases(Case...) -> cases<Case...>;
 
-// A leader that can't write decides nothing, and while its beats come nobody else does. Where the others need its vote
-// nothing would be won: that has to be written as well.
+// A leader that can't write decides nothing, and while its beats come no other node leads. So it steps down, unless the
+// others need its vote: a vote has to be written too.
 void step_down_for_disk(turn& now) {
     bool without_it = std::all_of(now.raft.active().begin(), now.raft.active().end(), [&](const auto& active) {
         const auto& voters = active.set.voters;

@@ -54,8 +54,8 @@ struct stored {
 struct package_cleared {
     static constexpr const char* name_ = "package_cleared";
     request_id request;
-    std::vector<std::string> ended;   // what was told to end, and has
-    std::vector<std::string> living;  // what not even SIGKILL has ended
+    std::vector<std::string> ended;   // processes that were told to end, and have ended
+    std::vector<std::string> living;  // processes that not even SIGKILL has ended
     MAINSTAY_FIELDS(request, ended, living)
 };
 
@@ -106,7 +106,7 @@ struct plugin_event {
     MAINSTAY_FIELDS(instance, event, severity, details)
 };
 
-// Those that came together: one turn for all of them.
+// Events that came together. They are handled in one turn.
 struct plugin_events {
     static constexpr const char* name_ = "plugin_events";
     std::vector<plugin_event> list;
@@ -117,7 +117,7 @@ struct plugin_events {
 struct form_cluster {
     static constexpr const char* name_ = "form_cluster";
     std::string text;
-    std::vector<std::string> absent{};  // off, as the administrator promises: they come in later, reset
+    std::vector<std::string> absent{};  // nodes that the administrator promises are off; they join later, reset
     MAINSTAY_FIELDS(text, absent)
 };
 // R5, hactl cluster run --certify-down: what the administrator promises holds for these nodes.
@@ -127,13 +127,13 @@ struct certify_down {
     bool abandon = false;
     MAINSTAY_FIELDS(nodes, abandon)
 };
-// SG 4.5: what a script of a package asks for while it is under way here: cmrunserv, cmhaltserv, cmmodnet. Concerns
-// this node alone; nothing of it is written into the log.
+// A request of a running package script: cmrunserv, cmhaltserv, cmmodnet (SG 4.5). It concerns only this node, and is
+// not written into the log.
 enum class script_verb : std::uint8_t { run_service, halt_service, add_address, remove_address, count_ };
 struct script_call {
     static constexpr const char* name_ = "script_call";
-    request_id script;    // the process of the script: this run of it is who asks, and nobody else is heard
-    std::string package;  // the instance, as its processes are called by
+    request_id script;    // the process of the script; only this run of the script may ask
+    std::string package;  // the instance, by the name that its processes carry
     script_verb verb = script_verb::run_service;
     std::string name;                              // of the service; the address
     std::string text;                              // the command; the subnet, with or without prefix
@@ -169,7 +169,7 @@ struct guard_hello {
 // here. Answered by `left` when nothing is active any more; sent twice is sent once.
 struct leave {
     static constexpr const char* name_ = "leave";
-    duration patience{20'000'000};  // for the log to take the wish, and for others to start what has moved
+    duration patience{20'000'000};  // for the log to take the wish, and for others to start moved packages
     MAINSTAY_FIELDS(patience)
 };
 
@@ -188,15 +188,15 @@ struct stood_still {
     MAINSTAY_FIELDS(pause)
 };
 
-// Of each monitored subnet: an interface of this machine that has an address in it is up, with carrier.
+// For each monitored subnet: whether this machine has an interface in it that is up, with carrier.
 struct subnets_seen {
     static constexpr const char* name_ = "subnets_seen";
     std::vector<std::pair<std::string, bool>> subnets;
     MAINSTAY_FIELDS(subnets)
 };
 
-// Parts of packages that this machine has by itself, while they do not run here, and why it could not run some: by
-// package, in words.
+// By package, in words: the parts that this machine has although the package does not run here, and the reasons why
+// this machine could not run the package.
 struct strays_seen {
     static constexpr const char* name_ = "strays_seen";
     std::map<std::string, std::string> parts;
@@ -206,21 +206,21 @@ struct strays_seen {
     MAINSTAY_FIELDS(complete, parts, missing)
 };
 
-// All heartbeat links of this node. What is wrong with one here, on this machine (device gone, set down, nothing
-// can be sent), in words; empty = nothing, whatever the peers are like (D5).
+// All heartbeat links of this node, each with its fault on this machine in words: device gone, set down, nothing can be
+// sent. Empty = no fault here, whatever the state of the peers is (D5).
 struct links_seen {
     static constexpr const char* name_ = "links_seen";
     string_pairs links;
     // While links are being replaced: by which entry, and the nodes that have answered by the new ones.
     log_index since;
     std::vector<std::string> reached;
-    std::vector<std::string> dead;      // nothing has come over them for long from nodes that other links reach
+    std::vector<std::string> dead;      // links that have long been silent, although other links reach their nodes
     std::vector<std::string> unlisted;  // nodes that have the cluster's key, and are in no configuration here
     MAINSTAY_FIELDS(unlisted, dead, links, since, reached)
 };
 
-// For `to`, what programs of packages are like there; at most survey_paths_max paths (survey.hpp). What comes back
-// comes as programs_told, or not at all.
+// Asks node `to` about programs of packages, at most survey_paths_max paths (survey.hpp). The answer comes as
+// programs_told, or not at all.
 struct ask_programs {
     static constexpr const char* name_ = "ask_programs";
     std::string to;
@@ -238,8 +238,8 @@ struct tell_programs {
     MAINSTAY_FIELDS(to, id, seen)
 };
 
-// On `to`, one external script of a package is to be called with `validate`. What comes back comes as validation_told,
-// or not at all; asked twice under the same id is asked once.
+// Asks node `to` to call one external script of a package with `validate`. The answer comes as validation_told, or not
+// at all. A second question with the same id does not call the script again.
 struct ask_validation {
     static constexpr const char* name_ = "ask_validation";
     std::string to;
@@ -259,7 +259,7 @@ struct tell_validation {
     MAINSTAY_FIELDS(to, id, seen)
 };
 
-// Its disk has not answered for a while, though there is something to write.
+// The disk of the store has not answered for a while, although there is something to write.
 struct store_silent {
     static constexpr const char* name_ = "store_silent";
     MAINSTAY_FIELDS()
@@ -324,8 +324,8 @@ struct kill_process {
     MAINSTAY_FIELDS(request, grace)
 };
 
-// Of this package, or of this plugin resource of it, nothing may run here any more: whatever its scripts and plugins
-// have left is ended, SIGTERM first. Answered by package_cleared, at once when there is nothing.
+// Ends all processes that the scripts and plugins of this package, or this plugin resource of it, have left. SIGTERM
+// comes first. The answer is package_cleared; it comes at once if there are no such processes.
 struct clear_package {
     static constexpr const char* name_ = "clear_package";
     request_id request;
@@ -441,11 +441,11 @@ struct configuration_changed {
     MAINSTAY_FIELDS()
 };
 
-// The heartbeat links are those of node::link_configurations(), all of them at once.
+// Use the heartbeat links of all configurations in state::link_configurations() at once.
 struct links_wanted {
     static constexpr const char* name_ = "links_wanted";
-    log_index since;        // the first configuration's are new with this entry: links_seen tells who answers; 0 = not
-    bool own_file = false;  // and those of this node's own cluster.conf: the log is not as far as its present life yet
+    log_index since;        // the entry that brought the new links, so that links_seen tells who answers; 0 = none
+    bool own_file = false;  // also use the links of its own cluster.conf: the log lacks this life yet
     MAINSTAY_FIELDS(since, own_file)
 };
 
@@ -456,7 +456,7 @@ struct trace {
     MAINSTAY_FIELDS(severity, text)
 };
 
-// Nothing of this node's packages is active but what failed to halt, or what is detached: the daemon may end.
+// The daemon may end: no package is active here, except those that failed to halt or are detached.
 struct left {
     static constexpr const char* name_ = "left";
     bool clean = true;  // false: `text` names what is active still

@@ -1,5 +1,5 @@
-// What this node writes to its disk, and what waits for a write. Writes become durable in the order in which they are
-// made.
+// The writes of this node to its disk, and the work that waits for them. Writes become durable in the order in which
+// they are made.
 #pragma once
 
 #include <deque>

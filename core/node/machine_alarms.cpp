@@ -6,7 +6,7 @@
 
 namespace mainstay::node {
 
-// Said once; taken back when no voter set counts on the former store any more.
+// The alarm is raised once, and cleared when no voter set counts on the former store any more.
 void machine_alarms::tell_of_store(turn& now) {
     if (now.raft.lost_end() && !std::exchange(store_distrusted_, true)) {
         now.out.say("error", "the store of this node has less than it had acknowledged: it begins anew as a learner");
@@ -43,11 +43,12 @@ void machine_alarms::tell_of_watchdog(turn& now, const watchdog_armed& item) {
         std::any_of(now.state.config.cluster.nodes.begin(), now.state.config.cluster.nodes.end(),
                     [&](const auto& each) { return each.name == now.self.name && !each.watchdog_device.empty(); });
     if (!configured) return watchdog_said_.reset();
-    // An alarm of the cluster: without it a lost node's packages wait for another proof.
+    // This is an alarm of the cluster: without a watchdog, the packages of a lost node wait for another proof.
     std::string alarm = "watchdog of " + now.self.name;
-    // One that waits for the next start to get another timeout is armed and fed all the same.
+    // A watchdog that gets its new timeout only at the next start is still armed and fed.
     bool works = now.self.watchdog.count() > 0;
-    // What was said last may not be in the log yet: a device that answers a moment later would stay an alarm for ever.
+    // Our last report may not be in the log yet. By the log alone, a device that answers a moment later would keep its
+    // alarm for ever.
     bool failed =
         watchdog_said_
             ? !*watchdog_said_

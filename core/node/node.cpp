@@ -18,12 +18,12 @@ node::node(const start_info& info, moment at)
       fencing_(info.probes_devices) {
     out_.start_life(self_.boot);
     auto& record = journal_.record() = read_stored_form(info.local).value_or(local_record{});
-    // What another life of the machine had begun has ended with it.
+    // Packages of an earlier life of the machine have ended with that life.
     std::erase_if(record.packages,
                   [&](const auto& item) { return item.second.machine != self_.boot.machine || info.went_back; });
     packages_.recover(record.packages, info.record_lost);
     self_.joined = record.joined;
-    // Else the next daemon would find the older record, and nothing that says so.
+    // Write now, or the next daemon would find the older record, and no sign that it is old.
     if (info.went_back) journal_.write_record(out_);
     auto now = begin_turn();
     // The own id is in the log, so the log is read before consensus has to know who we are.
@@ -154,8 +154,7 @@ void node::applied(turn& now, const applied_entry& done, bool replay) {
     requests_.applied(now, done);
     packages_.applied(now, done);
     if (!done.command) return;
-    // Entries are dated by the leader's clock. One that says that it is of later than now shows that this clock is
-    // ahead.
+    // Entries are dated by the leader's clock. An entry from the future shows that the leader's clock is ahead.
     if (auto leads = now.raft.leader(); leads && leads != self_.id)
         clock_.note_wall_clock(leads, std::max(duration{0}, duration{done.command->when.us - now.wall.us}));
     if (std::holds_alternative<cluster::feature_level>(done.command->body)) times_are_new();

@@ -1,4 +1,4 @@
-// What time it is for a node, which timeouts are in force, and from when it may judge others by them.
+// The time of a node, the timeouts in force, and the moment from which the node may declare others lost.
 #pragma once
 
 #include <map>
@@ -30,8 +30,8 @@ struct node_clock {
     MAINSTAY_FIELDS(at, started_at, judge_after, times_since, paced_since, paced_from, ahead)
 };
 
-// After this time a silent node is surely written down as lost, even if it was the leader: its successor judges nobody
-// at first.
+// After this time a silent node is surely written down as lost, even if it was the leader. A new leader waits before it
+// declares a node lost.
 [[nodiscard]] inline duration time_to_miss(const timings& times) {
     return 4 * times.member_timeout + 2 * times.election;
 }

@@ -39,7 +39,7 @@ std::string subject(const cluster::command_body& asked) {
 
 std::string changes_since(const std::deque<happened>& history, log_index entry) {
     constexpr std::size_t shown_max = 3;
-    // Nothing is decided by these.
+    // No decision depends on these events.
     static const std::set<std::string_view> idle{"refused",        "notified",          "notify_failed",
                                                  "feature_level",  "service_restarted", "restarts_reset",
                                                  "voters_changed", "leader_changed",    "parts_looked_at"};

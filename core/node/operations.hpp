@@ -1,5 +1,5 @@
-// What administrators asked through this node and wait for: accepted by the log, then watched
-// until it is done or can't be any more.
+// The commands that administrators gave through this node and wait for. After the log has accepted a command, it is
+// watched until it is done or has become impossible.
 #pragma once
 
 #include <deque>
@@ -16,7 +16,7 @@ namespace mainstay::node {
 // The packages that ran on `node` are halted and run elsewhere, or can't.
 [[nodiscard]] bool node_is_empty(const cluster::state& state, const std::string& node);
 
-// What has been written down since that entry and may have spoilt a plan made then: the first of it, for whoever asked.
+// Tells the administrator the first entries after `entry` that may have spoilt a plan made then.
 [[nodiscard]] std::string changes_since(const std::deque<happened>& history, log_index entry);
 
 class operations {
@@ -26,7 +26,8 @@ public:
              node_id self = {});
     // Our submission was applied.
     void counted(std::uint64_t serial, const cluster::state& state, const cluster::applied& outcome, effects& out);
-    // It was counted up to there, and this node has missed how: a snapshot stands in for those entries.
+    // Our submissions up to `serial` were applied, but a snapshot has replaced those entries, so the outcome is
+    // unknown.
     void overtaken(std::uint64_t serial, effects& out);
     // Another entry was applied; `what` is its text, for the progress of those it concerns.
     void applied(const cluster::state& state, const happened& what, effects& out);

@@ -1,5 +1,6 @@
-// Events that plugins post. Each instance may post some at once and then a few a second; of what is more the newest of
-// each kind waits for its turn, so that the last word of a source always counts, and the rest is counted and told.
+// Limits the events that plugins post. Each instance may post some at once, and then a few per second. Beyond that, the
+// newest event of each kind waits, so that the last word of a source always counts. The others are dropped, and their
+// number is reported.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +16,7 @@ namespace mainstay::node {
 class posted_events {
 public:
     void post(plugin_event item, time_point now);
-    // Those that may be written down now, in order.
+    // Returns the events that may be written down now, in order.
     [[nodiscard]] std::vector<plugin_event> take(time_point now);
     [[nodiscard]] time_point deadline() const;
 
@@ -26,7 +27,7 @@ private:
         allowance allowed;
         std::vector<plugin_event> waiting;  // oldest first
         std::uint64_t left_out = 0;
-        time_point tell_at = never;  // how many they were
+        time_point tell_at = never;  // when `left_out` is reported
         MAINSTAY_FIELDS(allowed, waiting, left_out, tell_at)
     };
     std::vector<plugin_event> ready_;

@@ -10,7 +10,7 @@ namespace mainstay::node {
 
 namespace {
 
-// It runs as root here, on the word of another node.
+// The script runs as root here because another node asks for it, so the question is checked.
 bool is_in_order(const validation_question& asked) {
     bool named = asked.path.starts_with('/') && is_valid_name(asked.package);
     return named && std::all_of(asked.environment.begin(), asked.environment.end(),

@@ -21,7 +21,7 @@ private:
     bool is_told_first(const view& now, const std::string& subject);
     void validates_for(turn& now, const validation_question& call);
 
-    std::map<std::string, time_point> told_lately_;  // what other nodes have asked for, and when that was told
+    std::map<std::string, time_point> told_lately_;  // requests of other nodes, and when each was reported
 };
 
 }  // namespace mainstay::node

@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t history_max = 4000;
 constexpr std::size_t snapshot_history = 300;
 
-// What machines say all the time must not drive out what people have asked for.
+// Frequent events of machines must not push the commands of people out of the history.
 bool is_posted(const applied_entry& done) {
     const auto* event = done.command ? std::get_if<cluster::cluster_event>(&done.command->body) : nullptr;
     const auto& name = done.record->event;
@@ -124,7 +124,7 @@ void replica::keep_in_history(const happened& record, bool posted) {
     history_.pop_front();
 }
 
-// What can't be read is refused before it replaces anything.
+// An unreadable snapshot is refused before it replaces anything.
 void replica::judge_snapshot(turn& now) {
     const auto* offered = raft_.offered_snapshot();
     if (offered == nullptr) return;
@@ -135,7 +135,7 @@ void replica::judge_snapshot(turn& now) {
     raft_.accept_snapshot(readable);
 }
 
-// At the same entries on every node: equal logs give equal snapshots, byte for byte.
+// Every node takes its snapshots at the same entries, so equal logs give equal snapshots, byte for byte.
 void replica::take_snapshot() {
     since_snapshot_ = 0;
     snapshot_body body;
@@ -146,7 +146,8 @@ void replica::take_snapshot() {
     raft_.compact(state_.applied, encode(body), std::max<std::uint64_t>(snapshot_every_ / 4, 1));
 }
 
-// R5: a history that was certified without us. Until our own log contains it this node neither votes nor stands.
+// Others may have certified a history without us (R5). Until our own log contains it, this node neither votes nor
+// stands for election.
 void replica::note_lineage(turn& now, std::uint64_t heard) {
     auto known = [&](std::uint64_t lineage) {
         auto is_it = [lineage](const auto& item) { return item.first == lineage; };

@@ -29,7 +29,7 @@ public:
     [[nodiscard]] const consensus::raft& raft() const { return raft_; }
     [[nodiscard]] const cluster::state& state() const { return state_; }
     [[nodiscard]] const std::deque<happened>& history() const { return history_; }
-    // D2: it has met an entry or a snapshot of a newer version.
+    // This node has met an entry or a snapshot of a newer version, which it can't read (D2).
     [[nodiscard]] bool stopped_applying() const { return stopped_applying_; }
     // R5: the lineage of a history that others go on with, and that ours does not contain. 0 = none was heard.
     [[nodiscard]] std::uint64_t foreign_lineage() const { return foreign_lineage_; }

@@ -85,7 +85,7 @@ std::uint64_t requests::submit(const view& now, cluster::command_body body, std:
     item.origin_boot = now.self.boot;
     item.body = std::move(body);
     cut_to_size(item.body);
-    // What follows a large one that is on its way waits for it.
+    // A command waits while a large one before it is on its way.
     if (submissions_.weight() == 0) submit_again_ = now.at;
     return submissions_.add(std::move(item));
 }
@@ -110,7 +110,7 @@ void requests::send(turn& now) {
     }
     if (leader == submitted_to_ && now.at < submit_again_) return;
     submitted_to_ = leader;
-    // At a megabyte a second it is there by then: a copy of it would only delay the rest.
+    // At a megabyte per second the message has arrived by then. An earlier copy would only delay the rest.
     submit_again_ = now.at + std::max(now.times.heartbeat_interval, duration{50'000}) +
                     duration{static_cast<std::int64_t>(submissions_.weight())};
     now.wire.transmit(now, leader, mainstay::node::submit{submissions_.oldest(), now.wall});
@@ -150,7 +150,7 @@ void requests::take(turn& now, const admin_call& item, const std::string& waits_
     operations_.add(item.id, serial, std::move(asked), now.at + item.patience, now.self.id);
 }
 
-// What takes a node out whose service is ending just now waits until that has left.
+// A change that removes a node whose service is just ending waits until that node has left.
 bool requests::held_for_leaving(const view& now, const admin_call& item, const cluster::configure& change) {
     if (item.patience.count() == 0) return false;
     auto parsed = cluster::parse_canonical(change.text);

@@ -1,4 +1,4 @@
-// What this node asks the leader to write down, and the administrators who wait for it.
+// The commands that this node asks the leader to write down, and the administrators who wait for them.
 #pragma once
 
 #include <map>
@@ -38,7 +38,7 @@ public:
     [[nodiscard]] time_point deadline() const;
     // Returns its serial. It is sent again and again until it shows in our own log.
     std::uint64_t submit(const view& now, cluster::command_body body, std::string actor);
-    // To the leader, if that is another node.
+    // Sends the open commands to the leader, if that is another node.
     void send(turn& now);
     void write_events(turn& now);
     // An administrator's command for the log. It is answered when it is done, or can't be any more.

@@ -20,7 +20,7 @@ std::optional<wall_time> time_of(const consensus::entry& entry) {
 
 }  // namespace
 
-// Clocks of two leaders differ: the first entry that is later ends it, whatever follows.
+// The clocks of two leaders may differ. The replay stops at the first entry after `when`, whatever follows.
 tl::expected<cluster::state, wall_time> state_at(const consensus::entry_log& log, log_index applied, wall_time when) {
     cluster::state now;
     const auto& taken = log.snapshot();

@@ -1,4 +1,4 @@
-// What a snapshot holds besides consensus' own part, and what can be told from it and the log after it.
+// The content of a snapshot besides the part of consensus, and past states rebuilt from a snapshot and the log.
 #pragma once
 
 #include <vector>
@@ -17,8 +17,8 @@ struct snapshot_body {
     MAINSTAY_FIELDS(state, history)
 };
 
-// The state as it was at that moment, by the entries' own times, out of the log up to `applied`. An error when the
-// log does not reach back so far: its detail is the time of the oldest state it has.
+// Rebuilds the state at `when` from the log up to `applied`, by the times in the entries. If the log does not reach
+// back so far, the error is the time of its oldest state.
 [[nodiscard]] tl::expected<cluster::state, wall_time> state_at(const consensus::entry_log& log, log_index applied,
                                                                wall_time when);
 

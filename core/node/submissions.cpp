@@ -4,7 +4,7 @@ namespace mainstay::node {
 
 namespace {
 
-// More than the largest of usual commands; a configuration of many packages has it.
+// Usual commands are smaller than this; a configuration with many packages is larger.
 constexpr std::uint64_t large_bytes = 64U << 10U;
 
 }  // namespace

@@ -1,5 +1,5 @@
-// What this node asks the leader to write down. Each is repeated until it shows in our own log; the
-// serial makes sure that it counts once.
+// The commands that this node asks the leader to write down. Each is repeated until it shows in our own log. Its serial
+// makes sure that it counts once.
 #pragma once
 
 #include <deque>
@@ -13,16 +13,16 @@ namespace mainstay::node {
 class submissions {
 public:
     std::uint64_t add(cluster::command item);
-    // Shows in the log: no need to ask any more for this one, nor for an older one, which can't count after it.
-    // True when one of them was large.
+    // This serial shows in the log. So that command is not repeated any more, nor are older ones, which can't count
+    // after it. True if one of them was large.
     bool counted(std::uint64_t serial);
     void withdraw(std::uint64_t serial) { waiting_.erase(serial); }
     [[nodiscard]] bool empty() const { return waiting_.empty(); }
     [[nodiscard]] std::size_t size() const { return waiting_.size(); }
-    // The oldest ones, as many as a message takes; of these, those after `beyond`.
+    // The oldest commands that fit into one message, without those up to serial `beyond`.
     [[nodiscard]] std::vector<cluster::command> oldest(std::uint64_t beyond = 0) const;
-    // Of a message with the oldest ones, where it is long on its way; 0 of all others. The oldest one is as large then,
-    // and goes alone: what follows it can't count before it does.
+    // The size of the oldest command if it is large, and so takes long to send; else 0. A large command goes alone,
+    // because later ones can't count before it does.
     [[nodiscard]] std::uint64_t weight() const;
 
     MAINSTAY_FIELDS(waiting_, next_serial_)

@@ -107,7 +107,7 @@ std::string waits_for_voters(const view& now, time_point since) {
                " has seen more of the cluster than this node: hactl status there says what it waits for";
     }
     if (missing.empty()) return text;
-    // They do not answer who is not in their configuration, and nobody can tell it.
+    // The others do not answer a node that is not in their configuration, so nobody can tell it that it was taken out.
     bool alone = here == 1 && set.voters.size() > 1 && now.at - since > 10 * now.times.member_timeout;
     if (alone)
         text +=

@@ -1,4 +1,4 @@
-// What a node without a leader waits for, in words for an administrator at 3 a.m.
+// Says what a node without a leader waits for, in words for an administrator at 3 a.m.
 #pragma once
 
 #include "node/fencing/ties.hpp"

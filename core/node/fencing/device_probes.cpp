@@ -7,9 +7,9 @@ namespace mainstay::node {
 
 namespace {
 
-// One that fails is looked at more often, so that its repair is seen soon.
+// A failing device is asked more often, so that its repair is seen soon.
 constexpr duration again_after_failure{30'000'000};
-// Switching off takes a device longer than telling a status: it logs in, switches and looks. And what is beside that.
+// Switching off takes longer than a status: the device logs in, switches and reads back. A reserve comes on top.
 constexpr int calls_per_fence = 3;
 constexpr duration fence_reserve{2'000'000};
 // A device may answer a status at once and still need seconds to switch a node off: some hold the power button down.
@@ -49,10 +49,10 @@ void device_probes::tick(const cluster::state& state, const std::string& self, b
         return std::none_of(cluster.stonith.begin(), cluster.stonith.end(),
                             [&](const auto& device) { return device.name == item.first; });
     });
-    // A device has better things to do while it is needed.
+    // Don't keep a device busy with probes while it is needed for a fence.
     bool fencing = fences || std::any_of(state.fences.begin(), state.fences.end(),
                                          [&state](const auto& item) { return state.being_fenced(item.first); });
-    // What is under way is ended for that, and says nothing of the device.
+    // Open probes are ended for the fence, so their results say nothing about the device.
     if (fencing) forget_questions(now);
     if (cluster.fencing == cluster_config::fencing_mode::none || fencing) return;
     for (const auto& device : cluster.stonith) {
@@ -62,14 +62,14 @@ void device_probes::tick(const cluster::state& state, const std::string& self, b
             seen.open[request] = node;
             seen.asked = now;
         };
-        // It has just switched a node off: whoever has called it broken looks again at once.
+        // The device has just switched a node off. If we had found it broken, ask it again at once.
         auto fence = newest_fence_by(state, device.name);
         if (std::exchange(seen.fence, fence) < fence && seen.works == false) seen.next = std::min(seen.next, now);
         for (auto& [node, again] : seen.doubted)
             if (again <= now) ask(node), again = never;
         bool begins = seen.open.empty() && seen.left.empty() && now >= seen.next;
         if (begins) begin_round(seen, device, cluster, self);
-        // One after the other: a slow device has its whole time for each.
+        // Ask about one node after the other, so that a slow device has its whole time for each.
         if (!seen.open.empty() || seen.left.empty()) continue;
         auto node = std::move(seen.left.back());
         seen.left.pop_back();
@@ -115,7 +115,7 @@ bool device_probes::answered(const cluster::state& state, const plugin_answer& i
         bool off_and_heard = item.outcome == call_outcome::off && heard.contains(node);
         bool first = seen.doubted.try_emplace(node, never).second;
         if (first) seen.slowest = std::max(seen.slowest, at.now - seen.asked);
-        // Its power may have gone just now, and what it sent before that still counts as heard.
+        // The node may have lost its power just now, while its last beats still count as heard.
         if (off_and_heard && first) {
             seen.doubted[node] = at.now + 2 * state.times().member_timeout;
         } else if (off_and_heard) {
@@ -134,7 +134,7 @@ bool device_probes::answered(const cluster::state& state, const plugin_answer& i
         auto device = std::find_if(devices.begin(), devices.end(), [&](const auto& each) { return each.name == name; });
         if (device == devices.end()) return true;
         auto wait = *seen.works ? device->probe_interval : std::min(device->probe_interval, again_after_failure);
-        // One that was changed meanwhile is asked again at once.
+        // A device that was changed meanwhile is asked again at once.
         if (seen.next == never) seen.next = at.now + wait;
         return true;
     }
@@ -143,7 +143,7 @@ bool device_probes::answered(const cluster::state& state, const plugin_answer& i
 
 std::optional<duration> device_probes::time_to_fence(const cluster::state& state, const cluster_config& cluster,
                                                      const std::string& self) const {
-    // Who may switch this node off is asked by the others alone: one of the same plugin stands for it.
+    // Only other nodes ask the device that switches this node off. So a device with the same plugin stands in for it.
     std::map<std::string, duration> answers;
     for (const auto& device : cluster.stonith) {
         auto seen = devices_.find(device.name);

@@ -16,22 +16,23 @@ namespace mainstay::node {
 class device_probes {
 public:
     struct look {
-        time_point next = time_point::min();     // asked then, while nothing is open
+        time_point next = time_point::min();     // the next round begins then, unless a question is open
         std::map<request_id, std::string> open;  // the node whose status was asked for
-        // Called off and heard: asked again when a machine that has lost its power would be silent; never = it was.
+        // Nodes that the device calls off although they are heard. Each is asked about again at this time, when a
+        // machine without power would be silent; never = that was done.
         std::map<std::string, time_point> doubted;
         std::map<std::string, std::string> troubles;  // of the round under way: nodes, and what was said
         std::map<std::string, std::string> failing;   // of the last whole round
         std::string lives;              // a node that it called off in that round, again and again, while it was heard
         std::size_t asked_about = 0;    // nodes in a round
         std::vector<std::string> left;  // nodes to be asked about in that round, the next one last
-        time_point asked;               // the question under way
-        duration slowest{0};            // answer of that round
-        std::optional<bool> works;      // for all of them, as of the last whole round; nothing: it has never answered
-        wall_time when;                 // that round
-        std::uint64_t fence = 0;        // the newest that it has confirmed
+        time_point asked;               // when the open question was asked
+        duration slowest{0};            // the slowest answer of that round
+        std::optional<bool> works;      // for all nodes in the last whole round; nothing = it has never answered
+        wall_time when;                 // the time of that round
+        std::uint64_t fence = 0;        // the newest fence that the device has confirmed
 
-        // It fails for whichever node it is asked about: the device itself, or the way to it.
+        // The device fails for every node. So the fault is in the device itself, or on the way to it.
         [[nodiscard]] bool fails_for_all() const { return !failing.empty() && failing.size() == asked_about; }
         MAINSTAY_FIELDS(next, open, doubted, troubles, failing, lives, asked_about, left, asked, slowest, works, when,
                         fence)
@@ -47,9 +48,9 @@ public:
     // The configuration or the network has changed: what was seen may be out of date.
     void ask_again();
     [[nodiscard]] const std::map<std::string, look>& all() const { return devices_; }
-    // How long another node may need to have this one switched off: level after level until one that works, by what the
-    // same kind of device took here to answer, and by the fences that the state knows. Nothing while no device of a
-    // kind has been seen to work.
+    // Estimates how long another node needs to switch this one off, level after level until one works. The estimate
+    // uses the answer times of the same kind of device here, and the fences in the state. Returns nothing while no
+    // device of a kind has been seen to work.
     [[nodiscard]] std::optional<duration> time_to_fence(const cluster::state& state, const cluster_config& cluster,
                                                         const std::string& self) const;
 

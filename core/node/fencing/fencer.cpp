@@ -40,7 +40,7 @@ void fencer::begin(const cluster::state& state, const cluster::fence_request& re
     auto number = next_job_++;
     auto& item = jobs_[number];
     item.request = request;
-    // An administrator tries it, and looks at what goes off.
+    // A fence that an administrator asks for is still made: the administrator watches which machine goes off.
     auto victim = state.nodes.find(request.node);
     bool tried = victim != state.nodes.end() && !victim->second.fence_asked_by.empty();
     if (auto target = cluster::fence_test_of(state, request.node); target && !tried)
@@ -113,7 +113,7 @@ bool fencer::answered(const cluster::state& state, const plugin_answer& answer, 
     bool off = answer.outcome == call_outcome::off ||
                (mutated(mutation::unknown_fence_is_off) && answer.outcome == call_outcome::unknown) ||
                (mutated(mutation::failed_fence_is_off) && answer.outcome == call_outcome::failed);
-    // Only where nothing is left that could read it back.
+    // "Assumed off" counts only at the last level, when no other device is left that could read the state back.
     bool assumed = answer.outcome == call_outcome::off_assumed && item.levels.size() == 1;
     item.assumed = item.assumed || assumed;
     if (off || assumed) {
@@ -149,8 +149,8 @@ void fencer::give_up(const cluster::state& state, std::uint64_t number, time_poi
     switch_on_later(state, std::move(item), now);
 }
 
-// A slow device may still do what it was told, and one that said "failed" may have done it. So what was asked in vain
-// is told to switch the node on as well, a little later.
+// A slow device may still do what it was told, and one that said "failed" may have done it. So a device that was asked
+// in vain is also told to switch the node on, a little later.
 void fencer::switch_on_later(const cluster::state& state, job item, time_point now) {
     constexpr duration late{10'000'000};
     item.powering_on = item.quiet = true;
@@ -167,7 +167,7 @@ void fencer::back_off(device& used, time_point now) {
     ++used.failed;
 }
 
-// Once more after its back-off; when its tries are used up, so is its level.
+// A failed device is asked again after its back-off. When its tries are used up, its level has failed.
 void fencer::failed(const cluster::state& state, std::uint64_t number, const std::string& name, time_point now,
                     effects& out) {
     auto& item = jobs_.at(number);
@@ -248,7 +248,7 @@ void fencer::tick(const cluster::state& state, const still_wanted& wanted, time_
     for (const auto& [number, name] : due) {
         auto found = jobs_.find(number);
         if (found == jobs_.end()) continue;
-        // The one before it may have ended its level.
+        // The device before this one may have ended the level.
         auto used = found->second.devices.find(name);
         if (used == found->second.devices.end() || used->second.again > now) continue;
         if (found->second.powering_on || wanted(found->second.request)) {

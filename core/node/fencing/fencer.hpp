@@ -1,5 +1,5 @@
-// Executes fence requests (D5): the levels of a node in order, all devices of a level at once, off, state
-// read back. Unknown is never taken for off; a level has confirmed when each of its devices has.
+// Executes fence requests (D5). The levels of a node are tried in order. All devices of a level switch off at once, and
+// their state is read back. A level has confirmed when each of its devices has. "Unknown" never counts as off.
 #pragma once
 
 #include <algorithm>
@@ -16,10 +16,10 @@ namespace mainstay::node {
 
 struct fence_news {
     cluster::fence_result result;  // id 0: of a tied candidate's own fence
-    // After a confirmed off, `fence_action cycle`: what powering on came to.
+    // True: this is the result of switching the node on again after a confirmed off (`fence_action cycle`).
     bool power_on = false;
     node_id node;
-    boot_id boot;  // of it, known when the request was made
+    boot_id boot;  // the node's boot that was known when the request was made
     MAINSTAY_FIELDS(result, power_on, node, boot)
 };
 
@@ -31,8 +31,8 @@ public:
 
     // A request for us was committed; or, with id 0, a tied candidate's own (R3).
     void begin(const cluster::state& state, const cluster::fence_request& request, effects& out);
-    // `fence_action cycle`, of a node that was switched off and whose fencer is gone: the devices that did it are
-    // asked.
+    // Switches a fenced node on again when the node that fenced it is gone (`fence_action cycle`). It asks the devices
+    // that switched the node off.
     void switch_on(const cluster::state& state, node_id target, time_point now, effects& out);
     [[nodiscard]] bool is_busy() const {
         return std::any_of(jobs_.begin(), jobs_.end(), [](const auto& item) { return !item.second.quiet; });
@@ -42,7 +42,8 @@ public:
     bool answered(const cluster::state& state, const plugin_answer& item, const still_wanted& wanted, time_point now,
                   effects& out);
     void tick(const cluster::state& state, const still_wanted& wanted, time_point now, effects& out);
-    // A call that waits for its device would strike when the network is back, and with it the node.
+    // Breaks off the calls for nodes that are back. A call that waits for the network would else switch such a node
+    // off.
     void break_off(const std::function<bool(const cluster::fence_request&)>& is_back, effects& out);
     [[nodiscard]] time_point deadline() const;
     [[nodiscard]] std::vector<fence_news> take_news();
@@ -63,13 +64,13 @@ private:
         std::vector<std::vector<std::string>> levels;  // still to be tried; the first is at work
         std::map<std::string, device> devices;         // of that level
         std::vector<std::string> given_up;             // of the levels before it
-        std::string failure;                           // the newest
-        std::string failed_device;                     // that could not switch it on again
+        std::string failure;                           // the newest failure
+        std::string failed_device;                     // the device that could not switch the node on again
         bool unknown = false;
         bool assumed = false;  // a device of that level can't tell whether it has done it
         bool powering_on = false;
         bool asked = false;  // a device was told to switch it off
-        bool quiet = false;  // of a fence that was cancelled: most often the node has never been off
+        bool quiet = false;  // the fence was cancelled; most often the node has never been off
         MAINSTAY_FIELDS(request, levels, devices, given_up, failure, failed_device, unknown, assumed, powering_on,
                         asked, quiet)
     };

@@ -25,7 +25,7 @@ void fencing::device_answered(const view& now, const plugin_answer& answer) {
 }
 
 void fencing::finish_turn(turn& now) {
-    // A node that judges nobody yet does not try again either.
+    // While this node may not declare others lost, it does not retry fences either.
     if (now.at >= now.clock.judge_after)
         fencer_.tick(
             now.state, [&](const auto& request) { return still_to_fence(now, request); }, now.at, now.out);
@@ -33,9 +33,9 @@ void fencing::finish_turn(turn& now) {
     look_at_devices(now);
 }
 
-// Takes up the fence requests that name this node. Judged by the whole known log under a fresh
-// acknowledgement: a node that was paused must not shoot by a request that others settled long ago.
-// R5: a node that is not settled executes no fence request found in its log.
+// Takes up the fence requests that name this node. That needs a fresh acknowledgement and the whole known log: a node
+// that was paused must not fence by a request that others settled long ago. For the same reason a node that is not
+// settled executes no request from its log (R5).
 void fencing::begin_requested(turn& now) {
     if (!now.settled() || now.replicated.stopped_applying() || !now.may_start()) return;
     for (const auto& [target, fence] : now.state.fences) {
@@ -60,13 +60,14 @@ void fencing::begin_requested(turn& now) {
 bool fencing::still_to_fence(const view& now, const cluster::fence_request& request) const {
     auto victim = now.state.nodes.find(request.node);
     if (victim == now.state.nodes.end()) return false;
-    // As before the first try: who was paused or is out of reach does not know what became of the request since.
+    // Check as before the first try: a node that was paused or is out of reach does not know what became of the
+    // request.
     if (request.id != 0 && !now.may_start()) return false;
     if (!victim->second.fence_asked_by.empty()) return true;
     if (now.links.cut_off() || now.state.is_detached(request.node)) return false;
     if (request.id == 0) return ties_.still_wants(now, request.node);
     if (is_spared(now, request.node, who_hears(now, request.node, {}))) return false;
-    // It was back, ended its packages and left in good order while a slow device was at it.
+    // The node may have come back, ended its packages and left in good order while a slow device was at work.
     return victim->second.status == cluster::node_status::lost && !cluster::has_left(now.state, request.node);
 }
 
@@ -77,7 +78,7 @@ bool fencing::is_back(const view& now, const cluster::fence_request& request) co
     return !asked && heard && !still_to_fence(now, request);
 }
 
-// One alarm where it fails for all, else one for each node that it could not switch off.
+// A device gets one alarm if it fails for all nodes, else one for each node that it could not switch off.
 std::map<std::string, std::string> fencing::device_troubles(const view& now) const {
     std::map<std::string, std::string> list;
     for (const auto& [name, seen] : devices_.all()) {
@@ -102,14 +103,14 @@ void fencing::look_at_devices(turn& now) {
     }
 }
 
-// `about` empty: whichever node it is asked about.
+// `about` empty: the device fails for every node.
 void fencing::tell_of_device(turn& now, const std::string& device, const std::string& about,
                              const std::map<std::string, std::string>& troubles) {
     auto alarm = cluster::device_alarm(device, now.self.name, about);
     auto found = troubles.find(alarm);
     bool fails = found != troubles.end();
     if (now.state.alarms.contains(alarm) == fails) return void(devices_told_.erase(alarm));
-    // On its way already.
+    // The report is on its way already.
     auto told = devices_told_.find(alarm);
     if (told != devices_told_.end() && told->second == fails) return;
     devices_told_[alarm] = fails;
@@ -130,7 +131,8 @@ void fencing::collect_results(turn& now) {
             if (failed) devices_.ask_again();
             ties_.fence_ended(now, news);
         } else if (!news.power_on) {
-            // R4(b): it may have been the other half of the voters, of which nobody is left to write that down.
+            // The fenced node may have been the other half of the voters. Then no leader can write the proof down
+            // (R4b).
             if (news.result.outcome == cluster::fence_outcome::off_confirmed)
                 now.log.proven({news.node, news.boot, news.result.device, news.result.detail}, now.at);
             now.submit(std::move(news.result));

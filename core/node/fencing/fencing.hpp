@@ -1,5 +1,5 @@
-// All that this node does with fencing devices: it carries out the requests that name it, fences to break a tie, and
-// asks the devices whether they work. Whether a node is fenced, policy/ decides.
+// This node's use of fencing devices: it carries out the requests that name it, fences to break a tie, and asks the
+// devices whether they work. policy/ decides whether a node is fenced.
 #pragma once
 
 #include <map>
@@ -24,7 +24,7 @@ public:
 
     void switch_on(turn& now, node_id target) { fencer_.switch_on(now.state, target, now.at, now.out); }
     [[nodiscard]] bool switches_on(node_id target) const { return fencer_.switches_on(target); }
-    // What the devices have said of themselves may be out of date.
+    // The last answers of the devices may be out of date.
     void ask_devices_again() { devices_.ask_again(); }
     [[nodiscard]] const device_probes& devices() const { return devices_; }
     [[nodiscard]] ties& tied() { return ties_; }

@@ -17,8 +17,8 @@ namespace {
 
 constexpr duration refused_again{5'000'000};
 
-// After an outage of the network some are heard a moment before the others. Until this half has been together for T the
-// silence of the rest says nothing.
+// After an outage of the network some nodes are heard a moment before the others. So the silence of the rest says
+// nothing until this half has been together for T.
 time_point half_stands_at(const view& now, const consensus::tie_wanted& wanted) {
     if (mutated(mutation::half_of_a_moment)) return time_point::min();
     auto together = now.clock.started_at;
@@ -28,7 +28,7 @@ time_point half_stands_at(const view& now, const consensus::tie_wanted& wanted) 
     return wanted.half.size() == 1 ? time_point::min() : together + now.times.member_timeout;
 }
 
-// Invariant 5: a node that is heard lives; in a tie one of this half is enough to know it.
+// A node that is heard is alive (invariant 5). In a tie it is enough that one node of this half hears it.
 bool is_heard_in(const view& now, const consensus::tie_wanted& wanted, node_id target) {
     if (who_hears(now, target, {}, &wanted).by_majority) return true;
     if (mutated(mutation::half_of_a_moment)) return false;
@@ -39,13 +39,13 @@ bool is_heard_in(const view& now, const consensus::tie_wanted& wanted, node_id t
     });
 }
 
-// That half need not wait.
+// The preferred half need not wait.
 bool preferred(const view& now, const consensus::tie_wanted& wanted) {
     return !now.links.cut_off() && cluster::preferred_in_tie(now.state, wanted.half, wanted.silent);
 }
 
-// R7: a node that is heard under another store than the set names lost the one that voted. That voter never speaks
-// again: where no other member of the silent half can be switched off, its node is, although it is heard.
+// A node that is heard with another store than the voter set names has lost the store that voted (R7). That voter never
+// speaks again. So if no other member of the silent half can be switched off, this node is, although it is heard.
 bool silent_for_ever(const view& now, const consensus::tie_wanted& wanted, node_id target) {
     const auto* known = now.heard.find(target);
     if (known == nullptr || !known->store) return false;
@@ -57,8 +57,8 @@ bool silent_for_ever(const view& now, const consensus::tie_wanted& wanted, node_
     });
 }
 
-// Its beats come and say that it hears none of this half: a firewall, a broken cable. It can't vote, and takes us for
-// dead: if this is the half to go on, the other would switch it off in a moment.
+// The target's beats come, and say that it hears no node of this half: a firewall, or a broken cable. It can't vote,
+// and takes us for dead. If ours is the half to go on, we must act, or the target switches us off in a moment.
 bool is_deaf_to(const view& now, const consensus::tie_wanted& wanted, node_id target) {
     const auto* known = now.heard.find(target);
     auto limit = now.times.member_timeout;
@@ -71,7 +71,8 @@ bool is_deaf_to(const view& now, const consensus::tie_wanted& wanted, node_id ta
     });
 }
 
-// R3 by a proof is out of the question for it. An arbitrator may still be asked, last: both halves may be cut off.
+// A node whose own links are down fences nobody to break a tie (R3). It may still ask an arbitrator, as the last one,
+// because both halves may be cut off.
 bool leaves_alone(turn& now, tie_attempt& attempt) {
     if (!now.links.cut_off() || attempt.wanted.kind != consensus::tie_break::proof) return false;
     if (attempt.again != never)
@@ -80,7 +81,7 @@ bool leaves_alone(turn& now, tie_attempt& attempt) {
     return true;
 }
 
-// First who is preferred, then the other half, and after both whom the clients can't reach.
+// The preferred half goes first, then the other half. A single node that clients can't reach comes after both.
 duration wait_for_turn(const view& now, const consensus::tie_wanted& wanted, const device_probes& devices,
                        const std::set<std::string>& down) {
     int before = preferred(now, wanted) ? 0 : 1;
@@ -106,13 +107,13 @@ void ask_arbitrators(turn& now, tie_attempt& attempt) {
     if (attempt.open.empty()) attempt.again = now.at + refused_again;
 }
 
-// All of the silent half at once; one confirmed power-off breaks the tie. A proof names the life that was
-// known when the request was sent (R4b, C2).
+// Fences all of the silent half at once; one confirmed power-off breaks the tie. A proof names the life that was known
+// when the request was sent (R4b, C2).
 void fence_for_tie(turn& now, tie_attempt& attempt, std::vector<cluster::fence_request>& fences) {
     auto heard = [&](node_id target) { return is_heard_in(now, attempt.wanted, target); };
     const auto& silent = attempt.wanted.silent;
     bool others = !std::all_of(silent.begin(), silent.end(), heard) && !attempt.fence_failed;
-    // Who was stopped in good order is the last to be shot.
+    // A node that was stopped in good order is the last to be fenced.
     auto stopped = [&](node_id target) { return cluster::stay_of(now.state, target) == cluster::stay::stopping; };
     bool all_stopped = std::all_of(silent.begin(), silent.end(), stopped);
     for (auto target : silent) {
@@ -120,7 +121,7 @@ void fence_for_tie(turn& now, tie_attempt& attempt, std::vector<cluster::fence_r
         bool spared =
             others || !(silent_for_ever(now, attempt.wanted, target) || is_deaf_to(now, attempt.wanted, target));
         if (heard(target) && spared) continue;
-        // SG 7.4: what runs there was left alone on purpose; and one that is detached is no half to go on with.
+        // A detached target was left alone on purpose, and a detached node is no half to go on with (SG 7.4).
         if (now.state.is_detached(target) || now.state.is_detached(now.self.id)) continue;
         attempt.fencing = true;
         cluster::fence_request request;
@@ -155,8 +156,8 @@ time_point ties::deadline(const view& now) const {
     return due;
 }
 
-// With a third node on its way in the configuration has no tie any more, and its times none of it; the voters have
-// both.
+// While a third node is being added, the configuration has no tie-break and no delay for one. The two voters can still
+// tie, so the delay is computed here.
 duration tie_delay(const view& now, const device_probes& devices, consensus::tie_break kind) {
     if (kind != consensus::tie_break::proof) return now.times.tie_break_delay;
     auto longest = now.times.tie_break_delay;
@@ -165,8 +166,8 @@ duration tie_delay(const view& now, const device_probes& devices, consensus::tie
         pair.tie_break = cluster_config::tie::proof;
         longest = timings_of(pair).tie_break_delay;
     }
-    // The other half fences first, if it lives. Unless it was written down, the wait is what its devices need; no
-    // longer than the leases allow for, where they have an end.
+    // The other half fences first, if it lives. Unless tie_break_delay is configured, we wait as long as its devices
+    // need. If leases have an end, the wait is no longer than they allow for.
     auto needed = devices.time_to_fence(now.state, now.state.config.cluster, now.self.name);
     bool written = now.state.config.cluster.tie_break_delay.has_value();
     if (!needed || written) return longest;
@@ -176,7 +177,7 @@ duration tie_delay(const view& now, const device_probes& devices, consensus::tie
 std::vector<cluster::fence_request> ties::pursue(turn& now, const device_probes& devices, const conditions& seen) {
     std::vector<cluster::fence_request> fences;
     if (now.raft.leads() || now.raft.leader()) ties_.clear();
-    // R5: who is not settled asks for nothing. Nor does one that judges nobody yet.
+    // A node breaks no tie before it is settled (R5), or before it may declare others lost.
     if (!now.settled() && !mutated(mutation::unsettled_half)) return fences;
     if (now.at < now.clock.judge_after || now.replicated.stopped_applying()) return fences;
     if (now.self.leaves) return fences;  // it needs no quorum any more, and may have gone before the device answers
@@ -269,7 +270,8 @@ bool ties::still_wants(const view& now, node_id target) const {
     auto about = [&](const tie_attempt& item) {
         return std::count(item.wanted.silent.begin(), item.wanted.silent.end(), target) > 0;
     };
-    // A slow device answered when the tie was long over: whoever is out of reach by then hears nobody.
+    // A slow device may answer when the tie is long over. If this node is out of reach by then, it hears nobody, so
+    // silence is no reason to go on.
     if (std::none_of(ties_.begin(), ties_.end(), about)) return false;
     bool for_ever = std::any_of(ties_.begin(), ties_.end(), [&](const auto& item) {
         return about(item) && (silent_for_ever(now, item.wanted, target) || is_deaf_to(now, item.wanted, target));

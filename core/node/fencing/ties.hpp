@@ -1,5 +1,5 @@
-// What a candidate does when exactly half of the voters are with it (R3, R4). The half without the preferred node
-// waits. Then the arbitrator is asked, or the silent half is switched off.
+// A tie: exactly half of the voters are with this candidate (R3, R4). The half without the preferred node waits. Then
+// the arbitrator is asked, or the silent half is switched off.
 #pragma once
 
 #include <set>
@@ -10,11 +10,11 @@
 
 namespace mainstay::node {
 
-// What a tied candidate does about one tie (R3, R4).
+// The attempt of a tied candidate to break one tie (R3, R4).
 struct tie_attempt {
     consensus::tie_wanted wanted;
     time_point since;
-    time_point again = time_point::min();  // not before, after a refusal or no answer
+    time_point again = time_point::min();  // the earliest next try, after a refusal or no answer
     std::set<request_id> open;             // grants asked for
     bool fencing = false;
     bool fence_failed = false;  // one of its fences ended without a proof

@@ -34,21 +34,22 @@ void arbitrators::forget() {
     arbitrators_asked_.clear();
 }
 
-// R4(a): it is told a version only once that is committed. What it answers shows whether it is there, whether
-// it still has its store, and whether the present grant is used up.
+// An arbitrator is told a version only once that is committed (R4a). Its answer shows whether it is there, whether it
+// still has its store, and whether the present grant is used up.
 void arbitrators::ask(turn& now) {
     look_at_arbitrators_ = never;
     if (now.times.tie_break != cluster_config::tie::arbitrator || now.raft.active().size() != 1) return;
     const auto& base = now.raft.active().front();
     for (const auto& item : now.state.config.cluster.arbitrators) {
         auto& known = arbitrators_[item.name];
-        // News are told at once, and not again at once: an arbitrator that can't be asked answers without a delay.
+        // A new version is told at once, but repeated only after a pause: a call to a broken arbitrator fails without
+        // delay.
         bool news = std::max(known.told, known.tried) < base.set.version;
         bool again = known.told < base.set.version;
         auto due = known.asked == time_point::min() || (news && !known.open) ? now.at
                    : again                                                   ? known.asked + arbitrator_again
                                                                              : known.asked + arbitrator_period;
-        // Nobody asked for a while, or never: it has its time from now on.
+        // Nobody has asked the arbitrator for a while. Its time to answer counts from now.
         if (known.asked == time_point::min() || now.at - known.asked > 2 * arbitrator_period) known.since = now.at;
         if (now.at - std::max(known.answered, known.since) > periods_to_lost * arbitrator_period)
             say_of_arbitrator(now, item.name, known, true);

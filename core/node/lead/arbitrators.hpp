@@ -8,14 +8,14 @@
 
 namespace mainstay::node {
 
-// What an arbitrator said last, as each node asks now and then (R4a).
+// The last answer of an arbitrator. Each node asks now and then (R4a).
 struct arbitrator_view {
     store_id store;
     time_point since = time_point::min();  // asked regularly since then
     time_point asked = time_point::min();
     time_point answered = time_point::min();
     std::uint64_t told = 0;         // newest voter set version it was told
-    std::uint64_t tried = 0;        // ... and that it was to be told
+    std::uint64_t tried = 0;        // newest version that we have tried to tell it
     bool used_up = false;           // it holds a grant of the present version
     std::optional<bool> lost_said;  // to the cluster, in this life
     request_id open;

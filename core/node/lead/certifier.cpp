@@ -17,7 +17,7 @@ bool certifies_for_packages(const view& now) {
 
 }  // namespace
 
-// Empty: what can be seen from here does not speak against it.
+// Empty: this node sees nothing that speaks against the promise.
 std::string against_certifying(const view& now, const certify_down& asked) {
     if (certifies_for_packages(now)) {
         for (const auto& name : asked.nodes) {
@@ -96,7 +96,7 @@ void certifier::answered(turn& now, const plugin_answer& item) {
     if (certification_->open.empty()) believe_certificate(now);
 }
 
-// No device says otherwise.
+// No device contradicts the promise.
 void certifier::believe_certificate(turn& now) {
     const auto& [call, asked, until, open, seen_off, version] = *certification_;
     if (auto wrong = against_certifying(now, asked); !wrong.empty())
@@ -135,7 +135,7 @@ void certifier::end_certifying(turn& now, admin_result result, std::string text)
     certification_.reset();
 }
 
-// Whoever certified hears what came of it.
+// Tells the administrator who certified what came of it.
 void certifier::answer(turn& now) {
     if (!certification_ || !certification_->version) return;
     bool formed = !now.raft.active().empty() && now.raft.active().size() == 1 &&

@@ -14,8 +14,9 @@ namespace mainstay::node {
 
 namespace {
 
-// A life that is in the log, whose watchdog was armed, or failed, since: proof (3) needs what is true now. With
-// nothing on its way the log's own word is known, and a node that is being given up is not taken back by this.
+// Writes a life down again if its watchdog was armed or has failed since, because the proof by lease, proof (3), needs
+// the present value. This waits until no entry is on its way, so that it can't bring back a node that is being declared
+// lost.
 void note_watchdogs(turn& now) {
     if (!now.raft.may_decide() || !now.replicated.knows_enough()) return;
     for (const auto& [id, item] : now.state.nodes) {
@@ -30,7 +31,8 @@ void note_watchdogs(turn& now) {
     }
 }
 
-// D2: all of them read more than is written so far. With nothing on its way nobody's older life is overlooked.
+// Raises the level when all nodes can read a newer one (D2). It waits until no entry is on its way, so that no life
+// with older software is overlooked.
 void raise_feature_level(turn& now) {
     if (!now.raft.may_decide() || now.replicated.stopped_applying() || !now.settled() || !now.replicated.knows_enough())
         return;
@@ -43,8 +45,8 @@ void raise_feature_level(turn& now) {
     now.log.propose(consensus::payload{encode(entry)}, now.at);
 }
 
-// "Two voters": against a member of a set of at most two, active in our log, a lease that has passed proves
-// nothing: there it may have no end.
+// A member of an active set of at most two voters may have a lease without end. So the time that has passed proves
+// nothing against it ("Two voters").
 bool endless_there(const view& now, node_id other) {
     return std::any_of(now.raft.active().begin(), now.raft.active().end(), [other](const auto& item) {
         return item.set.kind == consensus::tie_break::proof && item.set.voters.size() <= 2 && item.set.contains(other);
@@ -85,7 +87,7 @@ void leader::take_over(turn& now) {
             accepted_[item->origin] = std::max(accepted_[item->origin], {item->origin_boot, item->serial});
     }
     now.out.say("info", "leads the cluster in term " + to_text(term_));
-    // The entry of the own term, which lets it commit and decide; it settles this life as well (R5).
+    // A leader may commit and decide only after an entry of its own term. This one also settles its life (R5).
     now.log.propose(consensus::boot_entry{now.self.id, now.self.boot, now.self.store, now.self.feature_level,
                                           now.self.watchdog, now.wall, now.self.kernel},
                     now.at);
@@ -127,7 +129,7 @@ void leader::note_boots(turn& now) {
     }
 }
 
-// The leader compares them, and everybody has to know: the others can't see it.
+// Only the leader compares the clocks. It writes a difference into the log, because the others can't see it.
 void report_clocks(turn& now) {
     if (!now.raft.leads() || !now.settled() || now.replicated.stopped_applying()) return;
     for (const auto& [id, item] : now.state.nodes) {
@@ -158,7 +160,7 @@ policy::view leader::look(const view& now, time_point& look_again) const {
     auto limit = now.times.member_timeout;
     auto together = std::max(together_since(now), now.clock.started_at) + limit;
     for (const auto& [id, item] : now.state.nodes) {
-        // With a shorter timeout nobody is judged by what was sent at the former pace.
+        // After the timeout was lowered, no node is declared lost because it still beats at the former pace.
         const auto* peer = now.heard.find(id);
         bool paced = peer != nullptr && peer->boot == item.boot && peer->last.commit >= now.clock.paced_from;
         auto judge_after = paced ? now.clock.judge_after : std::max(now.clock.judge_after, now.clock.paced_since);
@@ -176,7 +178,7 @@ policy::view leader::look(const view& now, time_point& look_again) const {
         seen.silent[id] = silent && !heard.by_majority && !grace && heard.majority_is_deaf;
         if (item.status == cluster::node_status::up) {
             look_again = std::min(look_again, heard.changes);
-            // A leader that is leaving has no vote any more, and its own ears count all the same.
+            // A leader that is leaving has no vote any more, but what it hears still counts.
             if (!silent) look_again = std::min(look_again, now.heard.find(id)->heard + limit + duration{1});
             if (grace) look_again = std::min(look_again, std::max(judge_after, together + duration{1}));
         }
@@ -184,7 +186,7 @@ policy::view leader::look(const view& now, time_point& look_again) const {
         bool proven = item.status == cluster::node_status::fenced && known != nullptr &&
                       known->boot.machine == item.boot.machine && known->heard != time_point::min();
         auto dead_after = proven ? known->heard + 3 * now.times.heartbeat_interval : time_point::min();
-        // It had booted again before the device acted, so the log still calls it up.
+        // The node had booted again before the device acted, so the log still calls it up.
         auto confirmed = now.replicated.fence_confirmed().find(id);
         if (item.status == cluster::node_status::up && confirmed != now.replicated.fence_confirmed().end() &&
             known != nullptr && known->heard <= confirmed->second + now.times.heartbeat_interval)
@@ -217,7 +219,7 @@ void leader::decide(turn& now) {
     if (!now.settled()) return;
     auto changes = never;
     auto seen = look(now, changes);
-    // Of the same state and the same view the answer is the same until something is due; most turns are such.
+    // The same state and the same view give the same answer until a timer is due. Most turns are like that.
     bool same = decided_ && decided_->applied == now.state.applied && decided_->term == now.raft.current_term() &&
                 decided_->seen.same_but_later(seen) && now.at < decided_->look_again &&
                 now.at - decided_->seen.now < now.times.heartbeat_interval;
@@ -240,8 +242,8 @@ void leader::decide(turn& now) {
     }
 }
 
-// `fence_action cycle`: who switched a node off switches it on again. That node may have died in between, or left, and
-// of one that broke a tie nobody knows who it was. Once more does no harm.
+// With `fence_action cycle`, the node that switched another off switches it on again. But it may have died or left in
+// between, and after a tie nobody knows which node it was. So the leader does it too; a second time does no harm.
 void leader::switch_on_again(turn& now, fencing& fences) {
     std::erase_if(on_again_, [&](const auto& entry) { return !now.state.to_power_on.contains(entry.first); });
     for (node_id target : now.state.to_power_on) {
@@ -253,7 +255,7 @@ void leader::switch_on_again(turn& now, fencing& fences) {
             on_again_.erase(target);
             continue;
         }
-        // Its answer may be on its way into the log.
+        // The result of the first try may be on its way into the log.
         auto due = on_again_.try_emplace(target, now.at + now.times.member_timeout).first;
         if (now.at < due->second) continue;
         due->second = never;

@@ -1,5 +1,5 @@
-// What a leader does besides replicating: it writes down what nodes ask for, notes new lives, and decides. It exists
-// only while this node leads, and is made anew for each term.
+// The work of a leader besides replicating: it writes down the requests of nodes, notes new lives, and decides. This
+// object exists only while this node leads, and is made anew for each term.
 #pragma once
 
 #include <map>
@@ -11,7 +11,7 @@
 
 namespace mainstay::node {
 
-// What the leader last found nothing to decide about. Derived, so not part of what is saved.
+// The last situation in which the leader found nothing to decide. It is derived, so it is not saved.
 struct nothing_to_decide {
     log_index applied;
     mainstay::term term;

@@ -11,18 +11,18 @@ namespace mainstay::node {
 
 namespace {
 
-// An administrator has halted it, and now its service ends: of those that are halted it goes first.
+// A halted node whose service now ends goes before the other halted nodes.
 cluster::stay own_stay(const view& now) {
     auto own = cluster::stay_of(now.state, now.self.id);
     return now.self.leaves && own == cluster::stay::halted ? cluster::stay::stopping : own;
 }
 
-// Who should lead instead of this node: the voters that stay longer. Of no use before its own packages are over: they
-// move first, and a change of leaders in between would only hold them up.
+// The voters that stay longer, and so should lead instead of this node. There are none until its own packages are over:
+// those move first, and a change of leaders would only hold them up.
 std::vector<node_id> successors(const view& now) {
     bool configured = now.state.nodes.contains(now.self.id);
     auto own = own_stay(now);
-    // What has failed to halt will not be over before this node goes.
+    // A package that has failed to halt will not be over before this node goes.
     bool goes_now =
         now.self.leaves && own == cluster::stay::halting && cluster::has_only_failed_halts(now.state, now.self.id);
     if (configured && own <= cluster::stay::halting && !goes_now) return {};
@@ -35,7 +35,7 @@ std::vector<node_id> successors(const view& now) {
     return list;
 }
 
-// As the leader has it, and as others foresee it.
+// The leader chooses the voters by this, and other nodes foresee its choice by it.
 consensus::voter_wish voter_wish(const view& now, const std::map<std::string, arbitrator_view>& arbiters) {
     consensus::voter_wish wish;
     wish.kind = cluster::kind_of(now.times.tie_break);
@@ -68,7 +68,7 @@ consensus::voter_wish voter_wish(const view& now, const std::map<std::string, ar
         bool goes = id == now.self.id && own_stay(now) == cluster::stay::stopping;
         return !goes && could(id, now.state.nodes.at(id).store);
     });
-    // A leader that goes before those whom an administrator has halted leaves them the cluster.
+    // If the leader goes before the nodes that an administrator has halted, it leaves the cluster to them.
     bool leader_goes =
         (wish.leader == now.self.id ? own_stay(now) : cluster::stay_of(now.state, wish.leader)) > longest;
     for (const auto& [id, item] : now.state.nodes) {
@@ -80,7 +80,8 @@ consensus::voter_wish voter_wish(const view& now, const std::map<std::string, ar
         member.caught_up = id == now.self.id || (present && could(id, item.store));
         bool heir = leader_goes && cluster::stay_of(now.state, id) == longest;
         member.leaving = id == wish.leader ? leader_goes : !heir && cluster::gives_vote_up(now.state, id, longest);
-        // Of a halted cluster nothing is left to go on with: any majority of the machines may begin it again.
+        // In a halted cluster no node has to go on. The votes stay, so that any majority of the machines may start it
+        // again.
         bool rests = (now.state.halted && base.voters.size() > 2) || cluster::all_rest_for_power(now.state);
         if (rests) member.leaving = false;
         if (rests) member.alive = member.alive || base.contains(id);
@@ -102,8 +103,8 @@ bool somebody_may_be_gone(const view& now, time_point quiet_since) {
     });
 }
 
-// Each voter that is heard has answered a beat that was sent after its daemon had started: that one has a lease of its
-// own, not only what its guard remembers.
+// Each voter that is heard has answered a beat that was sent after its daemon had started. So it has a lease of its
+// own, not only the one that its guard remembers.
 bool voters_acknowledged(const view& now) {
     const auto& voters = now.raft.active().back().set.voters;
     return std::all_of(voters.begin(), voters.end(), [&](const auto& item) {
@@ -116,15 +117,15 @@ bool voters_acknowledged(const view& now) {
 
 }  // namespace
 
-// Who founded the cluster with this node has said just now that it is there.
+// The cluster was founded just now, and some nodes are not in the log yet. They have just said that they are there.
 bool founders_come(const view& now) {
     return now.at - now.times.member_timeout < now.self.founded_at &&
            std::any_of(now.state.nodes.begin(), now.state.nodes.end(),
                        [](const auto& item) { return item.second.status == cluster::node_status::unseen; });
 }
 
-// Others are about to go on with our vote, or with our leadership first: to fall silent before they have it could cost
-// them the quorum, and this node its power.
+// Other nodes are about to take over our vote, or first our leadership. If this node fell silent before that, they
+// could lose the quorum, and might fence it.
 bool vote_is_awaited(const view& now, time_point quiet_since) {
     if (!now.raft.is_voter(now.self.id) || now.replicated.stopped_applying()) return false;
     // This node has handed the leadership on: whoever stands now needs its vote to win.
@@ -138,7 +139,7 @@ bool vote_is_awaited(const view& now, time_point quiet_since) {
         for (const auto& [id, known] : now.heard.all()) {
             auto found = now.state.nodes.find(id);
             if (found == now.state.nodes.end() || now.is_silent(id)) continue;
-            // One that has just come has not been taken in yet.
+            // A node that has just come has not been taken in yet.
             bool comes = known.boot > found->second.boot;
             if (comes || cluster::stay_of(now.state, id) < own) return true;
         }
@@ -149,7 +150,7 @@ bool vote_is_awaited(const view& now, time_point quiet_since) {
 }
 
 void tend_members(turn& now, arbitrators& arbiters) {
-    // One that was taken out of the configuration still has its leadership to hand on.
+    // A leader that was taken out of the configuration still has to hand its leadership on.
     bool taken_out = now.self.id && !now.state.nodes.contains(now.self.id);
     if (!now.raft.may_decide() || now.replicated.stopped_applying() || (!now.settled() && !taken_out)) return;
     std::vector<node_id> learners;

@@ -1,4 +1,4 @@
-// Who votes: learners, the next voter set, and handing the leadership on (R7, R8).
+// The leader chooses the voters: it takes in learners, proposes the next voter set, and hands the lead on (R7, R8).
 #pragma once
 
 #include "node/lead/arbitrators.hpp"

@@ -10,7 +10,7 @@ namespace {
 
 constexpr duration notice_timeout{60'000'000};
 
-// The first of its notifier_node list that is there; without a list the leader.
+// The sender is the first node of the notifier_node list that is there; without a list it is the leader.
 bool sends_for(const view& now, const notifier& item) {
     bool by_leader = item.nodes.empty();
     if (by_leader) return now.raft.leads() && !now.raft.limited() && now.raft.may_decide();
@@ -60,7 +60,8 @@ void notices::send(turn& now) {
     for (const auto& notice : now.state.notices) {
         for (const auto& notifier : notice.notifiers) {
             if (!mine.contains(notifier)) continue;
-            // One after another: those behind one that hangs would run out of time without having been tried.
+            // Send one notice at a time. Else those behind a hanging one would run out of time without having been
+            // tried.
             bool busy = std::any_of(notices_open_.begin(), notices_open_.end(),
                                     [&notifier](const auto& item) { return item.second.second == notifier; });
             if (busy) continue;

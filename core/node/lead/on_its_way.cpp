@@ -8,8 +8,8 @@ namespace mainstay::node {
 
 namespace {
 
-// A decision may depend on it. Not so on what a plugin or a node has to tell, power apart, nor on notices that were
-// delivered: of these there may be some on their way at any time.
+// True if a decision may depend on this command. Events of plugins and nodes (except about power) and delivered notices
+// do not count: some of them may be on their way at any time.
 bool matters(const cluster::command& item) {
     if (!item.origin) return true;  // a decision itself
     if (std::holds_alternative<cluster::notified>(item.body)) return false;
@@ -20,7 +20,7 @@ bool matters(const cluster::command& item) {
 }  // namespace
 
 void on_its_way::look(const consensus::raft& log, log_index applied) {
-    // What a leader appends in its term it never takes back.
+    // A leader never takes back an entry of its own term.
     if (term_ != log.current_term()) *this = {};
     term_ = log.current_term();
     looked_ = std::max(looked_, applied);

@@ -1,5 +1,5 @@
-// What a leader has in its log beyond what is applied. Each entry is looked at once: there may be hundreds, and a
-// leader asks in every turn. Derived from the log, so no part of what is saved.
+// The entries in a leader's log that are not applied yet. Each entry is looked at only once, because there may be
+// hundreds and a leader asks in every turn. This is derived from the log, so it is not saved.
 #pragma once
 
 #include "consensus/raft.hpp"
@@ -11,7 +11,7 @@ public:
     void look(const consensus::raft& log, log_index applied);
     // 0 = none.
     [[nodiscard]] log_index newest_package_entry() const { return package_; }
-    // The newest that the next decision may depend on.
+    // The newest entry that the next decision may depend on.
     [[nodiscard]] log_index newest_that_matters() const { return matters_; }
 
 private:

@@ -46,7 +46,7 @@ time_point conditions::deadline(time_point at) const {
     return due;
 }
 
-// Only what differs from the log; one word about a subnet at a time.
+// Reports only what differs from the log, and only one change of a subnet at a time.
 void conditions::report_subnets(turn& now) {
     if (subnets_.empty() || !now.settled() || now.replicated.stopped_applying()) return;
     auto known = now.state.subnets.find(now.self.id);
@@ -75,7 +75,7 @@ void conditions::report_strays(turn& now, const std::map<std::string, runner>& r
     }
 }
 
-// Only what differs from the log. `said` empty: nothing is wrong with it here.
+// Reports only what differs from the log. `said` empty: nothing is wrong with the package here.
 void conditions::report_of_package(turn& now, const std::string& package, const char* event, const std::string& said) {
     if (said.empty() && !strays_.complete) return;
     auto subject = package + ' ' + event + ' ' + now.self.name;

@@ -1,5 +1,5 @@
-// What packages rely on, as this machine sees it: monitored subnets (SG 3.5), programs, parts that it has by itself,
-// and the event sources that it reads. The cluster is told what differs from the log.
+// The conditions of packages as this machine sees them: monitored subnets (SG 3.5), programs, stray parts, and the
+// event sources that it reads. The node reports whatever differs from the log.
 #pragma once
 
 #include <map>

@@ -8,10 +8,10 @@
 
 namespace mainstay::node {
 
-// The last that it wrote, on one line; empty = nothing.
+// The last output of a process, on one line; empty = none.
 [[nodiscard]] std::string last_line(const std::string& text);
 
-// As an exit code: it ended while nobody watched it, and so nobody knows how.
+// The exit code of a process that ended while nobody watched it. Its real code is unknown.
 inline constexpr std::int32_t unseen_end = std::numeric_limits<std::int32_t>::min();
 
 [[nodiscard]] std::string how_it_ended(const process_exited& item);

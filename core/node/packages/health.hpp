@@ -30,7 +30,7 @@ public:
 
     // Looks at all parts at once, because that log entry asks for it.
     void look_for(log_index asked);
-    // That entry, once, when all answers have come.
+    // Returns that entry once, when all answers have come.
     [[nodiscard]] std::optional<log_index> looked_for();
 
     // After a daemon restart.

@@ -11,8 +11,8 @@ void node_lease::guard_says(const view& now, const guard_hello& hello) {
     guard_known_ = true;
     guard_detached_ = hello.detached;
     if (hello.detached || hello.lease_end == time_point::min()) return;
-    // The guard was told the end and the time to halt on top. A lease without end counts only while the voter sets make
-    // it so; it is inherited as one that has just ended.
+    // The guard was told the end of the lease plus the time to halt. A lease without end counts only while the voter
+    // sets make it so. So it is inherited as a lease that has just ended.
     dates_.inherited(hello.lease_end >= lease_without_end ? now.at : hello.lease_end - now.times.halt_timeout);
 }
 
@@ -69,9 +69,9 @@ void node_lease::have_let_go(turn& now) {
     if (told_detached_ && !detachment.let_go) say_of_detachment(now, detachment.since, false);
 }
 
-// "Two voters": one of two at most, with proof as the tie-break, can't be passed by: whoever would lead needs its
-// vote or its power-off, or an administrator who promises that it is off. Evaluated on every turn, before a stored
-// entry is answered.
+// With at most two voters and proof as the tie-break, no node can lead without this one ("Two voters"). It would need
+// this node's vote, its power-off, or an administrator's promise that it is off. This is evaluated in every turn,
+// before a stored entry is answered.
 bool lease_is_endless(const view& now) {
     if (now.replicated.foreign_lineage() != 0) return false;  // somebody did promise that
     const auto& active = now.raft.active();
@@ -88,8 +88,8 @@ bool node_lease::holds(const view& now) const {
     return dates_.valid(now.at) || (dates_.end() != time_point::min() && lease_is_endless(now));
 }
 
-// By its own log, and not before that is as far as when this daemon began: what the daemon before this one has promised
-// may stand in what is still to come.
+// The node's own log decides, but only once it has this life. The former daemon may have promised something in entries
+// that are not applied yet.
 bool node_lease::is_detached(const view& now) const {
     auto found = now.state.detached.find(now.self.id);
     return now.settled() && found != now.state.detached.end() && holds_for_ != found->second.since;
@@ -102,8 +102,9 @@ void node_lease::give_way(turn& now) {
     dates_.revoked(now.at);
 }
 
-// A fencing device, or an administrator, has said that this machine is off, and it runs packages. The others start them
-// as soon as it is silent. So there is no time for a halt: it ends as the proof says that it has, and says so before.
+// A fencing device or an administrator has said that this machine is off, but it runs packages. The others start them
+// as soon as it is silent, so there is no time for a halt. The node reports this, and then ends as the proof says it
+// has.
 void node_lease::end_if_proven_dead(turn& now, bool has_packages) {
     auto own = now.state.nodes.find(now.self.id);
     bool dead = own != now.state.nodes.end() && own->second.status == cluster::node_status::fenced &&
@@ -134,7 +135,7 @@ bool node_lease::tend_detachment(turn& now) {
     }
     const auto& detachment = found->second;
     if (holds_for_ == detachment.since) {
-        // The guard has been told before the cluster is.
+        // The guard is told first, then the cluster.
         if (holds_told_) say_of_detachment(now, detachment.since, true);
         return false;
     }

@@ -20,7 +20,7 @@ class node_lease {
 public:
     [[nodiscard]] const lease_dates& dates() const { return dates_; }
     [[nodiscard]] lease_dates& dates() { return dates_; }
-    // What the guard still knows from the daemon before this one.
+    // Takes over the lease that the guard knows from the former daemon.
     void guard_says(const view& now, const guard_hello& hello);
     [[nodiscard]] bool guard_known() const { return guard_known_; }
     // Looks whether the lease has ended, and tells the guard its end. It may reset the node.

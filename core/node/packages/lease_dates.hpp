@@ -13,10 +13,10 @@ class lease_dates {
 public:
     // A beat of the leader of `term` acknowledges what we sent at `sent`; `length` is its L.
     void acknowledged(const term& by, time_point sent, duration length, log_index newest_package_entry);
-    // What the guard was told last, after a daemon restart: it still binds us.
+    // After a daemon restart: the end that the guard was told last still binds us.
     void inherited(time_point end) { end_ = std::max(end_, end); }
 
-    // Others have gone on without us: what was acknowledged counts no more.
+    // The others have gone on without us, so earlier acknowledgements count no more.
     void revoked(time_point now) { end_ = std::min(end_, now); }
 
     // This machine was paused for `pause`, and its clock did not count that time: the lease ends earlier by as much.
@@ -46,7 +46,7 @@ private:
     time_point acknowledged_ = time_point::min();
     term term_;
     log_index required_;
-    time_point since_ = time_point::min();  // only what was sent from then on
+    time_point since_ = time_point::min();  // only beats sent from then on can renew the lease
 };
 
 }  // namespace mainstay::node

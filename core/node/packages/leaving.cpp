@@ -80,7 +80,8 @@ void leaving::finish(turn& now, const packages& here) {
     quiet_since_ = here.are_unsettled() ? never : std::min(quiet_since_, now.at);
     auto failed = here.active(now.disk.record());
     if (quiet_since_ == never || !has_waited_enough(now, failed.empty())) return;
-    // The others would take the end of the lease for the end of what has failed to halt. So the machine ends too.
+    // The others would take the end of the lease as proof that a package whose halt failed is over. So the machine ends
+    // too.
     if (nobody_knows_of(now, failed) && !lease_is_endless(now)) {
         if (now.at >= quiet_since_ + patience_)
             now.out.reset_node("leaves with what failed to halt, and nobody knows of it: " + list_of(failed));

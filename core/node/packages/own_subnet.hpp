@@ -16,7 +16,7 @@ public:
     }
     [[nodiscard]] bool is_up() const { return up_; }
     [[nodiscard]] bool is_in_grace(time_point now) const { return !up_ && now < grace_end_; }
-    // Lately: an address that went with it may be missed only now.
+    // The subnet is down or was down lately. An address that went with it may be missed only now.
     [[nodiscard]] bool was_down_lately(time_point now) const { return !up_ || now - 4 * subnet_grace < well_from_; }
     [[nodiscard]] time_point deadline(time_point now) const { return is_in_grace(now) ? grace_end_ : never; }
 

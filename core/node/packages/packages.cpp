@@ -189,7 +189,7 @@ void packages::finish_turn(turn& now) {
 std::vector<std::string> packages::active(const local_record& record) const {
     std::vector<std::string> list;
     for (const auto& [name, item] : runners_) {
-        // What has ended well is off the record; a halt that has failed stays on it.
+        // A package that has ended well is off the record; one whose halt has failed stays on it.
         if (!unbegun_.contains(name) && (item.phase() != runner_phase::over || record.packages.contains(name)))
             list.push_back(name);
     }
@@ -248,7 +248,7 @@ void packages::follow_log(turn& now, const std::string& name, const cluster::pac
     if (item.owner != now.self.id || !this_life || !item.active()) return;
     if (recovered_.contains(name) || now.ask.is_open(report_on(name)) || unreported_.contains(name)) return;
     auto found = runners_.find(name);
-    // A restarted daemon has not applied as far yet as the one before it: this generation is over long since.
+    // A restarted daemon has not applied as much as the former one yet. This generation has long been over.
     if (found != runners_.end() && found->second.generation() > item.generation) return;
     bool here = found != runners_.end() && found->second.generation() == item.generation;
     if (item.phase == package_phase::starting && !here) {
@@ -266,7 +266,7 @@ void packages::follow_log(turn& now, const std::string& name, const cluster::pac
     }
     bool unsaid = here && item.phase == package_phase::starting && found->second.phase() == runner_phase::running;
     if (unsaid && now.settled()) {
-        // The daemon before this one died with the word of it on its way: nobody else would ever say it.
+        // The former daemon died while its report was on its way. Nobody else would ever send it.
         now.ask.submit_about(now, report_on(name),
                              cluster::package_report{name, item.generation, now.self.id, report::running, ""});
         return;
@@ -289,7 +289,7 @@ void packages::tell_repairs(const view& now) {
     }
 }
 
-// What was taken out of a running package may go to another one now.
+// Reports the parts that were taken out of a running package and are gone, so that another package may have them.
 void packages::tell_parts_gone(turn& now) {
     std::set<std::pair<std::string, log_index>> told;
     for (const auto& [name, leaving] : now.state.leaving) {
@@ -309,8 +309,8 @@ void packages::tell_parts_gone(turn& now) {
     parts_told_ = std::move(told);
 }
 
-// Its lease should have ended it before another node could start it: the clock of this machine stood still, or what was
-// taken for a proof was none. Whoever looks at the data has to know, also next week.
+// The lease should have ended the package before another node could start it. Either the clock of this machine stood
+// still, or a proof was false. Whoever looks at the data has to know that, even a week later.
 void packages::say_active_twice(turn& now, const std::string& name) {
     const auto& item = runners_.at(name);
     const auto& other = now.state.packages.at(name);
@@ -352,8 +352,8 @@ void packages::begin_generation(turn& now, const std::string& name, const cluste
     runner fresh(*config, item.generation, now.self.name, environment_of(now, *config, item.generation));
     if (const auto* partly = now.state.runs_partly(name)) fresh.take_only(partly->steps);
     runners_.insert_or_assign(name, std::move(fresh));
-    // Nothing has switched its former node off. If a station answers it is that node's kernel, whose programs hang:
-    // here the address is announced again and again.
+    // Nothing has switched the former node off. If a machine answers for the address, it is the kernel of that node,
+    // whose programs hang. So there is no probe; this node announces the address again and again.
     bool still_answered =
         item.proof == cluster::proof_kind::assumed || item.proof == cluster::proof_kind::lease_expired;
     for (const auto& address : config->addresses)
@@ -369,7 +369,7 @@ void packages::begin_generation(turn& now, const std::string& name, const cluste
 
 void packages::adopt_recovered(turn& now) {
     if (!now.lease.guard_known() || recovered_.empty() || !now.state.formed()) return;
-    // The log does not yet say all that the daemon before this one knew of it.
+    // The log is not yet applied as far as by the former daemon.
     if ((now.lease.was_detached() || now.state.is_detached(now.self.id)) && !now.settled()) return;
     for (auto next = recovered_.begin(); next != recovered_.end();) {
         auto config = config_of(now, next->first);
@@ -456,7 +456,7 @@ void packages::runner_says(turn& now, const std::string& name, runner& item) {
             now.ask.submit_about(now, report_on(name), std::move(told));
         }
     }
-    // After what was seen: who has asked goes by that.
+    // This comes after the reports of the look, because the administrator who asked goes by them.
     if (auto asked = item.looked_for()) now.submit(cluster::parts_look{name, *asked});
 }
 
@@ -547,7 +547,7 @@ void packages::tell_conditions(turn& now) {
     }
 }
 
-// What can't work without another package dies with each restart of that one, and is no worse for it.
+// A service that needs another package may die with each restart in that package. That is no fault of its own.
 void packages::tell_dependents(const view& now, const happened& what) {
     bool restarts =
         what.event == "service_restarted" || what.event == "resource_restarted" || what.event == "service_replaced";
@@ -556,8 +556,8 @@ void packages::tell_dependents(const view& now, const happened& what) {
         if (runner.config().needs(cluster::package_of(what.package))) runner.needed_restarts(now.at);
 }
 
-// What is active here can't be told from the record: only the end of the machine ends it for sure. Where packages are
-// detached they are left alone until the lease binds them again.
+// The record can't tell which packages are active here, so only the end of the machine surely ends them. Detached
+// packages are left alone until the lease binds them again.
 bool packages::record_is_lost(turn& now) {
     if (!record_lost_) return false;
     if (now.lease.guard_known() && !now.lease.is_unbound(now) && !now.out.resets_node()) {
@@ -617,8 +617,8 @@ std::string packages::against_address(const view& now, script_call& asked) const
     return {};
 }
 
-// What runs is on record, and is taken up again from there, as by a daemon that has restarted. False: something is in
-// the middle of a change still.
+// The running packages are on record, and are later adopted from there, as after a daemon restart. False: a package is
+// still in the middle of a change.
 bool packages::let_go(turn& now) {
     bool all = true;
     for (auto next = runners_.begin(); next != runners_.end();) {

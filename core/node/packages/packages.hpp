@@ -1,5 +1,5 @@
-// What runs on this node. A package starts only by a committed decision and under a fresh lease, and it ends with the
-// lease (invariant 2, D6). Each generation has a runner, and is on record before its first step.
+// The packages on this node. A package starts only by a committed decision and under a fresh lease, and it ends with
+// the lease (invariant 2, D6). Each generation has a runner, and is on record before its first step.
 #pragma once
 
 #include <map>
@@ -43,7 +43,7 @@ public:
     [[nodiscard]] conditions& relied_on() { return conditions_; }
     [[nodiscard]] const conditions& relied_on() const { return conditions_; }
     [[nodiscard]] const std::map<std::string, runner>& runners() const { return runners_; }
-    // Those that have begun here and are not over, or have failed to halt.
+    // The packages that have begun here and are not over, or have failed to halt.
     [[nodiscard]] std::vector<std::string> active(const local_record& record) const;
     // The same, or a start is on record. The lease binds this node for both.
     [[nodiscard]] bool any(const local_record& record) const;

@@ -10,8 +10,8 @@
 
 namespace mainstay::node {
 
-// What the record on disk says of a part. With this a restarted daemon can end it, whatever the configuration says by
-// then.
+// A part as the record on disk has it. With this a restarted daemon can end the part, even if the configuration has
+// changed.
 struct recorded_part {
     part what;
     bool confirmed = true;  // false: it was added while the package ran, and its start has not succeeded yet

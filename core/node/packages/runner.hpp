@@ -57,7 +57,8 @@ public:
     void record_stored(effects& out);
 
     // ---- what the cluster knows ----
-    // What the package relies on and lacks here. A start waits for it as its last step; later it fails the package.
+    // `missing`: conditions that the package lacks here. A start waits for them as its last step; a running package
+    // fails.
     void lacks(const std::vector<cluster::lacking>& missing, time_point at, effects& out);
     // SG 5.9: other packages depend on this one. After a failure it waits for the leader's word to halt.
     void needed_by_others(bool needed) { needed_ = needed; }

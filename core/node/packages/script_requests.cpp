@@ -81,7 +81,8 @@ bool script_requests::asks(situation& now, services& running, const part* script
     }
     if (now.phase == runner_phase::running)
         return refuse(admin, "a script that is added while the package runs can't begin this", out);
-    // It would come before the storage that it may need, and end before the script's own turn to halt.
+    // The service or address would come before the storage that it may need, and end before the script's own turn to
+    // halt.
     if (now.phase == runner_phase::starting && script->kind == part_kind::pre_script)
         return refuse(admin, "an external_pre_script can't begin this, the run_script can", out);
     if (now.phase != runner_phase::starting || now.halt_asked) return refuse(admin, is_halting(now), out);

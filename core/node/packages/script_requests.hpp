@@ -1,5 +1,5 @@
-// What a script of the package asks for while it is under way: cmrunserv, cmhaltserv, cmmodnet (SG 3.12, 4.5).
-// What it begins is put on record first, so that a restarted daemon can end it.
+// Serves the requests of a running package script: cmrunserv, cmhaltserv, cmmodnet (SG 3.12, 4.5). A new service or
+// address is put on record first, so that a restarted daemon can end it.
 #pragma once
 
 #include <map>

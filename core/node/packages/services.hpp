@@ -22,11 +22,11 @@ struct service_failure {
 
 class services {
 public:
-    // `first`: what was counted of an earlier process of it is forgotten.
+    // `first`: forget what was counted for earlier processes of this service.
     void start(situation& now, const held_part& held, bool first, effects& out);
-    // Tells it to end, and returns the process to wait for. None: it does not run.
+    // Tells the service to end, and returns the process to wait for; none if the service does not run.
     request_id stop(const situation& now, const held_part& held, effects& out);
-    // It is not part of the package any more.
+    // The service is not part of the package any more.
     void forget(situation& now, const std::string& name);
     // cmhaltserv: `admin` is answered when the service is gone.
     void halt_for_script(held_part& held, std::uint64_t admin, effects& out);
@@ -88,7 +88,7 @@ private:
     std::vector<service_failure> failures_;
 };
 
-// The settings of a service. One that the configuration has no more gets the defaults.
+// The settings of a service. A service that is no longer in the configuration gets the defaults.
 [[nodiscard]] const service_config& settings_of(const situation& now, const held_part& held);
 
 }  // namespace mainstay::node

@@ -1,5 +1,5 @@
-// What the runner of a generation shares with its helpers (services, script_requests, health): the package, its parts,
-// how it stands, and the ways to say something.
+// The runner of a generation shares this with its helpers (services, script_requests, health): the package, its parts,
+// its phase, and the functions to report and to log.
 #pragma once
 
 #include <optional>

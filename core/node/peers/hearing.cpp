@@ -8,14 +8,14 @@
 
 namespace mainstay::node {
 
-// Of the voters: the node itself, we, and all who say so in their beats. While a voter set is being replaced, a
-// majority of either will do: the one that is leaving is no member of the next.
+// A voter hears the target if it is the target, if it is this node and hears it, or if its beats say so. While a voter
+// set is being replaced, a majority of either set is enough, because a leaving voter is not in the next set.
 //
-// Who has just won, after a time out of reach, knows nothing yet of what others hear: their silence about a node
-// counts only when their beats are fresh. While an old leader's beats came, they are.
+// A new leader that was out of reach does not know yet what the others hear. So a voter counts as "does not hear the
+// target" only if its own beats are recent. They are recent if the old leader's beats were coming.
 //
-// `tie`: what a voter hears is not known while its own beats do not come, and then it may be the target. That goes for
-// those whose votes came by way of others, and for the silent half all the more: they are together on the other side.
+// `tie`: while a voter's own beats do not come, we don't know what it hears, so it may hear the target. That holds for
+// voters whose votes were relayed. It holds even more for the silent half, which is together on the other side.
 hearing who_hears(const view& now, node_id target, boot_id boot, const consensus::tie_wanted* tie) {
     auto limit = now.times.member_timeout;
     hearing found;
@@ -53,9 +53,8 @@ hearing who_hears(const view& now, node_id target, boot_id boot, const consensus
     return found;
 }
 
-// Its beats come, and say that it has not heard this node for long: a firewall, a cable that is broken in one
-// direction.
-// That is before its lease ends: nothing is started there again.
+// The node's beats come, and say that it has not heard this node for long: a firewall, or a cable that is broken in one
+// direction. This is seen before its lease ends, so that nothing is started there again.
 bool is_deaf(const view& now, node_id other, duration more) {
     const auto* known = now.heard.find(other);
     auto patience = 2 * now.times.member_timeout + more;
@@ -66,16 +65,16 @@ bool is_deaf(const view& now, node_id other, duration more) {
     return now.at - since > patience;
 }
 
-// A majority hears it. Of one that has been deaf for longer than any lease nothing runs any more, and it can't say so:
-// what its packages wait for is its end.
+// A node that a majority hears is spared, unless it has been deaf for longer than any lease. Then nothing runs there
+// any more, but the node can't say so, and its packages wait for its end.
 bool is_spared(const view& now, node_id other, const hearing& heard) {
     auto over = lease_proof_of(now.state.longest(now.times), duration{0}).total();
     if (now.at - now.clock.times_since > over) over = wait_for_lease(now, now.at, duration{0});
     return heard.by_majority && !is_deaf(now, other, over);
 }
 
-// Since when a majority of the voters has heard each other without a gap. After an outage of the network some are heard
-// a moment before the others: what they had not heard until then says nothing of anybody.
+// Since when a majority of the voters has heard each other without a gap. After an outage of the network some nodes are
+// heard a moment before the others, so silence before this time says nothing about any node.
 time_point together_since(const view& now) {
     const auto& voters = now.raft.active().back().set.voters;
     std::vector<time_point> since;
@@ -93,8 +92,8 @@ time_point together_since(const view& now) {
     return since[majority - 1];
 }
 
-// It has started again, and the log does not have its new life yet: until then it can neither vote in a tie nor run
-// anything.
+// The node has started again, and the log does not have its new life yet. Until then it can neither vote in a tie nor
+// run anything.
 bool is_joining(const view& now, node_id id) {
     auto logged = now.state.nodes.find(id);
     if (logged == now.state.nodes.end()) return false;
@@ -102,7 +101,7 @@ bool is_joining(const view& now, node_id id) {
     return logged->second.boot < (id == now.self.id ? now.self.boot : known == nullptr ? boot_id{} : known->boot);
 }
 
-// R5: it has another history than the one that was certified, and is not brought up to date in the usual time.
+// The node has another history than the certified one, and was not brought up to date in the usual time (R5).
 bool is_parted(const view& now, node_id other) {
     const auto* known = now.heard.find(other);
     auto patience = 3 * now.times.member_timeout;
@@ -110,8 +109,8 @@ bool is_parted(const view& now, node_id other) {
            !now.is_silent(other);
 }
 
-// R1: an id is given once. The others are heard and have gone on, and none of them answers anybody of this id: they
-// know another one of this name, or do not hear it.
+// The other nodes are heard and have gone on, but none of them answers our id. Either they know this name under another
+// id (an id is given only once, R1), or they do not hear us.
 bool is_ignored(const view& now) {
     auto patience = 3 * now.times.member_timeout;
     if (now.at - now.clock.started_at <= patience) return false;

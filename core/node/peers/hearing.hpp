@@ -1,5 +1,5 @@
-// What the beats say together: who hears a node, who is deaf, who leads. This is asked before anybody is declared lost
-// or fenced (D5, invariant 5). Nothing is decided here.
+// Conclusions from all beats together: who hears a node, who is deaf, who leads. These questions are asked before a
+// node is declared lost or fenced (D5, invariant 5). Nothing is decided here.
 #pragma once
 
 #include <set>
@@ -11,7 +11,7 @@ namespace mainstay::node {
 // Which voters hear that life of the node, by their own words.
 [[nodiscard]] hearing who_hears(const view& now, node_id target, boot_id boot,
                                 const consensus::tie_wanted* tie = nullptr);
-// It is heard, and has not heard this node for two member_timeouts and `more`.
+// We hear `other`, but it has not heard this node for two member_timeouts plus `more`.
 [[nodiscard]] bool is_deaf(const view& now, node_id other, duration more = {});
 // Invariant 5: such a node is not switched off.
 [[nodiscard]] bool is_spared(const view& now, node_id other, const hearing& heard);
@@ -24,10 +24,10 @@ namespace mainstay::node {
 [[nodiscard]] std::vector<std::string> heard_elsewhere(const view& now);
 // This node leads with a quorum, or hears a leader that hears it. Then what it knows is up to date.
 [[nodiscard]] bool is_led(const view& now);
-// Within member_timeout, directly or not. Before there is a cluster nothing is known: true.
+// This node has heard that node within member_timeout, directly or not. Always true before there is a cluster.
 [[nodiscard]] bool hears(const view& now, const std::string& name);
 [[nodiscard]] std::set<std::string> heard_nodes(const view& now);
-// As heard or logged; 0 = unknown.
+// The store of the node, as heard or logged; 0 = unknown.
 [[nodiscard]] store_id store_of(const view& now, node_id id);
 // How long after `acknowledged` the lease of a node with this watchdog is surely over.
 [[nodiscard]] duration wait_for_lease(const view& now, time_point acknowledged, duration watchdog);

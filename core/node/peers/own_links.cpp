@@ -32,8 +32,8 @@ std::string own_links::reasons() const {
     return text;
 }
 
-// Who was off while nodes were added or renumbered hears none of them by its own file, and takes them for dead. Empty:
-// nothing speaks for that.
+// A node that was off while nodes were added or renumbered hears none of them by its own file, and takes them for dead.
+// Empty: there is no sign of that.
 std::string own_links::has_old_configuration(const view& now) const {
     if (unlisted_.empty()) return {};
     const auto& other = unlisted_.front();
@@ -44,7 +44,7 @@ std::string own_links::has_old_configuration(const view& now) const {
            ", or use a new key here";
 }
 
-// An alarm of the cluster, which hears of it when this node is back: until then its own journal and status tell.
+// The cluster gets this alarm only when this node is back. Until then the node's own journal and status show it.
 void own_links::tell_cut_off(turn& now, bool was) {
     if (cut_off() && !was)
         now.out.say("error",
@@ -61,9 +61,9 @@ void own_links::tell_cut_off(turn& now, bool was) {
     now.ask.write_events(now);
 }
 
-// A node that is on its way through an old log reads configurations from before its time: until it finds its own
-// present life there, it keeps the links of its own file. And then until it has reached all whom it hears by those of
-// the log: machines may have booted without the addresses that were given to them since.
+// A node that works through an old log reads outdated configurations. So it keeps the links of its own file until it
+// finds its present life in the log. After that it keeps them until the links of the log reach all nodes that it hears:
+// machines may have booted without the addresses that they were given since.
 void own_links::keep_file_links(const view& now) {
     if (!now.settled()) {
         by_file_since_ = log_index{};
@@ -93,7 +93,8 @@ void own_links::follow(turn& now) {
     now.out.add(wanted);
 }
 
-// Who lost its power right after the addresses changed has them in its log, and does not know that they are in force.
+// A node that lost its power right after a change of addresses has the change in its log, but does not know that it is
+// in force. So entries that are not applied count too.
 std::vector<cluster_config> own_links::configurations(const view& now) const {
     auto list = now.state.link_configurations();
     if (now.settled()) return list;
@@ -126,14 +127,14 @@ void own_links::tell_reached(turn& now) {
     now.ask.submit_about(now, "links reached", cluster::links_reached{now.self.id, now.self.boot, change.since});
 }
 
-// One heartbeat link that is dead while others work: somebody has to hear of it before the next fault.
+// Reports a heartbeat link that is dead while others work. Somebody has to know before the next fault.
 void own_links::tell_dead(turn& now) {
     bool ready = now.settled() && !now.replicated.stopped_applying() && !now.self.leaves && !now.state.former_links;
     if (!ready) return;
     const auto configured = effective_links(now.state.config.cluster);
     for (const auto& [link, reason] : links_) {
         auto subject = cluster::link_alarm(link, now.self.name);
-        // One of former times, which the own file still has, is nobody's loss.
+        // An old link that only the node's own file still has is no loss.
         bool counts = std::any_of(configured.begin(), configured.end(),
                                   [&link = link](const auto& item) { return item.name == link; });
         bool dead = counts && dead_links_.contains(link);

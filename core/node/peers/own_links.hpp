@@ -24,7 +24,7 @@ public:
     [[nodiscard]] std::string has_old_configuration(const view& now) const;
     // Tells the edge which links to use.
     void follow(turn& now);
-    // What links_wanted asks for, but for this node's own file.
+    // The configurations whose links links_wanted asks for, without this node's own file.
     [[nodiscard]] std::vector<cluster_config> configurations(const view& now) const;
     // The nodes that are up and have not answered by the new links.
     [[nodiscard]] std::set<node_id> unreached(const view& now) const;

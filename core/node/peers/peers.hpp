@@ -15,19 +15,19 @@ struct peer {
     store_id store;
     std::uint64_t kernel = 0;
     std::uint32_t feature_level = 0;
-    std::optional<duration> watchdog;              // as its newest beat tells; nothing when that leaves it out
+    std::optional<duration> watchdog;              // from its newest beat; nothing if that beat leaves it out
     time_point since = time_point::min();          // our clock, its first datagram of that life
     time_point heard = time_point::min();          // our clock, any datagram of that life
-    time_point steady = time_point::min();         // the same, since when without a gap
+    time_point steady = time_point::min();         // our clock, heard without a gap since then
     time_point parted = time_point::min();         // since when its history is another one
     time_point outdated = time_point::min();       // our clock, the last datagram of an older life
-    time_point heard_direct = time_point::min();   // the same, not through another node
+    time_point heard_direct = time_point::min();   // like `heard`, but not through another node
     std::map<std::string, time_point> links;       // the same per link
     time_point echo = time_point::min();           // send time of its newest beat, its clock
     time_point echo_received = time_point::min();  // our clock
     beat last;                                     // its newest beat
     time_point last_received = time_point::min();  // our clock
-    // A beat has come, and what it says is no older than that.
+    // A beat has come from this peer within `limit`.
     [[nodiscard]] bool has_told(time_point now, duration limit) const {
         return last_received != time_point::min() && now - last_received <= limit;
     }
@@ -38,17 +38,17 @@ struct peer {
 // Link name under which relayed datagrams are heard.
 inline constexpr const char* relay_link = "relay";
 
-// Who of the voters hears a node, by their own words.
+// Whether the voters hear a node, by their own words.
 struct hearing {
-    bool by_majority = false;       // it is never shot (invariant 5)
-    bool majority_is_deaf = false;  // and says so itself, lately
+    bool by_majority = false;       // a majority hears the node, so it is never fenced (invariant 5)
+    bool majority_is_deaf = false;  // a majority has said lately that it does not hear the node
     time_point changes = never;     // when the first of those words is too old, if nothing more comes
 };
 
 class peers {
 public:
-    // False for a datagram of an older life than one already heard: it counts for nothing. `gap`: a longer silence is
-    // one.
+    // Returns false for a datagram of an older life than one already heard; it counts for nothing. A silence longer
+    // than `gap` counts as a gap.
     bool heard(node_id from, boot_id boot, const std::string& link, time_point now, duration gap);
     void told_lineage(node_id from, bool ours, time_point now);
     // A beat in order; false when an equal or newer one was seen (another link's copy).
@@ -58,8 +58,8 @@ public:
     [[nodiscard]] bool silent(node_id node, boot_id boot, time_point now, duration limit) const;
     // Our send time of the newest beat of this life of ours that the peer had heard; min = none.
     [[nodiscard]] time_point echoed(node_id node, node_id self, boot_id own) const;
-    // Until when it counts, if nothing more comes, that `witness`, itself heard within `limit`, says that it heard this
-    // life of `node` (or a newer one) within `limit`; min = it does not say so.
+    // `witness` may say that it has heard this life of `node`, or a newer one, within `limit`. The witness itself must
+    // be heard within `limit` too. Returns until when that word counts if no more beats come; min = it does not say so.
     [[nodiscard]] time_point witnesses_until(node_id witness, node_id node, boot_id boot, duration limit) const;
     // Directly heard by us within `limit`.
     [[nodiscard]] bool direct(node_id node, time_point now, duration limit) const;

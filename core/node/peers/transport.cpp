@@ -19,8 +19,8 @@ constexpr std::size_t piece_serial = 160;
 constexpr std::size_t piece_slow_serial = 76;
 constexpr duration frame_of_slow{150'000};
 
-// Pieces of a message of `size` bytes. Every link carries them, a serial one only what it takes away in time: the rest
-// goes by the others alone, and in larger pieces.
+// The size of the pieces of a message of `size` bytes. Every link carries them, but a serial link only as much as it
+// can send in time. A larger message goes by the other links alone, and in larger pieces.
 std::size_t piece_size(const cluster_config& cluster, std::size_t size) {
     constexpr duration in_time{2'000'000};
     auto piece = piece_network;
@@ -35,7 +35,7 @@ std::size_t piece_size(const cluster_config& cluster, std::size_t size) {
     return piece;
 }
 
-// Nearly all are small beats: one allocation for each.
+// Nearly all datagrams are small beats. Each should need only one allocation.
 bytes datagram_of(const envelope& item) {
     constexpr std::size_t usual = 200;
     bytes out;
@@ -44,8 +44,8 @@ bytes datagram_of(const envelope& item) {
     return out;
 }
 
-// What a leader sends to bring a log up to date, or a piece of it. Another node may pass it on, and this node may not
-// know that one either: so every relay is let in, and the datagram inside is judged by itself.
+// True for a message by which a leader brings a log up to date, or a piece of one. A node that we do not know either
+// may pass it on. So every relay is let in, and the datagram inside is judged by itself.
 bool brings_log(const wire_body& body) {
     if (std::holds_alternative<fragment>(body) || std::holds_alternative<relay>(body)) return true;
     const auto* said = std::get_if<consensus::message>(&body);
@@ -90,8 +90,8 @@ std::string name_of_node(const view& now, node_id other) {
     return {};
 }
 
-// It was put into the configuration after the newest entry of this log: ids are given once (R1). When it leads, a node
-// that was away for long has to hear it all the same, or it never learns who that is.
+// The node was added after the newest entry of this log; its id shows that, because ids only grow (R1). If it leads, a
+// node that was away for long must still listen to it, or would never learn who it is.
 bool came_later(const view& now, node_id other) {
     if (now.state.formed()) return !now.state.nodes.contains(other) && other >= now.state.next_node;
     return now.self.joined && name_of_node(now, other).empty();
@@ -133,7 +133,7 @@ bool is_narrow(const view& now, node_id to) {
     return any;
 }
 
-// Of a beat, on the slowest line.
+// The time that one beat takes on the slowest serial line.
 duration frame_of_serial(const view& now) {
     duration frame{0};
     for (const auto& link : now.state.config.cluster.heartbeats)
@@ -141,7 +141,7 @@ duration frame_of_serial(const view& now) {
     return frame;
 }
 
-// Its own life is not in the log, or not as it is now.
+// This node's life is not in the log, or not as it is now.
 bool life_to_tell(const view& now) {
     if (!now.settled()) return true;
     return now.state.nodes.at(now.self.id).watchdog != now.self.watchdog;
@@ -214,8 +214,8 @@ std::vector<node_id> narrow_peers(const view& now) {
     return found;
 }
 
-// Until a large entry is over the line nothing that comes after it counts: a package that fails meanwhile stays down.
-// Who asks for such a change is told.
+// No later entry counts until a large one has crossed the line, so a package that fails meanwhile stays down. The
+// administrator who asks for such a change is warned.
 std::string slow_over_serial(const view& now, std::size_t size) {
     constexpr duration patience{20'000'000};
     constexpr std::int64_t slower = 16;  // than the line alone: it carries the beats, and pieces get lost
@@ -237,8 +237,8 @@ bool asks_in_vain(const view& now, node_id from, const consensus::message& said)
     return told && now.at - echoed > now.times.member_timeout / 2;
 }
 
-// D5: who is heard by a majority is relayed to, not shot. One hop, and only beats and what is
-// addressed to a node that its sender can't reach.
+// A node that a majority hears gets its messages relayed, and is not fenced (D5). A relay is one hop. It carries only
+// beats, and messages to a node that their sender can't reach.
 void pass_on(turn& now, node_id from, const bytes& data) {
     if (mutated(mutation::fence_what_majority_hears)) return;
     auto limit = now.times.member_timeout / 2;
@@ -252,7 +252,7 @@ void pass_on(turn& now, node_id from, const bytes& data) {
     }
 }
 
-// What the line takes in a second, beside the beats.
+// Returns as many pieces as the line takes in a second, beside the beats.
 std::vector<fragment> transport::next_pieces(const view& now, const std::string& to, const bytes& data) {
     constexpr duration turn{1'000'000};
     auto frame = frame_of_serial(now);
@@ -298,7 +298,7 @@ void transport::transmit(turn& now, const std::string& to, wire_body body) {
 
 void transport::transmit(turn& now, node_id to, wire_body body) {
     if (!came_later(now, to)) return transmit(now, name_of_node(now, to), std::move(body));
-    // Under which name it is reached others may know, or it is one of those that hear this.
+    // We don't know the node's name. Send a relay to all: another node may know it, or the node itself may hear this.
     now.out.add(send{"", datagram_of(wrap(now, relay{to, datagram_of(wrap(now, std::move(body)))}))});
 }
 

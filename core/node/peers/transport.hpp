@@ -22,7 +22,8 @@ public:
     // Notes in `heard` that its sender lives. Nothing if the datagram is dropped, passed on, or only a piece of a
     // message.
     [[nodiscard]] std::optional<received> receive(turn& now, peers& heard, const datagram& item);
-    // By name, or by id. A large message goes in pieces; if the node is out of reach, by way of another.
+    // Sends to a node, by name or by id. A large message goes in pieces. Another node relays it if `to` is out of
+    // reach.
     void transmit(turn& now, const std::string& to, wire_body body);
     void transmit(turn& now, node_id to, wire_body body);
     // Ends each turn: the beat that the heartbeat thread repeats. True if it acknowledges the others' leases.

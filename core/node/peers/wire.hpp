@@ -16,9 +16,9 @@
 
 namespace mainstay::node {
 
-// "I heard this life of that node": the send time of its newest beat, and how long ago it came in
-// when this is sent. Beats have to stay small enough for a serial cable (D7).
 inline constexpr std::int64_t age_max_ms = 3'600'000;
+// "I heard this life of that node": the send time of its newest beat, and how long ago that beat came in. Beats have to
+// stay small enough for a serial cable (D7).
 struct heard_entry {
     node_id node;
     boot_id boot;
@@ -89,7 +89,7 @@ struct form_log {  // the founding entries, for the stores named in them
     MAINSTAY_FIELDS(entries)
 };
 
-// Two that found a cluster at once would make two. So each node is asked for its word that it founds none itself.
+// Two founders at once would make two clusters. So each node is asked to promise that it founds none itself.
 struct founding_question {
     static constexpr const char* name_ = "founding_question";
     std::string name;
@@ -123,7 +123,7 @@ struct relay {
     MAINSTAY_FIELDS(to, data)
 };
 
-// What are these files like there? Between the edges of two nodes; names, because ids come with a cluster only.
+// Asks another node about these files. It goes from edge to edge, and uses names because ids exist only in a cluster.
 struct program_question {
     static constexpr const char* name_ = "program_question";
     std::string asker;
@@ -175,8 +175,8 @@ struct envelope {
 // A beat's datagram is its envelope followed by the heartbeat thread's send time.
 inline constexpr std::size_t send_time_size = 8;
 void append_send_time(bytes& data, time_point sent);
-// What a node published, as it is sent `waited` later: what it had heard then is older by so much. Without that, its
-// word about a silent node would count for up to a beat's period longer than it should.
+// Prepares a published beat that is sent `waited` later: the ages in it grow by that time. Without this, its word about
+// a silent node would count for up to one beat period too long.
 [[nodiscard]] bytes beat_to_send(const bytes& published, duration waited, time_point sent);
 
 struct opened {
