@@ -1,6 +1,6 @@
-// What a cluster is made of, as the administrator wrote it (D12). Plain values: the parser fills
-// them (parse.hpp), check.hpp finds what is wrong, print.hpp writes the canonical text that the
-// replicated log carries. Durations are already converted; names are unique per kind.
+// The configuration of a cluster, as the administrator wrote it (D12). These are plain values: syntax/parse.hpp fills
+// them, rules/ finds what is wrong, and syntax/print.hpp writes the canonical text that the replicated log carries.
+// Durations are already converted; names are unique per kind.
 #pragma once
 
 #include <algorithm>
@@ -58,7 +58,7 @@ struct node_config {
     std::vector<network_interface> interfaces;
     std::string site;          // SG site: one of cluster_config::sites, or empty
     std::string power_source;  // name of an event source, or empty
-    // D6: ends the node when its guard does not; the third proof of death needs it. Empty = none.
+    // The watchdog ends the node when its guard does not (D6). Without it an expired lease is no proof. Empty = none.
     std::string watchdog_device;
     duration watchdog_timeout{10'000'000};
     weights capacities;  // a name that is missing is no limit
@@ -75,8 +75,8 @@ struct cluster_config {
     duration lease_halt_timeout{10'000'000};  // only with on_quorum_loss halt
     enum class fencing_mode { required, none, count_ } fencing = fencing_mode::required;
     enum class after_off { cycle, off, count_ } fence_action = after_off::cycle;
-    // Who decides where exactly half of the voters are left (quorum.md R4). automatic: proof where an even
-    // number of nodes can all be switched off, else none.
+    // Breaks the tie when exactly half of the voters are left (quorum.md R4). For `automatic` see tie_break_of() in
+    // timing.hpp.
     enum class tie { automatic, none, arbitrator, proof, count_ } tie_break = tie::automatic;
     std::optional<duration> tie_break_delay;    // the half without the preferred node waits so long
     std::optional<duration> tie_break_timeout;  // a tie is surely broken, or not, after this
@@ -91,7 +91,7 @@ struct cluster_config {
     std::vector<event_source> event_sources;
     std::vector<notifier> notifiers;
     std::vector<std::string> subnets;  // SUBNET lines and those derived from interfaces
-    // SG weight_default: of packages that give no weight of that name. package_limit is 1 without.
+    // SG weight_default: the weight of packages that give none of that name. Without a default, package_limit is 1.
     weights weight_defaults;
     source_position where;
     keyword_lines lines;

@@ -43,7 +43,7 @@ struct service_config {
 
 inline constexpr const char* address_plugin = "relocatable-ip";
 
-// The address that a resource with this plugin brings, as ip_address brings one; empty = it is another resource.
+// The address that a resource with this plugin brings, like an ip_address. Empty for any other resource.
 [[nodiscard]] std::string address_of(const plugin_instance& resource);
 
 struct package_address {
@@ -63,13 +63,13 @@ struct dependency_config {
     keyword_lines lines;
 };
 
-// Whether one on `other` is where a package on `own` wants it.
+// True if a package on node `other` is where `location` wants it, seen from a package on node `own`.
 [[nodiscard]] bool at_place(dependency_config::place location, node_id other, node_id own);
 
 // SG 5.10: by capacity name, in thousandths (SG allows three decimals).
 using weights = std::map<std::string, std::uint64_t>;
 inline constexpr std::uint64_t weight_unit = 1000;
-// Counts packages; stands alone, and every package weighs 1 unless it says otherwise.
+// This capacity counts packages. It stands alone, and every package weighs 1 unless it says otherwise.
 inline constexpr const char* package_limit = "package_limit";
 
 // SG 3.7: something that a monitor sets per node with `hactl resource set`.
@@ -164,7 +164,7 @@ struct package_config {
     std::vector<package_address> addresses;
     std::vector<plugin_instance> resources;  // resource_name, resource_plugin, resource_param ...
     duration resource_check_interval{resource_check_interval_default};
-    // How often each of them is started again in place before the package fails; nullopt = unlimited.
+    // How often each resource is started again in place before the package fails; nullopt = unlimited.
     std::optional<std::uint32_t> resource_restart = 0;
     std::vector<service_config> services;
     source_position where;
@@ -172,7 +172,7 @@ struct package_config {
 
     // Runs on several nodes at once, each instance by itself (SG 3.1).
     [[nodiscard]] bool everywhere() const { return type != kind::failover; }
-    // That one has to be up for this one.
+    // True if `package` has to be up for this package.
     [[nodiscard]] bool needs(const std::string& package) const {
         return std::any_of(dependencies.begin(), dependencies.end(),
                            [&package](const auto& item) { return item.up && item.package == package; });

@@ -22,7 +22,7 @@ struct event_kind {
 // "info", "warning" or "alarm". The event has to be one of ours.
 [[nodiscard]] std::string severity_of(std::string_view event);
 
-// What an administrator may have meant by a name that is none of them; empty = it is one.
+// A guess at the event that the administrator meant by an unknown name; empty if the name is known.
 [[nodiscard]] std::string_view nearest_event(std::string_view name);
 
 }  // namespace mainstay

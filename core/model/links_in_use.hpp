@@ -1,5 +1,5 @@
-// While the configuration of the heartbeat links changes, the former ones stay in use beside the new ones (D15). Which
-// links a node opens then, and to whom it sends on each: asked by the edge and by the simulator.
+// While the heartbeat links change, the former ones stay in use beside the new ones (D15). This file says which links a
+// node opens then, and to whom it sends on each. The edge and the simulator both ask here.
 #pragma once
 
 #include <string>
@@ -17,13 +17,13 @@ struct link_end {
 };
 
 struct link_in_use {
-    plugin_instance config;  // its name is the only one of that name among those in use
+    plugin_instance config;  // its name is unique among the links in use
     std::vector<link_end> ends;
     bool current = true;
 };
 
-// Of all these configurations the links that `own` is on, the first one's first. A former link that would need the
-// very socket or device of a newer one is no link of its own: its other ends join that one.
+// Returns the links that `own` is on, those of the first configuration first. A former link may need the same socket or
+// device as a newer one. Then it is not listed, and its other ends join the newer link.
 [[nodiscard]] std::vector<link_in_use> links_in_use(const std::vector<cluster_config>& configurations,
                                                     const std::string& own);
 

@@ -6,13 +6,13 @@
 
 namespace mainstay {
 
-// Without what makes two spellings of one path: `//`, `/./`, a slash at the end.
+// Removes `//`, `/./` and a slash at the end, so that one path has one spelling.
 [[nodiscard]] std::string plain_path(std::string_view path);
 
-// Of plain paths: what is mounted on `outer` would hide `inner`.
+// True if a mount on `outer` would hide `inner`. Both are plain paths.
 [[nodiscard]] bool lies_in(const std::string& inner, const std::string& outer);
 
-// Where the device of an fs_name is: UUID=... and its like are links in /dev/disk. Anything else as it is.
+// The path of the device of an fs_name: UUID=... and the like are links in /dev/disk. Other names stay as they are.
 [[nodiscard]] std::string device_path(const std::string& name);
 
 }  // namespace mainstay

@@ -14,12 +14,12 @@ namespace mainstay {
 
 // "volume_group, filesystem"
 [[nodiscard]] std::string listed(const std::vector<part_kind>& steps);
-// Those of the package that are not among `taken`.
+// The steps of the package that are not among `taken`.
 [[nodiscard]] std::vector<part_kind> steps_left_out(const package_config& package, const std::vector<part_kind>& taken);
 
-// Those up to and including `last` (empty = all of them) but for `without`, by name: `address`, or as Serviceguard
-// calls the module, sg/package_ip. Errors are sentences: a name that is none, or none of the package's, one that is
-// left out and comes after `last`, nothing left to do, or nothing left out.
+// Returns the steps up to and including `last` (empty = all), except `without`. A step has our name (`address`) or that
+// of Serviceguard's module (sg/package_ip). These are errors, each a sentence: an unknown name, a step that the package
+// lacks, a step in `without` that comes after `last`, nothing left to do, and nothing left out.
 [[nodiscard]] result<std::vector<part_kind>> chosen_steps(const package_config& package, const std::string& last,
                                                           const std::vector<std::string>& without);
 

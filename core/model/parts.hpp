@@ -36,7 +36,7 @@ enum class part_kind : std::uint8_t {
 struct part {
     part_kind kind = part_kind::resource;
     std::string name;         // a path, vg01, /srv, 10.77.0.100, nginx
-    std::string detail = {};  // the subnet of an address, the command of a service: with another it is another part
+    std::string detail = {};  // the subnet of an address, the command of a service; a change makes a new part
     bool operator==(const part&) const = default;
     MAINSTAY_FIELDS(kind, name, detail)
 };

@@ -18,7 +18,7 @@ struct problem {
     std::string message;   // what is wrong, and the remedy where it is not plain
     std::string expected;  // what may stand here, or empty
     std::string nearest;   // the valid word closest to the one found, or empty
-    // Something is not there, as far as could be read: says nothing beside a line that could not (examine()).
+    // The problem is that something is missing. That means nothing if a line could not be read (examine()).
     bool for_want = false;
 };
 
@@ -36,7 +36,7 @@ void sort_by_position(problems& list, std::span<const std::string> files);
 // empty when none is near enough to be a typing error. Case is ignored.
 [[nodiscard]] std::string nearest_word(std::string_view word, std::span<const std::string_view> candidates);
 
-// One letter more, less, other, or two neighbours swapped.
+// True if the words differ by one letter (added, missing or changed), or by two swapped neighbours.
 [[nodiscard]] bool is_one_slip(std::string_view written, std::string_view meant);
 
 }  // namespace mainstay

@@ -1,6 +1,6 @@
-// What a plugin says about its parameters, as far as a configuration can be held against it. The
-// plugin loader (runtime) fills these from the libraries; nothing here loads anything. Kinds, types
-// and scopes are those of the plugin interface, in its order.
+// A plugin's description of its parameters, as far as a configuration can be checked against it. The plugin loader
+// (runtime) fills these from the libraries; nothing here loads anything. Kinds, types and scopes are those of the
+// plugin interface, in its order.
 #pragma once
 
 #include <cstdint>

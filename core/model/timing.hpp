@@ -34,9 +34,9 @@ struct timings {
 
 [[nodiscard]] timings timings_of(const cluster_config& cluster);
 
-// What `tie_break automatic` comes to: proof where all nodes can be switched off and their number is even, or three.
+// Resolves `tie_break automatic`: proof if all nodes can be switched off and their number is even, or three.
 [[nodiscard]] cluster_config::tie tie_break_of(const cluster_config& cluster);
-// R4: what the delay and the timeout must be at least, and are by default.
+// The minimum values of the delay and the timeout, which are also their defaults (R4).
 struct tie_times {
     duration delay{};
     duration timeout{};
@@ -74,14 +74,14 @@ struct link_timing {
 };
 [[nodiscard]] link_timing timing_of(const cluster_config& cluster, const plugin_instance& link);
 
-// Of heartbeat-serial: what a beat takes on the line, frame and seal included, in a cluster that has
-// been up for long (measured by a test of the runtime), and the speed without `baud`. It says of each
-// other node when it was heard.
+// The size of a beat on a heartbeat-serial line, with frame and seal, in a cluster that has been up for long. A test of
+// the runtime measures it. The beat says of each other node when it was heard.
 [[nodiscard]] constexpr std::uint32_t serial_beat_bytes(std::size_t nodes) {
     constexpr std::uint32_t alone = 74;
     constexpr std::uint32_t each_other = 15;
     return alone + each_other * static_cast<std::uint32_t>(nodes > 0 ? nodes - 1 : 0);
 }
+// The speed of heartbeat-serial without `baud`.
 inline constexpr std::uint32_t serial_baud_default = 115'200;
 
 }  // namespace mainstay

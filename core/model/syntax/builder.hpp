@@ -16,8 +16,8 @@
 
 namespace mainstay::parsing {
 
-// True when the keyword is one of Serviceguard's that we do not read; what it means for the
-// administrator was reported.
+// True if this is a keyword of Serviceguard that we do not read. Then the function has reported what that means for the
+// administrator.
 bool report_serviceguard_keyword(builder& b, const statement& s, bool in_package);
 
 // Fills in what other lines say: prefixes of addresses, subnets of interfaces.
@@ -102,7 +102,7 @@ public:
     };
     std::optional<open_subnet> subnet;
     void close_subnet();
-    // Reports what was opened and waits for its second line.
+    // Reports a name whose second line, with the value, is missing.
     void close_names();
     // capacity_name and weight_name: their value follows on the next line.
     struct open_name {

@@ -1,4 +1,4 @@
-// What of a package may change while it runs (SG 3.11).
+// Says which settings of a package may change while it runs (SG 3.11).
 #pragma once
 
 #include <string>
@@ -16,10 +16,11 @@ namespace mainstay {
 // "its next start": from when a change of the keyword counts for a package that runs. Empty: at once.
 [[nodiscard]] std::string_view counts_from(const std::string& keyword);
 
-// The same service as far as its process goes. Another command is another service.
+// True if both services have the same process. A service with another command is another service.
 [[nodiscard]] bool same_process(const service_config& one, const service_config& other);
 
-// `to` without the volume groups and file systems that it has more than `from`; as it is when it lacks some of those.
+// Returns `to` without the volume groups and file systems that `from` lacks. If `to` lacks some of `from`, it is
+// returned as it is.
 [[nodiscard]] package_config without_added_storage(package_config to, const package_config& from);
 
 // An added file system whose directory would hide the one of another that is mounted already; nulls = there is none.

@@ -1,4 +1,4 @@
-// What one configuration has and another has not, as lines for people: `package web: service_restart 1 -> 3`.
+// The differences between two configurations, as lines for people: `package web: service_restart 1 -> 3`.
 #pragma once
 
 #include <string>

@@ -25,8 +25,8 @@ struct statement {
 
 [[nodiscard]] bool is_utf8(std::string_view text);
 
-// The first character that can't be seen and is no blank either, as `a no-break space (U+00A0)`; pasted from web pages.
-// Empty = none.
+// Names the first invisible character that is no blank, like `a no-break space (U+00A0)`. Such characters are pasted
+// from web pages. Empty = none.
 [[nodiscard]] std::string invisible_in(std::string_view text);
 
 // The words of a value: blanks separate, '...' and "..." join (\" and \\ inside double quotes).

@@ -1,6 +1,6 @@
-// Text of configuration files in, a configuration and everything that is wrong with it out (D12).
-// Pure: reads no file. Syntax and single values are judged here; what must fit together (names,
-// subnets, timing, fencing) in check.hpp, which wants a configuration without errors from here.
+// Turns the text of configuration files into a configuration and a list of its problems (D12). It reads no file. Syntax
+// and single values are judged here. rules/ judges what must fit together (names, subnets, timing, fencing), and needs
+// a configuration without errors from here.
 #pragma once
 
 #include <span>
@@ -27,7 +27,7 @@ struct parse_outcome {
 // Reports all problems of all files. One file may hold the cluster and packages, or many packages.
 [[nodiscard]] parse_outcome parse_configuration(std::span<const named_text> files);
 
-// ... as people write it: with what follows from it and stands in the cluster's own text in full.
+// The same for files that people write. It also adds the implied values, which the cluster's own text has in full.
 [[nodiscard]] parse_outcome parse_files(std::span<const named_text> files);
 
 }  // namespace mainstay

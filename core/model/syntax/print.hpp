@@ -17,9 +17,9 @@ struct keyword;
 using keyword_filter = std::function<bool(const parsing::keyword&)>;
 
 [[nodiscard]] std::string print_configuration(const configuration& config);
-// Why the log does not take a configuration of this text, with the number; empty = it does.
+// Says why this text is too large for the log, with its size; empty = it fits.
 [[nodiscard]] std::string too_large(const std::string& canonical);
-// One part of it; two packages are the same when their texts are.
+// These print one part of a configuration. Two packages are the same when their texts are.
 [[nodiscard]] std::string print_cluster(const cluster_config& cluster);
 // With `wanted`, only the keywords that it accepts.
 [[nodiscard]] std::string print_package(const package_config& package, keyword_filter wanted = {});

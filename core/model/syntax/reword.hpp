@@ -13,7 +13,7 @@ enum class leave_out { defaults_and_subnets, defaults, nothing };
 // may be left out. That can change the meaning, so the caller has to compare it.
 [[nodiscard]] std::string reworded(const std::string& canonical, const std::string& former, leave_out what);
 
-// Each with its line end, if it has one.
+// Splits the text into lines. Each keeps its line end, if it has one.
 [[nodiscard]] std::vector<std::string_view> whole_lines(std::string_view text);
 
 }  // namespace mainstay
