@@ -31,16 +31,16 @@ public:
     virtual void list_plugins(plugin_catalog::handler done) = 0;
     virtual void try_plugins(const std::vector<plugin::instance_config>& instances,
                              plugin_catalog::trials_handler done) = 0;
-    // By node: paths of programs. `done` comes later, some seconds at most.
+    // `where`: the paths of programs, by node. `done` comes later, within some seconds.
     virtual void look_at_programs(const std::map<std::string, std::vector<std::string>>& where, looks_handler done) = 0;
     // Calls external scripts with `validate` where they may run. `done` comes later, within minutes.
     virtual void validate_scripts(const std::vector<script_to_validate>& scripts, validations_handler done) = 0;
-    // These nodes get it, and are heard. `done` comes later, within half a minute: the key's name, or why it is the
-    // same as before.
+    // Gives a new key to these nodes, which must be heard. `done` comes within half a minute, with the name of the key
+    // or the reason why the key is unchanged.
     virtual void change_key(const std::vector<std::string>& nodes, key_change::done_handler done) = 0;
     // `done` comes later, within some seconds.
     virtual void ask_report(node::report_message question, node_reports::handler done) = 0;
-    // Work that has copies of all that it looks at, beside the core; `then` comes later (beside.hpp).
+    // Runs `work` beside the core, so it may look at copies only. `then` comes later (beside.hpp).
     virtual bool work_beside(std::function<void()> work, std::function<void()> then) = 0;
     [[nodiscard]] virtual std::string initial_problem() const = 0;  // why an unformed node has no links
     [[nodiscard]] virtual std::string files_trouble() const = 0;    // why /etc/mainstay does not follow

@@ -13,14 +13,15 @@ namespace mainstay::runtime {
 
 struct explain_question {
     std::string package;
-    std::string node;             // only what stands for or against this one; empty = all
+    std::string node;             // only the reasons for or against this node; empty = all
     std::optional<wall_time> at;  // nothing = now
-    bool past = false;            // no leader is heard: it may have changed since
+    bool past = false;            // no leader is heard, so the state may be out of date
 };
 
-// Of a package that runs on several nodes at once: of each instance. An error: no such package or node (then).
+// Explains each instance of a package that runs on several nodes. It is an error if the package or the node does not
+// exist at that time.
 [[nodiscard]] result<std::string> explain_json(const cluster::state& state, const explain_question& asked);
-// By the log of `node` up to `applied`. Another error: it does not reach back so far.
+// The same from the log of `node` up to `applied`. It is also an error if the log does not reach back so far.
 [[nodiscard]] result<std::string> explain_past_json(const consensus::entry_log& log, log_index applied,
                                                     const std::string& node, const explain_question& asked);
 

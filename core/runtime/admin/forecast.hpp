@@ -29,10 +29,10 @@ using forecast_answer = tl::expected<T, forecast_refusal>;
 // How the cluster stands, as this node knows it.
 [[nodiscard]] policy::outset outset_of(const node::node& core, const std::vector<link_status>& links, time_point now,
                                        wall_time wall);
-// `before`: of the state that was asked about.
+// `before`: the state that the forecast starts from.
 [[nodiscard]] std::string forecast_json(const cluster::state& before, const policy::forecast& seen);
 
-// Of a cluster that nobody has formed yet, and of what happens to it then.
+// The forecast for a cluster that is not formed yet, with these happenings after its start.
 [[nodiscard]] forecast_answer<std::string> first_forecast_json(const std::string& canonical,
                                                                const std::string& happenings);
 

@@ -1,5 +1,5 @@
-// What the rows of method_table.cpp call. Each handler answers its request, at once or later. The parameters have
-// their types by then, and the required ones are there.
+// The handlers that the rows of method_table.cpp call. Each answers its request, at once or later. By then the
+// parameters have the right types, and the required ones are there.
 #pragma once
 
 #include <string>

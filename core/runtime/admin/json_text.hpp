@@ -1,4 +1,4 @@
-// How the administration API writes JSON, in one place: one line, and what is not UTF-8 replaced rather than thrown.
+// The administration API writes all JSON here: on one line, and bytes that are not UTF-8 are replaced without an error.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>

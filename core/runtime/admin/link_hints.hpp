@@ -9,8 +9,8 @@
 
 namespace mainstay::runtime {
 
-// `expected`: nodes that should be there; one that has gone in good order is not missed. `said` stands beside the
-// hints; what is in it is not told again. A sentence each.
+// Returns one sentence per hint. `expected`: the nodes that should be there; a node that left in good order is not
+// missed. `said` is shown beside the hints, so they do not repeat it.
 [[nodiscard]] std::vector<std::string> link_hints(const std::vector<link_status>& links,
                                                   const std::vector<std::string>& expected, std::string_view said,
                                                   time_point now);

@@ -7,7 +7,7 @@
 
 namespace mainstay::runtime {
 
-// An array; of each: severity, file, line, keyword, message, and where there is one expected, nearest.
+// Returns an array. Each item has severity, file, line, keyword and message, and may have expected and nearest.
 [[nodiscard]] std::string problems_json(const problems& list);
 
 }  // namespace mainstay::runtime

@@ -8,7 +8,7 @@
 
 namespace mainstay::runtime {
 
-// Why the package's former owner is certainly gone; empty when there is no such package.
+// Shows how the cluster knows that the package no longer runs on its last node; empty if there is no such package.
 [[nodiscard]] std::string proof_json(const node::node& core, const std::string& package);
 // Every time that follows from the configuration, and their sums.
 [[nodiscard]] std::string timing_json(const node::node& core);

@@ -1,5 +1,5 @@
-// The administration socket (D13): JSON-RPC 2.0, one text per line, on RUN_DIR/admin.sock. Framing,
-// limits, who may; the methods are in method_table.cpp. docs/reference/admin-api.md is the contract.
+// The administration socket (D13): JSON-RPC 2.0, one text per line, on RUN_DIR/admin.sock. This file does framing,
+// limits and access; the methods are in method_table.cpp. docs/reference/admin-api.md is the contract.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// What this node knows besides the log of who is there and who hears whom, for the answer which faults are survived.
+// Collects what this node knows besides the log: who is there, and who hears whom. It shows which faults are survived.
 #pragma once
 
 #include <string>
@@ -12,9 +12,9 @@ namespace mainstay::runtime {
 
 [[nodiscard]] bool is_heard(const node::node& core, const link_status& link, const peer_status& peer, time_point now);
 
-// R7: another store is not that voter.
+// True if the node still has the store of this voter. With another store it is not that voter (R7).
 [[nodiscard]] bool has_store(const cluster::state& state, const consensus::voter& item);
-// A node was seen to be off by it.
+// The device has confirmed that a node is off.
 [[nodiscard]] bool has_fenced(const cluster::state& state, const std::string& device);
 
 [[nodiscard]] policy::standing standing_of(const node::node& core, const std::vector<link_status>& links,
