@@ -72,7 +72,7 @@ public:
             auto wide = static_cast<std::int64_t>(value);
             varint((static_cast<std::uint64_t>(wide) << 1) ^ static_cast<std::uint64_t>(wide >> 63));
         } else if constexpr (structure<const T>) {
-            T::fields(value, [this](const char*, const auto& member) { put(member); });
+            T::fields(value, [this](const char*, const auto& member) { this->put(member); });
         } else {
             put_other(value);
         }
@@ -178,7 +178,7 @@ public:
             value = static_cast<T>(wide);
             if (static_cast<std::int64_t>(value) != wide) broken();
         } else if constexpr (structure<T>) {
-            T::fields(value, [this](const char*, auto& member) { get(member); });
+            T::fields(value, [this](const char*, auto& member) { this->get(member); });
         } else {
             get_other(value);
         }

@@ -1,6 +1,6 @@
 // During an upgrade, nodes of different versions run side by side. The feature level says what all of them can read
-// (D2). A new keyword or log command names the next level, and is refused until the cluster is at that
-// level.
+// (D2). After the first release, a new keyword or log command names the next level. It is refused until the cluster is
+// at that level.
 #pragma once
 
 #include <cstdint>

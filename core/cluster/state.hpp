@@ -116,7 +116,7 @@ struct admin_wish {
     bool anywhere = false;  // start or move it, to the node that policy chooses
     node_id avoid;          // a move without a node: not to this one
     std::string by;         // who has asked for one of these
-    std::string halt_by;    // who has asked for its halt; a wish to run may wait behind that
+    std::string halt_by;    // who has asked for its halt; a wish to run on another node may wait behind that
     MAINSTAY_FIELDS(node, anywhere, avoid, by, halt_by)
 
     [[nodiscard]] bool to_run() const { return node || anywhere; }
@@ -316,8 +316,8 @@ struct state {
     std::map<std::string, alarm> alarms;  // by subject
     std::vector<pending_notice> notices;
     std::uint32_t feature_level = first_feature_level;
-    bool halted = false;  // hactl cluster halt
-    provenance halted_by;
+    bool halted = false;   // hactl cluster halt
+    provenance halted_by;  // of the last `cluster halt` or `cluster run`; empty before the first
     log_index newest_package_entry;
     duration lease_max{0};           // the largest L ever committed
     duration member_timeout_max{0};  // the same of T and lease_halt_timeout

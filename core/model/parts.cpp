@@ -8,13 +8,13 @@
 namespace mainstay {
 namespace {
 
-template <auto Paths>
-void list_scripts(const package_config& package, part_kind kind, std::vector<part>& out) {
-    for (const auto& path : package.*Paths) out.push_back({kind, path});
+template <auto Names>
+void list_names(const package_config& package, part_kind kind, std::vector<part>& out) {
+    for (const auto& name : package.*Names) out.push_back({kind, name});
 }
 
 template <auto Items, auto Name>
-void list_named(const package_config& package, part_kind kind, std::vector<part>& out) {
+void list_items(const package_config& package, part_kind kind, std::vector<part>& out) {
     for (const auto& item : package.*Items) out.push_back({kind, item.*Name});
 }
 
@@ -95,15 +95,15 @@ plugin_instance resource_instance(const cluster_config&, const package_config& p
 // The order of the rows is the order of a start (SG 4.3).
 constexpr std::array kind_rows{
     part_kind_row{part_kind::pre_script, "external_pre_script", "external_pre_script ", run_as::script,
-                  while_running::may_come_and_go, list_scripts<&package_config::external_pre_scripts>},
+                  while_running::may_come_and_go, list_names<&package_config::external_pre_scripts>},
     part_kind_row{part_kind::volume_group, "volume_group", "vg ", run_as::plugin, while_running::may_come,
-                  list_named<&package_config::volume_groups, &volume_group_config::name>, volume_group_instance},
+                  list_items<&package_config::volume_groups, &volume_group_config::name>, volume_group_instance},
     part_kind_row{part_kind::file_system, "filesystem", "filesystem ", run_as::plugin, while_running::may_come,
-                  list_named<&package_config::filesystems, &filesystem_config::directory>, file_system_instance},
+                  list_items<&package_config::filesystems, &filesystem_config::directory>, file_system_instance},
     part_kind_row{part_kind::address, "address", "address ", run_as::plugin, while_running::may_come_and_go,
                   list_addresses, address_instance},
     part_kind_row{part_kind::resource, "resource", "", run_as::plugin, while_running::fixed,
-                  list_named<&package_config::resources, &plugin_instance::name>, resource_instance},
+                  list_items<&package_config::resources, &plugin_instance::name>, resource_instance},
     // What a script has begun and not ended is ended after the script's own turn to halt, so these stand before it.
     part_kind_row{part_kind::script_address, "script_address", "address ", run_as::plugin, while_running::may_come,
                   list_nothing, address_instance},
@@ -112,7 +112,7 @@ constexpr std::array kind_rows{
     part_kind_row{part_kind::control_script, "run_script", "control script", run_as::script, while_running::fixed,
                   list_control_script},
     part_kind_row{part_kind::external_script, "external_script", "external_script ", run_as::script,
-                  while_running::may_come_and_go, list_scripts<&package_config::external_scripts>},
+                  while_running::may_come_and_go, list_names<&package_config::external_scripts>},
     part_kind_row{part_kind::service, "service", "service ", run_as::process, while_running::may_come_and_go,
                   list_services},
     part_kind_row{part_kind::awaited, "generic_resource", "generic resources", run_as::nothing, while_running::fixed,

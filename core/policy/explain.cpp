@@ -1,4 +1,4 @@
-// Why a package is where it is, in sentences (architecture.md, D13).
+// Why a package is where it is, in sentences.
 #include "policy/explain.hpp"
 
 #include <algorithm>

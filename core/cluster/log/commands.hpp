@@ -6,7 +6,8 @@
 //     done(const waiting&, body)     says whether the administrator's wait is over
 //     already_so(const state&, body) is optional: a refusal that is no error, because it is so already
 //
-// A new command goes at the end of command_body, whose order is the byte form. It names the next feature level.
+// A new command goes at the end of command_body, whose order is the byte form. For its feature level, see
+// the recipes in docs/design/house.md.
 #pragma once
 
 #include <cstdint>

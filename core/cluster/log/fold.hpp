@@ -91,7 +91,7 @@ void describe_voters(story& told, const consensus::voter_set& set);
 void forgive(state& current, const std::string& name, package_state& item);
 // Nothing is left of a start or a move that was asked for.
 void drop_wish(package_state& item);
-// Forgets the wish if the generation that has just ended, or begun to run, was started because of it.
+// Drops a wish for the owner's node, or for any node. It does not ask why the package was started.
 void end_wish(package_state& item);
 // Refuses and returns false if a command can't start the failover package there. Empty `where` = policy chooses.
 bool run_failover(fold& at, const std::string& name, std::string where);

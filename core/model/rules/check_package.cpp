@@ -6,6 +6,7 @@
 #include "base/unit_name.hpp"
 #include "model/address.hpp"
 #include "model/mount_path.hpp"
+#include "model/parts.hpp"
 #include "model/rules/check.hpp"
 #include "model/rules/programs.hpp"
 #include "model/value.hpp"
@@ -216,10 +217,12 @@ void check_variables(const package_config& package, problems& found) {
 }
 
 void check_contents(const package_config& package, problems& found) {
-    bool empty = package.run_script.empty() && package.addresses.empty() && package.resources.empty() &&
-                 package.services.empty() && package.external_scripts.empty() && package.external_pre_scripts.empty() &&
-                 package.filesystems.empty() && package.volume_groups.empty();
-    if (empty) {
+    auto parts = parts_of(package);
+    auto runs = [&package](const part& item) {
+        return item.kind != part_kind::awaited &&
+               (item.kind != part_kind::control_script || !package.run_script.empty());
+    };
+    if (std::none_of(parts.begin(), parts.end(), runs)) {
         add_missing(found, package.where, "package_name", "package " + package.name + " has nothing to run",
                     "a run_script, external_script, vg, fs_name, ip_address, resource_name or service_name");
     }

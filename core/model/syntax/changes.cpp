@@ -37,7 +37,7 @@ std::vector<std::string> more(const std::vector<Item>& list, const std::vector<I
     return out;
 }
 
-// Without some of `from` it is `from` that has changed: nothing of it is taken for added.
+// If anything was removed, nothing counts as merely added.
 template <class Item>
 void drop_added(std::vector<Item>& list, const std::vector<Item>& from) {
     if (!more(from, list).empty()) return;

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "model/parts.hpp"
 #include "runtime/admin/json_text.hpp"
 
 namespace mainstay::runtime {
@@ -21,9 +22,9 @@ json used_by(const configuration& config, const std::string& plugin) {
     for (const auto& item : config.cluster.event_sources) look(item);
     for (const auto& item : config.cluster.notifiers) look(item);
     for (const auto& package : config.packages) {
-        for (const auto& item : package.resources)
-            if (item.plugin == plugin) out.push_back(package.name + "/" + item.name);
-        if (plugin == address_plugin && !package.addresses.empty()) out.push_back(package.name);
+        for (const auto& item : parts_of(package))
+            if (about(item.kind).how == run_as::plugin && instance_of(config.cluster, package, item).plugin == plugin)
+                out.push_back(package.name + "/" + item.name);
     }
     return out;
 }

@@ -36,9 +36,9 @@ names down_for(const std::function<void(package_config&)>& change, bool may = fa
 constexpr bool parts_may_change = true;
 
 names names_only_in(const package_config& one, const package_config& other) {
-    names list;
-    for (const auto& item : parts_only_in(one, other)) list.push_back(name_of(item));
-    return list;
+    names found;
+    for (const auto& item : parts_only_in(one, other)) found.push_back(name_of(item));
+    return found;
 }
 
 filesystem_config mount(const char* device, const char* directory) {
