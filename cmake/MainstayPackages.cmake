@@ -28,7 +28,7 @@ set(CPACK_POST_BUILD_SCRIPTS ${debian}/repack.cmake)
 set(CPACK_DEBIAN_NODE_PACKAGE_NAME mainstay)
 set(CPACK_DEBIAN_NODE_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_NODE_PACKAGE_DEPENDS ipmitool)
-set(CPACK_DEBIAN_NODE_PACKAGE_RECOMMENDS iputils-arping)
+set(CPACK_DEBIAN_NODE_PACKAGE_RECOMMENDS "iputils-arping, mksh")
 set(CPACK_COMPONENT_NODE_DESCRIPTION "high-availability cluster: packages fail over once and only once
 A few machines watch each other over redundant heartbeat links. When one fails
 it is proven dead, and its packages (addresses, scripts, services) run on

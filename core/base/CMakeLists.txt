@@ -1,6 +1,7 @@
 mainstay_library(base
   assert.cpp
   command_line.cpp
+  script_text.cpp
   text.cpp
   LINK tl::expected fmt::fmt)
 # Plugins link this one file, and nothing else of this library.

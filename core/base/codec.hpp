@@ -110,7 +110,7 @@ private:
     template <class... T>
     void put_other(const std::variant<T...>& value) {
         varint(value.index());
-        std::visit([this](const auto& alternative) { put(alternative); }, value);
+        std::visit([this](const auto& alternative) { this->put(alternative); }, value);
     }
     template <class C>
     requires requires(const C& c) {

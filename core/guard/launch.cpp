@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "guard/brand.hpp"
+#include "guard/script_start.hpp"
 #include "guard/writers.hpp"
 
 namespace mainstay::guard {
@@ -101,8 +102,7 @@ void keep_log_variable_safe(char** environment) {
     }
 }
 
-[[noreturn]] void run_child(const child_ends& ends, const launch_request& request, char* const* argv,
-                            char** environment) {
+[[noreturn]] void run_child(const child_ends& ends, const launch_request& request, char** environment) {
     auto give_up = [](int report) {
         int code = errno;
         (void)!::write(report, &code, sizeof code);
@@ -134,7 +134,8 @@ void keep_log_variable_safe(char** environment) {
     if (request.open_files != 0) (void)limit_open_files(request.open_files);
     if (::chdir(request.directory.c_str()) != 0 || !may_run_as_root(request.argv)) give_up(report_fd);
     keep_log_variable_safe(environment);
-    ::execvpe(argv[0], argv, environment);
+    auto command = with_fitting_shell(request.argv);
+    ::execvpe(command.front().c_str(), pointers(command).data(), environment);
     give_up(report_fd);
     ::_exit(127);
 }
@@ -171,14 +172,12 @@ result<launched> launch(const launch_request& request) {
     if (!ready) return fail(std::string("no pipe or socket: ") + std::strerror(errno));
 
     auto environment = environment_strings(request);
-    auto argv_pointers = pointers(request.argv);
     auto environment_pointers = pointers(environment);
     int given = request.give >= 0 ? request.give : theirs.get();
     pid_t pid = ::fork();
     if (pid < 0) return fail(no_new_process + std::string(std::strerror(errno)));
     if (pid == 0) {
-        run_child({output_write.get(), given, error_write.get()}, request, argv_pointers.data(),
-                  environment_pointers.data());
+        run_child({output_write.get(), given, error_write.get()}, request, environment_pointers.data());
     }
     // Safe although the child may be gone already: nobody else collects it.
     unique_fd handle(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));

@@ -43,7 +43,8 @@ target_compile_definitions(hactl PRIVATE MAINSTAY_VERSION="${PROJECT_VERSION}")
 # hactl is started often: it loads only the libraries it uses.
 target_link_options(hactl PRIVATE -Wl,--as-needed)
 # What Serviceguard's control scripts call; sbin is on their PATH.
-foreach(name cmrunserv cmhaltserv cmmodnet cmsetresource cmgetresource cmgetpkgenv)
+foreach(name cmrunserv cmhaltserv cmmodnet cmsetresource cmgetresource cmgetpkgenv cmstartres cmstopres cmsleep
+    cmversion)
   add_custom_command(TARGET hactl POST_BUILD
     COMMAND ${CMAKE_COMMAND} -E create_symlink hactl ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${name})
   install(FILES ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${name} DESTINATION ${CMAKE_INSTALL_SBINDIR})

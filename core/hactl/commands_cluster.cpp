@@ -89,7 +89,7 @@ json check_without_daemon(const context& c, const std::vector<named_text>& files
     if (installed) {
         checked = runtime::check_files(files, *installed, c.given.plugin_dir);
     } else {
-        auto parsed = parse_files(files);
+        auto parsed = runtime::parse_here(files);
         checked.found = examine(parsed);
         checked.config = std::move(parsed.config);
         if (!c.to.json) {

@@ -8,6 +8,7 @@
 #include "hactl/one_change.hpp"
 #include "hactl/own_machine.hpp"
 #include "model/syntax/print.hpp"
+#include "runtime/configuration_files.hpp"
 #include "runtime/own_files.hpp"
 
 namespace mainstay::hactl {
@@ -30,7 +31,8 @@ reply<one_change> change_by_package_file(const context& c) {
 }
 
 bool is_in_force(const one_change& change, const chapter& item) {
-    auto parsed = parse_files(std::vector<named_text>{{"", print_cluster(change.before.cluster)}, {"", item.text}});
+    auto parsed =
+        runtime::parse_here(std::vector<named_text>{{"", print_cluster(change.before.cluster)}, {"", item.text}});
     return parsed.ok() && !changed_chapters(change.before, parsed.config).contains(item.name);
 }
 
@@ -180,7 +182,7 @@ exit_code package_add(context& c) {
     if (!c.to.json) show_changes(c, std::exchange(*applied, json::object()));
     std::string text;
     auto code = exit_code::done;
-    for (const auto& package : needed_ones_first(parse_files(added).config.packages)) {
+    for (const auto& package : needed_ones_first(runtime::parse_here(added).config.packages)) {
         auto said = switch_on(c, package);
         if (!said) code = report(c, said.error());
         if (said) text += (text.empty() ? "" : "\n") + *said;

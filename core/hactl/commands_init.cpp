@@ -11,6 +11,7 @@
 #include "hactl/one_change.hpp"
 #include "hactl/setting_up.hpp"
 #include "model/value.hpp"
+#include "runtime/configuration_files.hpp"
 #include "runtime/own_files.hpp"
 #include "secret/key.hpp"
 
@@ -147,7 +148,7 @@ exit_code cluster_init(context& c) {
         return report(c, {exit_code::usage, "the name of a cluster has 1 to 39 letters, digits, '.', '-' and '_'", {}});
     if (sodium_init() < 0) return refuse(c, "libsodium does not start");
     auto running = begin_change(c);
-    auto known = running ? running->before.cluster : parse_files(read_files(c, {})).config.cluster;
+    auto known = running ? running->before.cluster : runtime::parse_here(read_files(c, {})).config.cluster;
     if (auto wrong = known.name.empty() ? "" : against_second_init(c, known); !wrong.empty()) return refuse(c, wrong);
     if (!running) {
         // A new key would cut a node off from a cluster that it is in.

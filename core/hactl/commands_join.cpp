@@ -15,6 +15,7 @@
 #include "hactl/render.hpp"
 #include "hactl/setting_up.hpp"
 #include "model/node_changes.hpp"
+#include "runtime/configuration_files.hpp"
 #include "runtime/node_reports.hpp"
 
 namespace mainstay::hactl {
@@ -97,7 +98,7 @@ bool is_node_of(const cluster_config& cluster, const std::string& host) {
 
 // A second join only finishes the first one.
 exit_code join_again(const context& c, const std::string& found) {
-    auto cluster = parse_files(read_files(c, {})).config.cluster;
+    auto cluster = runtime::parse_here(read_files(c, {})).config.cluster;
     bool same = is_node_of(cluster, c.given.words.front()) && node_named(cluster, c.around.node) != nullptr;
     if (!same || !is_there(c.around.config_dir + "/key") || !is_there(c.given.state_dir + "/mainstay.db"))
         return refuse(c, fmt::format("{} is there already: this machine belongs to {}. {}", found,

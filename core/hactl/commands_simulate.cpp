@@ -8,6 +8,7 @@
 #include "model/syntax/print.hpp"
 #include "runtime/admin/forecast.hpp"
 #include "runtime/admin/problem.hpp"
+#include "runtime/configuration_files.hpp"
 
 namespace mainstay::hactl {
 
@@ -65,7 +66,7 @@ namespace {
 // Without mainstayd: a cluster of these files that has just been formed, and what happens to it then.
 exit_code simulate_files(const context& c, const json& happenings) {
     auto files = read_files(c, c.given.files);
-    auto parsed = parse_files(files);
+    auto parsed = runtime::parse_here(files);
     auto found = examine(parsed);
     if (has_errors(found)) {
         json data{{"problems", json::parse(runtime::problems_json(found))}};

@@ -8,6 +8,7 @@
 
 #include "hactl/fields.hpp"
 #include "model/syntax/print.hpp"
+#include "runtime/configuration_files.hpp"
 #include "runtime/own_files.hpp"
 
 namespace mainstay::hactl {
@@ -42,7 +43,7 @@ std::vector<named_text> texts_to_apply(const context& c, const one_change& chang
 void write_own_files(const context& c, const one_change& change, bool changed) {
     auto followed = runtime::read_text(runtime::followed_file(c.given.state_dir));
     auto before = followed.text.empty() ? change.before : parse_configuration(std::vector{followed}).config;
-    auto after = parse_files(texts_to_apply(c, change)).config;
+    auto after = runtime::parse_here(texts_to_apply(c, change), change.wanted).config;
     const auto& dir = c.around.config_dir;
     bool whole = true;
     for (const auto& item : follow_change(runtime::read_own_files(dir), before, after, dir, change.given)) {

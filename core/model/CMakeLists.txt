@@ -11,6 +11,7 @@ mainstay_library(model
   parts.cpp
   problem.cpp
   timing.cpp
+  toolkit.cpp
   value.cpp
   weight.cpp
   rules/check.cpp
@@ -26,6 +27,11 @@ mainstay_library(model
   rules/programs.cpp
   rules/shared_units.cpp
   rules/validations.cpp
+  serviceguard/cluster_file.cpp
+  serviceguard/foreign_keywords.cpp
+  serviceguard/modules.cpp
+  serviceguard/package_file.cpp
+  serviceguard/translate.cpp
   syntax/builder.cpp
   syntax/changes.cpp
   syntax/difference.cpp
@@ -35,7 +41,6 @@ mainstay_library(model
   syntax/keywords_parts.cpp
   syntax/keywords_placement.cpp
   syntax/keywords_plugin.cpp
-  syntax/keywords_serviceguard.cpp
   syntax/keywords_storage.cpp
   syntax/lexer.cpp
   syntax/own_subnets.cpp

@@ -152,7 +152,10 @@ struct package_config {
     std::uint32_t log_level = 0;
     std::map<std::string, std::string> variables;  // pev_NAME: name as written, without pev_
     std::vector<std::string> external_pre_scripts;
+    std::vector<std::string> external_storage_scripts;
     std::vector<std::string> external_scripts;
+    // Of Serviceguard's toolkits, such as tkit/nfs/nfs/XFS, with their values. A name may repeat.
+    std::vector<std::pair<std::string, std::string>> attributes;
     std::vector<dependency_config> dependencies;
     weights weight;
     std::vector<monitored_subnet_config> monitored_subnets;

@@ -100,6 +100,9 @@ constexpr std::array kind_rows{
                   list_items<&package_config::volume_groups, &volume_group_config::name>, volume_group_instance},
     part_kind_row{part_kind::file_system, "filesystem", "filesystem ", run_as::plugin, while_running::may_come,
                   list_items<&package_config::filesystems, &filesystem_config::directory>, file_system_instance},
+    // An NFS server exports before its address is there, and until it is gone. Else clients would get errors.
+    part_kind_row{part_kind::storage_script, "external_storage_script", "external_storage_script ", run_as::script,
+                  while_running::may_come_and_go, list_names<&package_config::external_storage_scripts>},
     part_kind_row{part_kind::address, "address", "address ", run_as::plugin, while_running::may_come_and_go,
                   list_addresses, address_instance},
     part_kind_row{part_kind::resource, "resource", "", run_as::plugin, while_running::fixed,
@@ -136,6 +139,13 @@ bool starts_before(part_kind one, part_kind other) { return &about(one) < &about
 std::vector<part> parts_of(const package_config& package) {
     std::vector<part> list;
     for (const auto& row : kind_rows) row.list(package, row.kind, list);
+    return list;
+}
+
+std::vector<part> external_scripts_of(const package_config& package) {
+    std::vector<part> list;
+    for (const auto& row : kind_rows)
+        if (row.how == run_as::script && row.kind != part_kind::control_script) row.list(package, row.kind, list);
     return list;
 }
 

@@ -30,6 +30,7 @@ enum class part_kind : std::uint8_t {
     awaited,         // the wait for generic resources of during_package_start
     script_address,  // a script has added it with cmmodnet
     script_service,  // a script starts it with cmrunserv
+    storage_script,
     count_
 };
 
@@ -73,6 +74,8 @@ struct part_kind_row {
 }
 
 [[nodiscard]] std::vector<part> parts_of(const package_config& package);
+// The scripts that know `start`, `stop` and `validate`. The name of each kind is also its keyword.
+[[nodiscard]] std::vector<part> external_scripts_of(const package_config& package);
 // "address 10.77.0.100". Messages, alarms and plugin instances call a part by this name.
 [[nodiscard]] std::string name_of(const part& item);
 // For a part of the package that a plugin runs. The instance is called name_of(item).

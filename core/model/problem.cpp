@@ -45,6 +45,12 @@ std::string to_text(const problem& value) {
     return out;
 }
 
+std::string lines_to_write(std::span<const std::string> lines) {
+    std::string text = lines.empty() ? "" : ":";
+    for (const auto& line : lines) text.append("\n    ").append(line);
+    return text;
+}
+
 bool has_errors(std::span<const problem> list) {
     return std::any_of(list.begin(), list.end(),
                        [](const problem& item) { return item.severity == problem::level::error; });

@@ -27,6 +27,9 @@ using problems = std::vector<problem>;
 // `cluster.conf:3: error: member_timout: unknown keyword; did you mean member_timeout?`
 [[nodiscard]] std::string to_text(const problem& value);
 
+// The end of a message that shows lines of a file: a colon, and each on a line of its own. Empty if there are none.
+[[nodiscard]] std::string lines_to_write(std::span<const std::string> lines);
+
 [[nodiscard]] bool has_errors(std::span<const problem> list);
 
 // By file and line, so that a report reads like the files. Files keep the order of `files`.

@@ -14,6 +14,7 @@
 #include "model/parts.hpp"
 #include "model/rules/check.hpp"
 #include "model/syntax/print.hpp"
+#include "runtime/host_addresses.hpp"
 #include "runtime/own_files.hpp"
 
 namespace mainstay::runtime {
@@ -54,10 +55,18 @@ void shorten(problems& found) {
 
 }  // namespace
 
+parse_outcome parse_here(std::span<const named_text> files, const configuration& in_force) {
+    auto known = networks_of(in_force);
+    auto parsed = parse_files(files, known);
+    if (parsed.ok()) return parsed;  // the kernel may be slow to tell the addresses
+    for (const auto& own : host_networks()) known.push_back(own);
+    return parse_files(files, known);
+}
+
 checked_files check_files(std::span<const named_text> files, std::span<const plugin::listed_plugin> installed,
-                          const std::string& plugin_dir) {
+                          const std::string& plugin_dir, const configuration& in_force) {
     checked_files out;
-    auto parsed = parse_files(files);
+    auto parsed = parse_here(files, in_force);
     std::vector<plugin_schema> schemas;
     std::set<std::string> known;
     std::map<std::string, std::string> broken;
@@ -120,7 +129,7 @@ result<configuration> read_initial(const std::string& config_dir) {
                     "; it tells a node that is in no cluster yet where the others are");
     if (auto wrong = against_own_file(path); !wrong.empty()) return fail(path + " " + wrong);
     std::array<named_text, 1> files{named_text{path, std::string(std::istreambuf_iterator<char>(in), {})}};
-    auto parsed = parse_files(files);
+    auto parsed = parse_here(files);
     for (const auto& item : parsed.found)
         if (item.severity == problem::level::error) return fail(to_text(item));
     return std::move(parsed.config);

@@ -24,10 +24,13 @@ struct checked_files {
     [[nodiscard]] bool ok() const { return !canonical.empty(); }
 };
 
+// Does what parse_files() does. A prefix that the files leave out comes from `in_force`, or from this machine.
+[[nodiscard]] parse_outcome parse_here(std::span<const named_text> files, const configuration& in_force = {});
+
 // `installed` are the plugins of `plugin_dir` (plugin_catalog.hpp).
 [[nodiscard]] checked_files check_files(std::span<const named_text> files,
-                                        std::span<const plugin::listed_plugin> installed,
-                                        const std::string& plugin_dir);
+                                        std::span<const plugin::listed_plugin> installed, const std::string& plugin_dir,
+                                        const configuration& in_force = {});
 
 // Adds more problems to `checked`.
 void add_problems(checked_files& checked, std::span<const named_text> files, problems more);

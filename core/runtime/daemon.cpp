@@ -24,6 +24,7 @@
 
 #include "base/text.hpp"
 #include "guard/reset.hpp"
+#include "guard/script_start.hpp"
 #include "runtime/admin/server.hpp"
 #include "runtime/beside.hpp"
 #include "runtime/clock.hpp"
@@ -443,7 +444,7 @@ private:
         item.log_file = options_.log_dir + "/" + item.package + ".log";
         item.environment.emplace_back("SG_SCRIPT_LOG_FILE", item.log_file);
         item.package.clear();
-        guard_->run(item);
+        run_script(std::move(item));
         flush_guard();
     }
 
@@ -567,8 +568,13 @@ private:
         // Serviceguard's scripts write to it themselves; where logs are is not known further in.
         for (auto& [name, value] : item.environment)
             if (name == "SG_SCRIPT_LOG_FILE") value = item.log_file;
-        // For hactl, cmrunserv and the others in it.
-        item.environment.emplace_back("MAINSTAY_SOCKET", admin_socket());
+        run_script(std::move(item));
+    }
+    // A script sources SG_UTILS, so another node must not choose it for a validation.
+    void run_script(node::run_process item) {
+        std::erase_if(item.environment, [](const auto& each) { return each.first == "SG_UTILS"; });
+        for (auto& each : guard::serviceguard_environment()) item.environment.push_back(std::move(each));
+        item.environment.emplace_back("MAINSTAY_SOCKET", admin_socket());  // for hactl, cmrunserv and the others
         guard_->run(item);
     }
     void act(const node::kill_process& item) { guard_->kill(item); }

@@ -3,6 +3,7 @@
 #include <ifaddrs.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <bit>
 
 #include <algorithm>
 #include <cstring>
@@ -14,6 +15,14 @@ namespace {
 
 // As resources/relocatable-ip marks what it adds.
 constexpr std::string_view own_mark = ":ms";
+
+unsigned prefix_of(const sockaddr* mask) {
+    if (mask == nullptr) return 0;
+    if (mask->sa_family == AF_INET) return std::popcount(reinterpret_cast<const sockaddr_in*>(mask)->sin_addr.s_addr);
+    unsigned bits = 0;
+    for (auto octet : reinterpret_cast<const sockaddr_in6*>(mask)->sin6_addr.s6_addr) bits += std::popcount(octet);
+    return bits;
+}
 
 bool has_begun(const std::map<std::string, node::runner>& runners, const ip_address& address) {
     auto is_it = [&address](const std::string& text) { return parse_address(text) == address; };
@@ -46,9 +55,17 @@ std::vector<host_address> host_addresses() {
         } else {
             continue;
         }
+        found.prefix = prefix_of(item->ifa_netmask);
         out.push_back(std::move(found));
     }
     return out;
+}
+
+std::vector<ip_subnet> host_networks() {
+    std::vector<ip_subnet> list;
+    for (const auto& item : host_addresses())
+        if (!is_of_package(item)) list.push_back({item.address, item.prefix});
+    return list;
 }
 
 bool is_of_package(const host_address& item) { return item.label.ends_with(own_mark); }

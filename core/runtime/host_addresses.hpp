@@ -13,10 +13,14 @@ namespace mainstay::runtime {
 struct host_address {
     std::string label;  // eth0; eth0:ms of an IPv4 address that relocatable-ip has added
     ip_address address;
+    unsigned prefix = 0;
 };
 
 // Returns the addresses of all interfaces. The list is also empty if the kernel does not answer.
 [[nodiscard]] std::vector<host_address> host_addresses();
+
+// Returns the same addresses as `here` for parse_files().
+[[nodiscard]] std::vector<ip_subnet> host_networks();
 
 // True if relocatable-ip has added the address. IPv6 addresses have no such mark, and count as the machine's.
 [[nodiscard]] bool is_of_package(const host_address& item);

@@ -13,6 +13,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/script_text.hpp"
+#include "guard/script_start.hpp"
 #include "guard/unique_fd.hpp"
 #include "guard/writers.hpp"
 #include "runtime/host_addresses.hpp"
@@ -75,6 +77,17 @@ bool starts_at_boot(const std::string& path) {
     return false;
 }
 
+// The guard chooses the shell of some scripts itself, so their first line does not matter.
+program_seen as_script(const std::string& text, program_seen seen) {
+    auto shell = shell_for(text);
+    if (auto line = first_foreign_line(text))
+        return {program_seen::kind::foreign_line, static_cast<std::int32_t>(line->number), true, line->why};
+    if (shell == script_shell::hpux && ::access("/bin/mksh", X_OK) != 0)
+        return {program_seen::kind::needs_mksh, 0, true, {}};
+    if (shell != script_shell::as_named) seen.what = program_seen::kind::good, seen.script = true;
+    return seen;
+}
+
 program_seen look_at_file(const std::string& path) {
     struct stat info {};
     if (::stat(path.c_str(), &info) != 0) return unreadable(errno);
@@ -88,7 +101,7 @@ program_seen look_at_file(const std::string& path) {
     out.what = program_seen::kind::good;
     out.at_boot = starts_at_boot(path);
     int error = read_contents(fd.get(), static_cast<std::size_t>(info.st_size), out);
-    return error == 0 ? out : unreadable(error);
+    return error == 0 ? as_script(guard::script_text(path), std::move(out)) : unreadable(error);
 }
 
 }  // namespace

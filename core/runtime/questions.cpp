@@ -220,7 +220,7 @@ bool script_validations::ended(const node::process_exited& item) {
     if (found == body_->processes.end()) return false;
     auto from = found->second;
     body_->processes.erase(found);
-    validation_seen seen{item.code, item.timed_out, node::last_line(item.tail)};
+    validation_seen seen{item.code, item.timed_out, node::lines_that_say_why(item.tail)};
     body_->answers.emplace_back(from, seen);
     if (body_->answers.size() > kept_answers_max) body_->answers.pop_front();
     body_->answer(from, seen);

@@ -10,7 +10,7 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace mainstay;
     std::vector<named_text> files{{"fuzz.conf", std::string(reinterpret_cast<const char*>(data), size)}};
-    auto parsed = parse_configuration(files);
+    auto parsed = parse_translated(files, std::vector{parse_subnet("10.77.0.1/24").value_or(ip_subnet{})});
     if (!parsed.ok()) return 0;
     auto wrong = check_configuration(parsed.config);
     if (has_errors(wrong)) return 0;

@@ -27,6 +27,18 @@ void check_unique(const std::vector<Item>& items, const std::string& keyword, co
     }
 }
 
+// The nodes that need a proof of their death, and have neither a fencing device nor a watchdog.
+std::vector<const node_config*> unfenced_nodes(const cluster_config& cluster) {
+    std::vector<const node_config*> list;
+    for (const auto& node : cluster.nodes) {
+        auto covers = [&node](const stonith_device& device) { return device.covers(node.name); };
+        if (cluster.fencing == cluster_config::fencing_mode::required && node.watchdog_device.empty() &&
+            std::none_of(cluster.stonith.begin(), cluster.stonith.end(), covers))
+            list.push_back(&node);
+    }
+    return list;
+}
+
 void check_voters(const cluster_config& cluster, problems& found) {
     auto count = cluster.nodes.size();
     if (count == 0) {
@@ -35,6 +47,8 @@ void check_voters(const cluster_config& cluster, problems& found) {
         add_error(found, cluster.nodes[limits::nodes].where, "node_name", std::to_string(count) + " nodes",
                   "at most " + std::to_string(limits::nodes) + " nodes");
     } else if (count % 2 == 0 && tie_break_of(cluster) == cluster_config::tie::none) {
+        // The fencing device that check_fencing() asks for will break ties too.
+        if (cluster.tie_break == cluster_config::tie::automatic && !unfenced_nodes(cluster).empty()) return;
         constexpr const char* remedy =
             "tie_break arbitrator or proof, or an odd number of nodes (a small third one needs no packages)";
         if (count == 2) {
@@ -336,16 +350,23 @@ void check_fencing(const cluster_config& cluster, problems& found) {
         return;
     }
     if (cluster.nodes.size() < 2) return;
-    for (const auto& node : cluster.nodes) {
-        bool covered = std::any_of(cluster.stonith.begin(), cluster.stonith.end(),
-                                   [&node](const stonith_device& device) { return carries(device, node.name); });
-        if (covered || !node.watchdog_device.empty()) continue;
-        add_missing(
-            found, node.where, "node_name",
-            "no fencing device can switch off node " + node.name + ", so its packages could never move when it is lost",
-            "a stonith_name section that covers it, a watchdog_device, or `fencing none` (then a package may run "
-            "twice)");
+    auto nodes = unfenced_nodes(cluster);
+    if (nodes.empty()) return;
+    std::string names;
+    std::vector<std::string> example{"stonith_name bmc", "  stonith_plugin stonith-ipmi", "  stonith_param user admin",
+                                     "  stonith_param password_file /etc/mainstay/ipmi.key"};
+    for (const auto* node : nodes) {
+        names += (names.empty() ? "" : ", ") + node->name;
+        example.push_back("  stonith_node_param " + node->name + " host ADDRESS_OF_ITS_BMC");
     }
+    if (nodes.size() < cluster.nodes.size()) example.push_back("  stonith_node " + names);
+    std::erase(example.back(), ',');
+    add_missing(found, nodes.front()->where, "node_name",
+                "no fencing device can switch off " + names + ", so packages could never move from " +
+                    (nodes.size() == 1 ? "it" : "them") +
+                    ". Add one; or a watchdog_device for each node; or `fencing none`, with which a package may run "
+                    "twice. For example" +
+                    lines_to_write(example));
 }
 
 }  // namespace mainstay::checking

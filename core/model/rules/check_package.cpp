@@ -1,6 +1,7 @@
 // Rules for packages: where they may run, what they bring with them.
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "base/limits.hpp"
 #include "base/unit_name.hpp"
@@ -9,6 +10,7 @@
 #include "model/parts.hpp"
 #include "model/rules/check.hpp"
 #include "model/rules/programs.hpp"
+#include "model/toolkit.hpp"
 #include "model/value.hpp"
 
 namespace mainstay::checking {
@@ -216,6 +218,21 @@ void check_variables(const package_config& package, problems& found) {
     }
 }
 
+// Whoever deletes the lines that are refused must not get a package that shows `running` and starts nothing.
+void check_toolkits(const package_config& package, problems& found) {
+    auto scripts = external_scripts_of(package);
+    std::set<std::string> told;
+    for (const auto& [name, value] : package.attributes) {
+        auto toolkit = toolkit_of(name);
+        auto is_its = [&toolkit](const part& script) { return is_script_of(toolkit, script.name); };
+        if (std::none_of(scripts.begin(), scripts.end(), is_its) && told.insert(toolkit).second)
+            add_missing(found, position(package.lines, name, package.where), name,
+                        "no script of the toolkit reads this, so the package would not start its application",
+                        "an operation_sequence or external_script line for a script in $SGCONF/scripts/" + toolkit +
+                            "/; or pev_NAME for a script of your own");
+    }
+}
+
 void check_contents(const package_config& package, problems& found) {
     auto parts = parts_of(package);
     auto runs = [&package](const part& item) {
@@ -298,6 +315,7 @@ void check_packages(const configuration& config, problems& found) {
         }
         check_contents(package, found);
         check_variables(package, found);
+        check_toolkits(package, found);
         check_package_addresses(config, package, book, found);
         std::map<std::string, source_position> resources;
         for (const auto& resource : package.resources) {

@@ -8,8 +8,10 @@
 #include "base/limits.hpp"
 #include "base/unit_name.hpp"
 #include "model/mount_path.hpp"
+#include "model/parts.hpp"
 #include "model/rules/check.hpp"
 #include "model/rules/shared_units.hpp"
+#include "model/serviceguard/translate.hpp"
 #include "model/syntax/lexer.hpp"
 #include "model/syntax/print.hpp"
 
@@ -44,11 +46,10 @@ public:
         if (nodes_.empty())
             for (const auto& node : config_.cluster.nodes) nodes_.push_back(node.name);
         seen_.clear();
-        auto script = [&](const std::string& path, const char* keyword, const std::string& key) {
+        auto script = [&](const std::string& path, std::string_view keyword, const std::string& key) {
             add(path, keyword, position(package.lines, key, package.where), true);
         };
-        for (const auto& path : package.external_pre_scripts)
-            script(path, "external_pre_script", "external_pre_script " + path);
+        for (const auto& item : external_scripts_of(package)) script(item.name, to_string(item.kind), name_of(item));
         script(package.run_script, "run_script", "run_script");
         script(package.halt_script, "halt_script", "halt_script");
         if (!package.volume_groups.empty())
@@ -57,7 +58,6 @@ public:
             device(package, item);
             mount_point(item);
         }
-        for (const auto& path : package.external_scripts) script(path, "external_script", "external_script " + path);
         for (const auto& item : package.resources) {
             if (item.plugin == "systemd-unit") unit(item);
             if (item.plugin != "init-script") continue;
@@ -73,8 +73,7 @@ public:
 
 private:
     void service(const package_config& package, const service_config& item) {
-        bool no_scripts =
-            package.run_script.empty() && package.external_scripts.empty() && package.external_pre_scripts.empty();
+        bool no_scripts = package.run_script.empty() && external_scripts_of(package).empty();
         bool bare = no_scripts && package.resources.empty() && package.filesystems.empty();
         auto command = [&](const std::string& text, const char* keyword) {
             auto file = [&](const std::string& path, bool executable, bool needed) {
@@ -137,10 +136,10 @@ private:
         if (out_.size() > before) out_.back().of_system = true;
     }
 
-    void add(const std::string& path, const char* keyword, source_position where, bool required) {
+    void add(const std::string& path, std::string_view keyword, source_position where, bool required) {
         bool plain = !path.empty() && path.front() == '/' && path.find('\0') == std::string::npos;
         if (!plain || is_mounted_by_a_package(config_, path) || !seen_.insert(path).second) return;
-        out_.push_back({path, package_->name, keyword, std::move(where), nodes_, required});
+        out_.push_back({path, package_->name, std::string(keyword), std::move(where), nodes_, required});
     }
 
     const configuration& config_;
@@ -168,6 +167,10 @@ std::string wrong_text(const program_seen& seen) {
             return "is not executable";
         case program_seen::kind::no_interpreter:
             return "names an interpreter in its first line that is not there,";
+        case program_seen::kind::needs_mksh:
+            return "is written for the shell of HP-UX, and mksh is missing";
+        case program_seen::kind::foreign_line:
+            return "has line " + std::to_string(seen.error) + " that can't work";
         default:
             return std::string("can't be looked at (") + std::generic_category().message(seen.error) + ")";
     }
@@ -182,6 +185,9 @@ std::string remedy(const program_seen& seen, const named_program& program, const
             if (program.data && program.path.starts_with("/dev/")) return "";
             if (program.of_system)
                 return "; install the LVM tools there (lvm2), or name the vgchange to use in vgchange_cmd";
+            if (good.empty() && program.path.starts_with(serviceguard::conf_directory))
+                return "; put it there. That is $SGCONF here: if you have these files in /usr/local/cmcluster/conf or "
+                       "/opt/cmcluster/conf, make /etc/cmcluster a link to it";
             return (good.empty() ? "; put it there" : "; copy it there from " + good.front()) +
                    (one ? ", unless a script or resource of the package brings it" : "");
         case program_seen::kind::no_file:
@@ -190,6 +196,10 @@ std::string remedy(const program_seen& seen, const named_program& program, const
             return "; chmod 755 it there, on a file system that is not mounted noexec";
         case program_seen::kind::no_interpreter:
             return "; head -1 " + program.path + " | cat -A shows it: ^M at its end is a line end of Windows";
+        case program_seen::kind::needs_mksh:
+            return "; install the package mksh there";
+        case program_seen::kind::foreign_line:
+            return ": " + seen.digest;
         default:
             return "";
     }
@@ -265,7 +275,7 @@ void judge(const named_program& program, const program_looks& looks, problems& f
     if (program.keyword == heartbeat_address) return judge_address(program, looks, found);
     if (program.keyword == log_keyword) return judge_writers_of_data(program, looks, found);
     if (program.data && !program.code && program.package.empty()) judge_writers_of_data(program, looks, found);
-    std::map<std::pair<program_seen::kind, std::int32_t>, std::vector<std::string>> wrong;
+    std::map<std::tuple<program_seen::kind, std::int32_t, bytes>, std::vector<std::string>> wrong;
     std::vector<std::pair<bytes, std::vector<std::string>>> versions;  // in the order of the nodes
     std::vector<std::string> good;
     std::vector<std::string> at_boot;
@@ -282,7 +292,8 @@ void judge(const named_program& program, const program_looks& looks, problems& f
             continue;
         }
         if (file.what != program_seen::kind::good) {
-            wrong[{file.what, file.error}].push_back(node);
+            wrong[{file.what, file.error, file.what == program_seen::kind::foreign_line ? file.digest : ""}].push_back(
+                node);
             continue;
         }
         good.push_back(node);
@@ -296,7 +307,7 @@ void judge(const named_program& program, const program_looks& looks, problems& f
         same->second.push_back(node);
     }
     for (const auto& [how, nodes] : wrong) {
-        program_seen seen{.what = how.first, .error = how.second};
+        program_seen seen{.what = std::get<0>(how), .error = std::get<1>(how), .digest = std::get<2>(how)};
         auto text = program.path + ' ' + wrong_text(seen) + " on " + listed(nodes) + remedy(seen, program, good);
         bool nowhere = program.alone && nodes.size() == program.nodes.size();
         if ((program.required || nowhere) && seen.what != program_seen::kind::unreadable) {

@@ -24,6 +24,8 @@ struct program_seen {
         unreadable,
         good,
         no_interpreter,
+        needs_mksh,
+        foreign_line,  // `error` is the number of the line, and `digest` says why it can't work on Linux
         count_
     } what = kind::missing;
     std::int32_t error = 0;  // for unreadable: errno

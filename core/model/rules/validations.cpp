@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <set>
 
+#include "model/parts.hpp"
 #include "model/rules/check.hpp"
 #include "model/syntax/print.hpp"
+#include "model/toolkit.hpp"
 
 namespace mainstay {
 
@@ -33,6 +35,7 @@ std::vector<std::pair<std::string, std::string>> environment_of(const configurat
                                                           {"MAINSTAY_CLUSTER", config.cluster.name},
                                                           {"MAINSTAY_ADDRESSES", addresses}};
     for (const auto& [variable, value] : package.variables) list.emplace_back(environment_name(variable), value);
+    for (auto& item : attribute_environment(package)) list.push_back(std::move(item));
     return list;
 }
 
@@ -75,15 +78,14 @@ std::vector<script_to_validate> scripts_to_validate(const configuration& in_forc
         if (all) nodes.clear();
         for (const auto& node : wanted.cluster.nodes)
             if (all) nodes.push_back(node.name);
-        auto add = [&](const std::string& path, const char* keyword) {
-            script_to_validate item{package.name, path, keyword, {}, {}, environment_of(wanted, package)};
-            item.where = position(package.lines, std::string(keyword) + ' ' + path, package.where);
+        for (const auto& script : external_scripts_of(package)) {
+            script_to_validate item{package.name, script.name, std::string(to_string(script.kind))};
+            item.environment = environment_of(wanted, package);
+            item.where = position(package.lines, name_of(script), package.where);
             for (const auto& node : nodes)
-                if (can_run(looks, node, path)) item.nodes.push_back(node);
+                if (can_run(looks, node, script.name)) item.nodes.push_back(node);
             out.push_back(std::move(item));
-        };
-        for (const auto& path : package.external_pre_scripts) add(path, "external_pre_script");
-        for (const auto& path : package.external_scripts) add(path, "external_script");
+        }
     }
     return out;
 }

@@ -24,7 +24,7 @@ namespace mainstay {
 struct script_to_validate {
     std::string package;
     std::string path;
-    std::string keyword;  // external_script or external_pre_script
+    std::string keyword;  // that names it
     source_position where;
     std::vector<std::string> nodes;  // where it is to be called
     std::vector<std::pair<std::string, std::string>> environment;

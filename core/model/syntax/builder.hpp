@@ -16,10 +16,6 @@
 
 namespace mainstay::parsing {
 
-// True if this is a keyword of Serviceguard that we do not read. Then the function has reported what that means for the
-// administrator.
-bool report_serviceguard_keyword(builder& b, const statement& s, bool in_package);
-
 // Fills in what other lines say: prefixes of addresses, subnets of interfaces.
 void complete_subnets(builder& b);
 

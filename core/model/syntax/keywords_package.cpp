@@ -1,6 +1,4 @@
 // The keywords of a package as a whole. Each also has a line in docs/reference/configuration.md; a test checks that.
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 
@@ -37,41 +35,9 @@ void add_candidate(builder& b, const statement& s) {
     }
 }
 
-// Serviceguard's words inside a path: the package, and two directories that only its own machines know.
-void package_path(builder& b, const statement& s, std::string& target) {
-    auto own = s;
-    auto replace = [&own](std::string_view word, const std::string& by) {
-        for (auto at = own.rest.find(word); at != std::string::npos; at = own.rest.find(word, at + by.size()))
-            own.rest.replace(at, word.size(), by);
-    };
-    for (const char* word : {"${SG_PACKAGE}", "$SG_PACKAGE", "<package_name>"}) replace(word, b.package().name);
-    replace("${SGRUN}", "$SGRUN");
-    replace("${SGCONF}", "$SGCONF");
-    for (const std::string word : {"$SGRUN", "$SGCONF"}) {
-        if (own.rest.find(word) == std::string::npos) continue;
-        auto rest = own.rest.substr(own.rest.find(word) + word.size());
-        return b.error(s, word + " is a directory of Serviceguard's, which only its own machines know",
-                       "the path that it stands for there: " +
-                           std::string(word == "$SGRUN" ? "/usr/local/cmcluster/run" : "/usr/local/cmcluster/conf") +
-                           rest + " on many of them");
-    }
-    b.path(own, target);
-}
-
-// The template's value is what Serviceguard does without one; so it is here.
-void read_log_file(builder& b, const statement& s, std::string& path) {
-    auto given = split_words(s.rest);
-    const auto& name = b.package().name;
-    for (const std::string run : {"$SGRUN", "${SGRUN}"})
-        for (const std::string& file :
-             {std::string("$SG_PACKAGE"), std::string("${SG_PACKAGE}"), std::string("<package_name>"), name})
-            if (given && given->size() == 1 && given->front() == fmt::format("{}/log/{}.log", run, file)) return;
-    package_path(b, s, path);
-}
-
 void add_script(builder& b, const statement& s, std::vector<std::string>& list) {
     std::string path;
-    package_path(b, s, path);
+    b.path(s, path);
     if (path.empty()) return;
     bool twice = std::find(list.begin(), list.end(), path) != list.end();
     if (twice) b.error(s, path + " stands twice", "each script once");
@@ -100,6 +66,19 @@ void write_variables(page& out, const keyword&) {
     for (const auto& [name, value] : out.at<package_config>().variables) out.line("pev_" + name, quoted_whole(value));
 }
 
+void add_attribute(builder& b, const statement& s) {
+    auto name = s.keyword.substr(s.keyword.rfind('/') + 1);
+    if (name.empty() || name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") != std::string::npos)
+        return b.error(s, "'" + name + "' can't name a variable", "letters, digits or _ after the last /");
+    if (leaves_quote_open(s.rest)) return b.error(s, "a quote is left open");
+    b.package().attributes.emplace_back(s.written, whole_value(s.rest));
+    b.package().lines.emplace(s.written, s.where);
+}
+
+void write_attributes(page& out, const keyword&) {
+    for (const auto& [name, value] : out.at<package_config>().attributes) out.line(name, quoted_whole(value));
+}
+
 void write_candidates(page& out, const keyword& k) {
     const auto& nodes = out.at<package_config>().nodes;
     if (nodes.empty()) out.line(k.name, "*");
@@ -125,6 +104,12 @@ constexpr auto failover_words = words("configured_node", "min_package_node", "si
 constexpr auto failback_words = words("manual", "automatic");
 constexpr auto description_row =
     row<&package_config::description, any_text>(section::package, "description", counts::at_once, "a text for people");
+
+constexpr auto attribute_row =
+    keyword{section::package,  "tkit/*",
+            counts::when_down, "an attribute of a Serviceguard toolkit; its script finds it as SG_NAME",
+            add_attribute,     write_attributes}
+        .repeating();
 
 constexpr std::array package_table{
     opener<package_config>(section::package, "package_name", counts::when_down, "begins a package and names it",
@@ -158,20 +143,20 @@ constexpr std::array package_table{
         .only_if(fails_over),
     row<&package_config::priority, priority_or_none>(section::package, "priority", counts::at_once,
                                                      "1 to 3000 or no_priority; a smaller number is more important"),
-    row<&package_config::run_script, word_by<package_path>>(section::package, "run_script", counts::when_down,
-                                                            "the script that is called with `start`"),
+    row<&package_config::run_script, absolute_path>(section::package, "run_script", counts::when_down,
+                                                    "the script that is called with `start`"),
     // SG 3.3 allows no less than a second. Shorter times are for tests.
     row<&package_config::run_script_timeout, script_timeout<one_ms>>(
         section::package, "run_script_timeout", counts::next_start, "the time limit for each step of the start"),
-    row<&package_config::halt_script, word_by<package_path>>(section::package, "halt_script", counts::when_down,
-                                                             "the script that is called with `stop`"),
+    row<&package_config::halt_script, absolute_path>(section::package, "halt_script", counts::when_down,
+                                                     "the script that is called with `stop`"),
     row<&package_config::halt_script_timeout, script_timeout<one_ms>>(
         section::package, "halt_script_timeout", counts::next_halt, "the time limit for each step of the halt"),
     row<&package_config::successor_halt_timeout, script_timeout<0>>(
         section::package, "successor_halt_timeout", counts::next_halt,
         "how long the halt waits for packages that depend on this one"),
-    row<&package_config::script_log_file, word_by<read_log_file>>(section::package, "script_log_file", counts::at_once,
-                                                                  "the file for the output of scripts and services"),
+    row<&package_config::script_log_file, absolute_path>(section::package, "script_log_file", counts::at_once,
+                                                         "the file for the output of scripts and services"),
     row<&package_config::log_level, number<0, 5>>(section::package, "log_level", counts::at_once,
                                                   "from 1 on, the package's log says how each step ended"),
     row<&package_config::external_pre_scripts, list_by<add_script>>(
@@ -179,6 +164,11 @@ constexpr std::array package_table{
         "a script that starts before everything else and stops after it")
         .repeating()
         .naming(part_kind::pre_script),
+    row<&package_config::external_storage_scripts, list_by<add_script>>(
+        section::package, "external_storage_script", counts::when_down,
+        "a script that starts after the file systems and before the addresses")
+        .repeating()
+        .naming(part_kind::storage_script),
     row<&package_config::external_scripts, list_by<add_script>>(
         section::package, "external_script", counts::when_down,
         "a script that starts before the services and stops after them")
@@ -187,6 +177,10 @@ constexpr std::array package_table{
     keyword{section::package, "pev_*", counts::at_once,
             "pev_NAME VALUE: the scripts find VALUE as PEV_NAME in their environment", set_variable, write_variables}
         .repeating(),
+    attribute_row,
+    attribute_row.also_called("ecmt/*"),
+    attribute_row.also_called("nfs/*"),
+    attribute_row.also_called("sgesap/*"),
 };
 
 }  // namespace

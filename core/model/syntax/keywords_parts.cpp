@@ -28,15 +28,7 @@ void add_address(builder& b, const statement& s) {
     }
 }
 
-void open_resource(builder& b, const statement& s) {
-    if (!s.rest.empty() && s.rest.front() == '/') {
-        b.error(s, "'" + s.rest + "' is an EMS resource, and EMS is HP-UX only",
-                "generic_resource_name, and a service that sets it with hactl resource set");
-        b.package().resources.push_back({.name = "ems", .plugin = "ems", .where = s.where});
-        return;
-    }
-    open_instance(b, s, b.package().resources);
-}
+void open_resource(builder& b, const statement& s) { open_instance(b, s, b.package().resources); }
 
 void open_service(builder& b, const statement& s) {
     b.package().services.push_back({.name = b.name(s).value_or(""), .where = s.where});

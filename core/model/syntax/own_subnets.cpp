@@ -22,8 +22,20 @@ void watch(package_config& package, const std::vector<std::string>& known) {
 
 }  // namespace
 
-parse_outcome parse_files(std::span<const named_text> files) {
-    auto parsed = parse_configuration(files);
+std::vector<ip_subnet> networks_of(const configuration& config) {
+    std::vector<ip_subnet> list;
+    auto add = [&list](const std::string& text) {
+        if (auto parsed = parse_subnet(text)) list.push_back(*parsed);
+    };
+    for (const auto& node : config.cluster.nodes)
+        for (const auto& item : node.interfaces)
+            for (const auto* addresses : {&item.heartbeat_ip, &item.stationary_ip})
+                std::for_each(addresses->begin(), addresses->end(), add);
+    return list;
+}
+
+parse_outcome parse_files(std::span<const named_text> files, std::span<const ip_subnet> here) {
+    auto parsed = parse_translated(files, here);
     for (auto& package : parsed.config.packages)
         if (!package.addresses_unwatched) watch(package, parsed.config.cluster.subnets);
     return parsed;

@@ -5,6 +5,7 @@
 
 #include "base/limits.hpp"
 #include "model/address.hpp"
+#include "model/serviceguard/translate.hpp"
 #include "model/syntax/builder.hpp"
 #include "model/timing.hpp"
 
@@ -27,7 +28,7 @@ std::string report_unknown(builder& b, const statement& s, part now) {
     bool in_package = now == part::package;
     auto here = in_package ? package_keywords() : cluster_keywords();
     auto there = in_package ? cluster_keywords() : package_keywords();
-    if (s.spoiled || report_serviceguard_keyword(b, s, in_package)) return {};
+    if (s.spoiled) return {};
     if (s.keyword.find_first_of("[=(){};$") != std::string::npos) {
         b.error(s, "this looks like a line of a shell script", "`keyword value` lines");
         return {};
@@ -148,7 +149,7 @@ void complete_interface(builder& b, const node_config& node, std::vector<std::st
         }
         auto line = node.lines.find(std::string(keyword_name) + ' ' + address);
         b.error_at(line == node.lines.end() ? node.where : line->second, keyword_name,
-                   address + " has no prefix and lies in no subnet of the cluster",
+                   address + " has no prefix, and this machine has no interface on its subnet that could tell it",
                    address + (address.find(':') == std::string::npos ? "/24" : "/64") +
                        " with the right prefix, or a `subnet` line that contains it");
     }
@@ -221,10 +222,24 @@ void complete_quorum_loss(cluster_config& cluster) {
     if (cluster.lines.count("lease_halt_timeout") == 0) cluster.lease_halt_timeout = usual_halt;
 }
 
-}  // namespace parsing
+namespace {
 
-parse_outcome parse_configuration(std::span<const named_text> files) {
-    parsing::builder b;
+std::vector<statement> translated(std::vector<statement> file, std::span<const ip_subnet> here, builder& b) {
+    std::vector<statement> out;
+    for (auto& line : serviceguard::translate(std::move(file), here)) {
+        if (line.reported && line.what == serviceguard::fate::refused) {
+            b.error(line.from, message_of(line));
+        } else if (line.reported) {
+            b.warning(line.from, message_of(line));
+        }
+        std::move(line.to.begin(), line.to.end(), std::back_inserter(out));
+    }
+    return out;
+}
+
+// Without `here` the text is canonical, and nothing is translated.
+parse_outcome read_all(std::span<const named_text> files, std::optional<std::span<const ip_subnet>> here) {
+    builder b;
     std::vector<std::string> order;
     if (files.size() > limits::files) {
         b.error_at({}, {}, std::to_string(files.size()) + " files", "at most " + std::to_string(limits::files));
@@ -232,23 +247,35 @@ parse_outcome parse_configuration(std::span<const named_text> files) {
     }
     for (const auto& file : files) {
         order.push_back(file.name);
-        if (!parsing::file_is_readable(b, file)) continue;
-        auto now = parsing::part::none;
-        for (auto& s : split_statements(file.name, file.text, b.out.found)) {
+        if (!file_is_readable(b, file)) continue;
+        auto now = part::none;
+        auto lines = split_statements(file.name, file.text, b.out.found);
+        if (here) lines = translated(std::move(lines), *here, b);
+        for (auto& s : lines) {
             if (b.out.found.size() > limits::problems) break;
-            parsing::read_statement(b, s, now);
+            read_statement(b, s, now);
         }
         b.close_subnet();
         b.close_names();
     }
-    parsing::complete_subnets(b);
-    parsing::complete_quorum_loss(b.cluster());
+    complete_subnets(b);
+    complete_quorum_loss(b.cluster());
     sort_by_position(b.out.found, order);
     if (b.out.found.size() > limits::problems) {
         b.out.found.resize(limits::problems);
         b.error_at({}, {}, "more than " + std::to_string(limits::problems) + " problems; the rest is not shown");
     }
     return std::move(b.out);
+}
+
+}  // namespace
+
+}  // namespace parsing
+
+parse_outcome parse_configuration(std::span<const named_text> files) { return parsing::read_all(files, std::nullopt); }
+
+parse_outcome parse_translated(std::span<const named_text> files, std::span<const ip_subnet> here) {
+    return parsing::read_all(files, here);
 }
 
 }  // namespace mainstay

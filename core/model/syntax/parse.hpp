@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 
+#include "model/address.hpp"
 #include "model/config.hpp"
 #include "model/problem.hpp"
 
@@ -27,7 +28,14 @@ struct parse_outcome {
 // Reports all problems of all files. One file may hold the cluster and packages, or many packages.
 [[nodiscard]] parse_outcome parse_configuration(std::span<const named_text> files);
 
-// The same for files that people write. It also adds the implied values, which the cluster's own text has in full.
-[[nodiscard]] parse_outcome parse_files(std::span<const named_text> files);
+// Does the same for files that may be Serviceguard's (serviceguard/translate.hpp).
+[[nodiscard]] parse_outcome parse_translated(std::span<const named_text> files, std::span<const ip_subnet> here = {});
+
+// Reads files that people wrote. It translates them, and adds what they imply; the canonical text says that in full.
+// `here` has the addresses of this machine, with their prefixes.
+[[nodiscard]] parse_outcome parse_files(std::span<const named_text> files, std::span<const ip_subnet> here = {});
+
+// What `here` must have, at least, for files that mean this configuration.
+[[nodiscard]] std::vector<ip_subnet> networks_of(const configuration& config);
 
 }  // namespace mainstay

@@ -21,7 +21,7 @@ std::string canonical_chapter(const configuration& config, const std::string& na
 std::string meaning_in(const configuration& config, const std::string& name, const std::string& text) {
     std::vector<named_text> files{{"chapter", text}};
     if (!name.empty()) files.push_back({"cluster", print_cluster(config.cluster)});
-    auto parsed = parse_files(files);
+    auto parsed = parse_files(files, networks_of(config));
     return parsed.ok() ? canonical_chapter(parsed.config, name) : "";
 }
 

@@ -1,8 +1,22 @@
 #include "node/packages/exit_text.hpp"
 
 #include <algorithm>
+#include <array>
+
+#include "model/syntax/reword.hpp"
 
 namespace mainstay::node {
+namespace {
+
+bool is_complaint(std::string line) {
+    for (char& c : line)
+        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+    constexpr std::array words{"error",  "fatal",  "failed",    "cannot",  "can't",          "could not",
+                               "unable", "denied", "not found", "no such", "does not exist", "already in use"};
+    return std::any_of(words.begin(), words.end(), [&line](auto word) { return line.find(word) != std::string::npos; });
+}
+
+}  // namespace
 
 std::string last_line(const std::string& text) {
     constexpr std::size_t shown_max = 160;
@@ -20,12 +34,35 @@ std::string last_line(const std::string& text) {
     }
 }
 
+std::string lines_that_say_why(const std::string& text) {
+    constexpr std::size_t lines_max = 3;
+    std::vector<std::string> lines;
+    for (auto whole : whole_lines(text)) {
+        auto line = last_line(std::string(whole));
+        line.erase(0, line.find_first_not_of(" \t"));
+        if (!line.empty() && !line.starts_with('#'))
+            lines.push_back(std::move(line));  // a frame says only that it failed
+    }
+    auto first = std::find_if(lines.begin(), lines.end(), is_complaint);
+    if (first == lines.end()) return last_line(text);
+    std::vector<std::string> chosen;
+    // A control script only names its step. The program that failed has said why in the line before.
+    if (first != lines.begin() && first->starts_with("ERROR:  Function")) chosen.push_back(first[-1]);
+    std::copy_if(first, lines.end(), std::back_inserter(chosen), is_complaint);
+    chosen.resize(std::min(chosen.size(), lines_max));
+    if (chosen.size() < lines_max && chosen.back() != lines.back() && last_line(text).ends_with(lines.back()))
+        chosen.push_back(lines.back());
+    std::string out;
+    for (const auto& line : chosen) out += (out.empty() ? "" : " | ") + line;
+    return out;
+}
+
 std::string how_it_ended(const process_exited& item) {
     if (item.code == unseen_end) return "ended while nobody watched it";
     std::string text = item.timed_out  ? "did not end in time"
                        : item.code < 0 ? "killed by signal " + std::to_string(-item.code)
                                        : "exit " + std::to_string(item.code);
-    auto said = last_line(item.tail);
+    auto said = item.code > 0 && !item.timed_out ? lines_that_say_why(item.tail) : last_line(item.tail);
     return said.empty() ? text : text + ", said: " + said;
 }
 

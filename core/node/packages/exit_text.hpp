@@ -10,6 +10,9 @@ namespace mainstay::node {
 
 // The last output of a process, on one line; empty = none.
 [[nodiscard]] std::string last_line(const std::string& text);
+// Up to three lines of a failed script's output, on one line. The first complaints count most: later ones often come
+// from cleaning up. Without a complaint it is the last line.
+[[nodiscard]] std::string lines_that_say_why(const std::string& text);
 
 // The exit code of a process that ended while nobody watched it. Its real code is unknown.
 inline constexpr std::int32_t unseen_end = std::numeric_limits<std::int32_t>::min();

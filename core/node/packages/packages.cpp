@@ -61,6 +61,12 @@ string_pairs environment_of(const view& now, const package_config& package, gene
     return list;
 }
 
+halt_reason reason_of_halt(const cluster::state& state, const cluster::package_state& item) {
+    if (item.failed) return halt_reason::failure;
+    bool asked = state.halted || state.nodes.at(item.owner).halted || !item.wish.halt_by.empty() || item.wish.to_run();
+    return asked ? halt_reason::user_halt : halt_reason::automatic_halt;
+}
+
 local_record::active record_of(const view& now, const runner& item, runner_phase phase) {
     return {item.generation(), now.self.boot.machine, phase, item.recorded(), item.taken_only()};
 }
@@ -261,7 +267,7 @@ void packages::follow_log(turn& now, const std::string& name, const cluster::pac
             runners_.erase(found);
             here = false;
         } else {
-            return found->second.halt(now.out, item.phase_by.reason);
+            return found->second.halt(now.out, item.phase_by.reason, reason_of_halt(now.state, item));
         }
     }
     bool unsaid = here && item.phase == package_phase::starting && found->second.phase() == runner_phase::running;

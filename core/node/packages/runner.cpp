@@ -199,7 +199,7 @@ void runner::start(effects& out) {
     go_on(out);
 }
 
-void runner::halt(effects& out, const std::string& why) {
+void runner::halt(effects& out, const std::string& why, halt_reason reason) {
     if (ended_ ? !halt_failure_ : now_.halt_asked) return;
     if (std::exchange(ended_, false)) {
         // The halt had failed. After exit 3 it goes on where it stopped; else it begins from the top.
@@ -210,6 +210,7 @@ void runner::halt(effects& out, const std::string& why) {
         halt_stopped_ = false;
     }
     now_.halt_asked = true;
+    now_.reason = reason;
     services_.stop_asking(out);
     now_.log_frame("halting package " + now_.config.name + (why.empty() ? "" : " (" + why + ")"), out);
     break_off_starts(out);

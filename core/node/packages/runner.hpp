@@ -32,7 +32,7 @@ public:
     void start(effects& out);
     // Halts whatever has begun, and breaks a start off. `why` stands in the package's log. After a failed halt it is
     // tried again.
-    void halt(effects& out, const std::string& why = {});
+    void halt(effects& out, const std::string& why = {}, halt_reason reason = halt_reason::failure);
     // A new configuration. It is ignored if it could be applied only with the package down, and something is here.
     void take_config(package_config config, string_pairs environment, effects& out);
     // SG cmmodpkg -R: for the service of that name, or for all if it is empty.

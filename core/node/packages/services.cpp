@@ -37,6 +37,7 @@ run_process process_of(const situation& now, const std::string& name, std::uint3
     run.environment.emplace_back("service_restart", std::to_string(restarts));
     run.environment.emplace_back("SERVICE_RESTART_COUNT", std::to_string(restarts));
     run.environment.emplace_back("MAINSTAY_SERVICE", name);
+    now.add_attributes(run.environment);
     run.log_file = now.config.script_log_file;
     return run;
 }

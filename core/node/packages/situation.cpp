@@ -1,6 +1,9 @@
 #include "node/packages/situation.hpp"
 
+#include <algorithm>
 #include "base/mutation.hpp"
+#include "cluster/state.hpp"
+#include "model/toolkit.hpp"
 
 namespace mainstay::node {
 namespace {
@@ -15,6 +18,12 @@ duration limit_of(const situation& now, part_kind kind, std::string_view verb) {
     const auto& configured = verb == "stop" ? now.config.halt_script_timeout : now.config.run_script_timeout;
     if (configured && !now.maintained) return *configured;
     return kind == part_kind::address || mutated(mutation::slow_start_fails) ? address_timeout : no_timeout;
+}
+
+const char* reason_for_scripts(const situation& now) {
+    if (now.phase == runner_phase::running) return "user_halt";  // the script is taken out of the package
+    if (now.failed || now.reason == halt_reason::failure) return "failure";
+    return now.reason == halt_reason::user_halt ? "user_halt" : "automatic_halt";
 }
 
 }  // namespace
@@ -53,6 +62,16 @@ const std::string& situation::path_of(const part& script, bool start) const {
     return start ? config.run_script : config.halt_script;
 }
 
+void situation::add_attributes(string_pairs& variables) const {
+    if (external_scripts_of(config).empty()) return;
+    auto package = config;
+    package.name = cluster::package_of(config.name);
+    for (auto& item : attribute_environment(package)) {
+        auto is_same = [&item](const auto& other) { return other.first == item.first; };
+        if (std::none_of(variables.begin(), variables.end(), is_same)) variables.push_back(std::move(item));
+    }
+}
+
 request_id situation::run_script(const part& script, bool start, effects& out) const {
     auto request = out.new_request();
     run_process run;
@@ -61,6 +80,12 @@ request_id situation::run_script(const part& script, bool start, effects& out) c
     run.label = label_of(script, start);
     run.argv = {path_of(script, start), start ? "start" : "stop"};
     run.environment = environment;
+    // Control scripts know these two names from before the prefix SG_. A service does not get them: NODE steers
+    // Node.js.
+    run.environment.emplace_back("PACKAGE", cluster::package_of(config.name));
+    run.environment.emplace_back("NODE", own_node);
+    if (!start) run.environment.emplace_back("SG_HALT_REASON", reason_for_scripts(*this));
+    add_attributes(run.environment);
     run.log_file = config.script_log_file;
     if (!maintained) run.timeout = start ? config.run_script_timeout : config.halt_script_timeout;
     out.add(std::move(run));

@@ -48,6 +48,9 @@ enum class runner_phase : std::uint8_t { starting, running, undoing, halting, ov
     }
 }
 
+// Why a package halts. Its scripts find the name in SG_HALT_REASON.
+enum class halt_reason : std::uint8_t { failure, user_halt, automatic_halt, count_ };
+
 struct situation {
     package_config config;  // the newest one that was taken; it is not saved, the owner puts it back
     mainstay::generation generation;
@@ -56,6 +59,7 @@ struct situation {
     part_list parts;
     runner_phase phase = runner_phase::over;
     bool halt_asked = false;
+    halt_reason reason = halt_reason::failure;
     bool failed = false;      // while it ran; it may wait for the leader's word to halt
     bool hurried = false;     // something hangs or has died, so services get little time to end
     bool maintained = false;  // SG 7.2: what ends or takes too long is no failure
@@ -73,13 +77,15 @@ struct situation {
 
     // Calls the plugin of a part: start, stop, status or prepare.
     request_id call(const held_part& held, std::string_view verb, effects& out) const;
+    // Adds what a script or the monitor of a toolkit reads of the package's file.
+    void add_attributes(string_pairs& variables) const;
     request_id run_script(const part& script, bool start, effects& out) const;
     // Empty if the package has no run_script, or no halt_script.
     [[nodiscard]] const std::string& path_of(const part& script, bool start) const;
     [[nodiscard]] std::string plugin_instance_of(const part& item) const;
 
-    MAINSTAY_FIELDS(generation, own_node, environment, parts, phase, halt_asked, failed, hurried, maintained, behind,
-                    unsteady_until, news)
+    MAINSTAY_FIELDS(generation, own_node, environment, parts, phase, halt_asked, reason, failed, hurried, maintained,
+                    behind, unsteady_until, news)
 };
 
 // The name by which the guard knows the process of a script.

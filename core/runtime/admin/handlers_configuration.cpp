@@ -241,7 +241,7 @@ void parse_candidate(const shared_candidate& c, const result<plugin_list>& insta
     auto& r = *c->request;
     if (!installed) return r.error(failed, installed.error().message);
     auto work = [files = c->files, plugins = *installed, dir = r.backend().plugin_dir(), now = r.copy_of_state()] {
-        read_files out{check_files(files, plugins, dir), {}};
+        read_files out{check_files(files, plugins, dir, now->config), {}};
         out.programs = programs_of(out.checked.config);
         for (auto& item : out.checked.plugin_files) out.programs.push_back(item);
         for (auto& item : addresses_of(out.checked.config.cluster)) out.programs.push_back(std::move(item));

@@ -41,7 +41,11 @@ std::vector<named_text> input_files(const std::string& input) {
 }
 
 std::string answer(const std::vector<named_text>& files) {
-    auto parsed = parse_configuration(files);
+    // The interfaces of the machine that reads the files. The last one contains the others by chance.
+    std::vector<ip_subnet> here;
+    for (const char* own : {"192.0.2.1/25", "198.51.100.1/24", "192.0.0.7/8"})
+        here.push_back(parse_subnet(own).value_or(ip_subnet{}));
+    auto parsed = parse_translated(files, here);
     auto found = examine(parsed);
     std::vector<std::string> order;
     order.reserve(files.size());

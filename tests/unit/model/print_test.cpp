@@ -107,7 +107,13 @@ configuration full() {
     web.log_level = 3;
     web.variables = {{"Level", "high \"water\""}, {"x_1", "7"}};
     web.external_pre_scripts = {"/opt/pre"};
+    web.external_storage_scripts = {"/opt/tkit/export"};
     web.external_scripts = {"/opt/one", "/opt/two"};
+    web.attributes = {{"tkit/nfs/nfs/XFS", "-o rw *:/a"},
+                      {"tkit/nfs/nfs/XFS", ""},
+                      {"ecmt/a/B", "1"},
+                      {"nfs/a/B", "2"},
+                      {"sgesap/a/b", "3"}};
     web.dependencies = {{.name = "db", .package = "db", .location = dependency_config::place::any_node},
                         {.name = "no", .package = "test", .up = false}};
     web.weight = {{"cpu", 1'250}, {"memory", 4'000}};

@@ -1,0 +1,71 @@
+#include "guard/script_start.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "base/command_line.hpp"
+#include "base/script_text.hpp"
+#include "guard/unique_fd.hpp"
+
+namespace mainstay::guard {
+namespace {
+
+// All our programs lie in one folder, wherever they are installed.
+std::filesystem::path programs_folder() {
+    std::error_code failed;
+    return std::filesystem::read_symlink("/proc/self/exe", failed).parent_path();
+}
+
+std::string scripts_folder() { return programs_folder().parent_path() / "lib/mainstay/serviceguard"; }
+
+// Empty if the script can run as it is, or must not run at all.
+std::string shell_before(const std::string& path) {
+    if (!path.starts_with('/') || ::access(path.c_str(), X_OK) != 0) return {};
+    auto shell = shell_for(script_text(path));
+    return shell == script_shell::hpux ? scripts_folder() + "/hpux-sh" : shell == script_shell::bash ? "/bin/bash" : "";
+}
+
+// Where `program` stands in the line as a word of its own.
+std::size_t place_in(const std::string& line, const std::string& program) {
+    return (' ' + line + ' ').find(' ' + program + ' ');
+}
+
+}  // namespace
+
+std::vector<std::pair<std::string, std::string>> serviceguard_environment() {
+    return {{"SGCONFFILE", scripts_folder() + "/cmcluster.conf"},
+            {"SG_UTILS", scripts_folder() + "/utils.sh"},
+            {"SGSBIN", programs_folder()},
+            {"SGCONF", "/etc/cmcluster"},
+            {"SGRUN", "/var/lib/cmcluster"}};
+}
+
+std::string script_text(const std::string& path) {
+    constexpr off_t bytes_max = 256 * 1024L;
+    const unique_fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+    struct stat info {};
+    if (!file || ::fstat(file.get(), &info) != 0 || !S_ISREG(info.st_mode)) return {};
+    std::string text(4, '\0');
+    if (::pread(file.get(), text.data(), text.size(), 0) < 0 || text == "\177ELF") return {};
+    text.resize(static_cast<std::size_t>(std::min(info.st_size, bytes_max)));
+    text.resize(static_cast<std::size_t>(std::max<ssize_t>(::pread(file.get(), text.data(), text.size(), 0), 0)));
+    return text;
+}
+
+std::vector<std::string> with_fitting_shell(std::vector<std::string> argv) {
+    if (argv.size() == 3 && argv[0] == "/bin/sh" && argv[1] == "-c") {
+        auto program = files_run_by(argv[2]).program;
+        auto shell = shell_before(program);
+        if (auto at = place_in(argv[2], program); !shell.empty() && at != std::string::npos)
+            argv[2].insert(at, '\'' + shell + "' ");
+    } else if (auto shell = shell_before(argv.front()); !shell.empty()) {
+        argv.insert(argv.begin(), std::move(shell));
+    }
+    return argv;
+}
+
+}  // namespace mainstay::guard

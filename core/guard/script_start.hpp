@@ -1,0 +1,21 @@
+// What a script needs that was written for Serviceguard: the shell that it expects, and the variables that lead it to
+// Serviceguard's files. Ours are in core/serviceguard.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace mainstay::guard {
+
+// SGCONFFILE, SGCONF, SGSBIN, SG_UTILS and the others.
+[[nodiscard]] std::vector<std::pair<std::string, std::string>> serviceguard_environment();
+
+// Returns the beginning of a file that may be a script; empty if it can't be read. It waits for the disk.
+[[nodiscard]] std::string script_text(const std::string& path);
+
+// Puts a shell before the script if its own first line names none, or the wrong one (base/script_text.hpp). For
+// `/bin/sh -c LINE` it does so for the first program of LINE. It waits for the disk.
+[[nodiscard]] std::vector<std::string> with_fitting_shell(std::vector<std::string> argv);
+
+}  // namespace mainstay::guard
