@@ -25,5 +25,7 @@ mainstay_manual(mainstay-plugin-host node)
 mainstay_manual(cmrunserv node cmhaltserv cmmodnet cmsetresource cmgetresource cmgetpkgenv cmstartres cmstopres
   cmsleep cmversion)
 mainstay_manual(mainstay-arbitrator arbitrator)
+mainstay_manual(cmviewcl node cmgetconf cmeval cmrunpkg cmhaltpkg cmmodpkg cmrunnode cmhaltnode cmruncl cmhaltcl
+  cmquerycl cmmakepkg cmcheckconf cmapplyconf cmdeleteconf)
 install(DIRECTORY examples docs DESTINATION ${CMAKE_INSTALL_DOCDIR} USE_SOURCE_PERMISSIONS)
 include(MainstayPackages)

@@ -3,28 +3,11 @@
 #include <set>
 
 #include "cluster/state.hpp"
+#include "model/criterion.hpp"
 
 namespace mainstay::cluster {
 
 namespace {
-
-bool holds(const generic_resource_config::criterion& wanted, std::int32_t value) {
-    using comparison = generic_resource_config::comparison;
-    switch (wanted.how) {
-        case comparison::equal:
-            return value == wanted.value;
-        case comparison::not_equal:
-            return value != wanted.value;
-        case comparison::greater:
-            return value > wanted.value;
-        case comparison::less:
-            return value < wanted.value;
-        case comparison::greater_equal:
-            return value >= wanted.value;
-        default:
-            return value <= wanted.value;
-    }
-}
 
 // Empty = the resource is up on that node.
 std::string against_resource(const state& now, const generic_resource_config& item, node_id node) {
@@ -37,7 +20,7 @@ std::string against_resource(const state& now, const generic_resource_config& it
         if (number == 1) return {};
         return "generic resource " + item.name + " is down on " + now.node_name(node);
     }
-    if (holds(*item.up_when, number)) return {};
+    if (meets(*item.up_when, number)) return {};
     return "generic resource " + item.name + " is " + std::to_string(number) + " on " + now.node_name(node) + ", not " +
            std::string(to_string(item.up_when->how)) + " " + std::to_string(item.up_when->value);
 }

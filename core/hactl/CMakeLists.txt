@@ -38,13 +38,21 @@ mainstay_library(hactl
   setting_up.cpp
   suggest.cpp
   LINK mainstay_model mainstay_runtime mainstay_arbitrator Boost::program_options nlohmann_json::nlohmann_json PkgConfig::SODIUM)
-mainstay_program(hactl main.cpp LINK mainstay_hactl)
+add_subdirectory(serviceguard)
+mainstay_program(hactl main.cpp LINK mainstay_hactl mainstay_hactl_serviceguard)
 target_compile_definitions(hactl PRIVATE MAINSTAY_VERSION="${PROJECT_VERSION}")
 # hactl is started often: it loads only the libraries it uses.
 target_link_options(hactl PRIVATE -Wl,--as-needed)
 # What Serviceguard's control scripts call; sbin is on their PATH.
 foreach(name cmrunserv cmhaltserv cmmodnet cmsetresource cmgetresource cmgetpkgenv cmstartres cmstopres cmsleep
     cmversion)
+  add_custom_command(TARGET hactl POST_BUILD
+    COMMAND ${CMAKE_COMMAND} -E create_symlink hactl ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${name})
+  install(FILES ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${name} DESTINATION ${CMAKE_INSTALL_SBINDIR})
+endforeach()
+# What Serviceguard's administrators type.
+foreach(name cmviewcl cmgetconf cmeval cmrunpkg cmhaltpkg cmmodpkg cmrunnode cmhaltnode cmruncl cmhaltcl
+    cmquerycl cmmakepkg cmcheckconf cmapplyconf cmdeleteconf)
   add_custom_command(TARGET hactl POST_BUILD
     COMMAND ${CMAKE_COMMAND} -E create_symlink hactl ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${name})
   install(FILES ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${name} DESTINATION ${CMAKE_INSTALL_SBINDIR})

@@ -72,16 +72,6 @@ bool was_never_switched_on(const context& c, const std::string& name) {
     return false;
 }
 
-std::vector<package_config> needed_ones_first(std::vector<package_config> list) {
-    for (auto next = list.begin(); next != list.end(); ++next) {
-        auto free = std::find_if(next, list.end(), [&](const auto& item) {
-            return std::none_of(next, list.end(), [&item](const auto& other) { return item.needs(other.name); });
-        });
-        if (free != list.end()) std::rotate(next, free, free + 1);
-    }
-    return list;
-}
-
 // cluster.apply says that a new package does not start by itself. This command starts it.
 json without_word_of_start(json answer) {
     json changes = json::array();
@@ -156,6 +146,16 @@ exit_code write_all_files(const context& c) {
 }
 
 }  // namespace
+
+std::vector<package_config> needed_ones_first(std::vector<package_config> list) {
+    for (auto next = list.begin(); next != list.end(); ++next) {
+        auto free = std::find_if(next, list.end(), [&](const auto& item) {
+            return std::none_of(next, list.end(), [&item](const auto& other) { return item.needs(other.name); });
+        });
+        if (free != list.end()) std::rotate(next, free, free + 1);
+    }
+    return list;
+}
 
 exit_code cluster_get(context& c) {
     if (c.given.write) return write_all_files(c);

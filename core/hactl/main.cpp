@@ -14,6 +14,7 @@
 #include "hactl/cli.hpp"
 #include "hactl/help.hpp"
 #include "hactl/script_commands.hpp"
+#include "hactl/serviceguard/commands.hpp"
 #include "runtime/plugin_catalog.hpp"
 
 namespace {
@@ -91,6 +92,11 @@ int main(int argc, char** argv) {
     std::string name = argc > 0 ? argv[0] : "hactl";
     name = name.substr(name.rfind('/') + 1);
     if (mainstay::hactl::is_script_command(name)) return mainstay::hactl::run_script_command(name, arguments, around);
+    if (mainstay::hactl::cm::is_command(name)) {
+        // A question from the background would stop the process.
+        if (::tcgetpgrp(STDIN_FILENO) != ::getpgrp()) around.ask = nullptr;
+        return mainstay::hactl::cm::run_command(name, arguments, around);
+    }
     // For the package, and for shells.
     std::string_view first = argc > 1 ? argv[1] : "";
     if (first == "manual-page") return write_to(stdout, mainstay::hactl::manual_page()), 0;

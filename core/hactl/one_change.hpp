@@ -30,4 +30,7 @@ struct one_change {
 // Does the same as a whole command: it honours --plan, and prints `done` at the end.
 exit_code finish_change(const context& c, const one_change& change, const std::string& done);
 
+// Keeps the order, except that each package comes after those that it needs. In commands_files.cpp.
+[[nodiscard]] std::vector<package_config> needed_ones_first(std::vector<package_config> list);
+
 }  // namespace mainstay::hactl

@@ -37,7 +37,10 @@ result<forecast> foresee(const cluster::state& now, const outset& from, const st
     return forecaster(now, from).run(happenings);
 }
 
-result<forecast> foresee_first(const std::string& canonical, const std::vector<happening>& then) {
+namespace {
+
+// A cluster that has just been formed: all nodes are up, and nothing runs yet.
+result<std::pair<cluster::state, outset>> just_formed(const std::string& canonical) {
     auto config = cluster::parse_canonical(canonical);
     if (!config) return tl::make_unexpected(config.error());
     cluster::state state;
@@ -75,9 +78,46 @@ result<forecast> foresee_first(const std::string& canonical, const std::vector<h
             write(consensus::payload{encode(told)});
         }
     }
+    return std::pair{std::move(state), from};
+}
+
+void put_as_described(const cluster::state& state, cluster::package_state& item, const described::instance& told) {
+    item.switching = told.switching;
+    for (const auto& name : told.disabled_on)
+        if (auto id = state.find_node(name)) item.node_off[id] = {};
+    auto owner = state.nodes.find(state.find_node(told.node));
+    if (owner == state.nodes.end() || owner->second.halted) return;
+    item.phase = cluster::package_phase::running;
+    item.generation = generation{1};
+    item.owner = owner->first;
+    item.owner_boot = owner->second.boot;
+}
+
+}  // namespace
+
+result<forecast> foresee_first(const std::string& canonical, const std::vector<happening>& then) {
+    auto formed = just_formed(canonical);
+    if (!formed) return tl::make_unexpected(formed.error());
     std::vector<happening> all{nothing_new{}};
     all.insert(all.end(), then.begin(), then.end());
-    return forecaster(state, from).run(all);
+    return forecaster(formed->first, formed->second).run(all);
+}
+
+result<forecast> foresee_described(const described& told) {
+    auto formed = just_formed(told.canonical);
+    if (!formed) return tl::make_unexpected(formed.error());
+    auto& state = formed->first;
+    for (auto& [id, node] : state.nodes) node.halted = told.nodes_down.contains(node.name);
+    for (auto& [id, subnets] : state.subnets)
+        for (auto& [name, subnet] : subnets) subnet.up = false;
+    for (const auto& item : told.subnets)
+        if (auto id = state.find_node(item.node)) state.subnets[id][item.name].up = item.up;
+    for (const auto& item : told.resources)
+        if (auto id = state.find_node(item.node)) state.resources[item.name][id] = {item.up ? 1 : 0, {}};
+    for (auto& [name, item] : state.packages)
+        if (auto found = told.packages.find(name); found != told.packages.end())
+            put_as_described(state, item, found->second);
+    return forecaster(state, formed->second).run({nothing_new{}});
 }
 
 forecaster::forecaster(const cluster::state& now, const outset& from)

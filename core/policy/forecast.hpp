@@ -112,4 +112,25 @@ struct outset {
 // packages would start, and what would follow from the happenings in `then`.
 [[nodiscard]] result<forecast> foresee_first(const std::string& canonical, const std::vector<happening>& then = {});
 
+// A cluster as somebody describes it. It need not exist, and it need not be at rest.
+struct described {
+    struct instance {
+        std::string node;  // where it runs; empty = nowhere
+        bool switching = true;
+        std::vector<std::string> disabled_on;
+    };
+    struct condition {
+        std::string name;
+        std::string node;
+        bool up = false;
+    };
+    std::string canonical;
+    std::set<std::string> nodes_down;          // nothing runs there, whatever `packages` says
+    std::map<std::string, instance> packages;  // by the name of the instance
+    std::vector<condition> subnets;            // the last word counts; a subnet that is not named is down
+    std::vector<condition> resources;          // simple generic resources; one that is not named is unknown
+};
+// Shows what the leader of such a cluster would do.
+[[nodiscard]] result<forecast> foresee_described(const described& told);
+
 }  // namespace mainstay::policy

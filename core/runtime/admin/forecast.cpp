@@ -32,7 +32,15 @@ public:
             if (what == "fail_node") return policy::node_fails{*node};
             return policy::node_returns{*node};
         }
-        if (what == "halt_node") return command(cluster::node_admin{text("node"), false});
+        if (what == "halt_node" || what == "run_node")
+            return command(cluster::node_admin{text("node"), what == "run_node"});
+        if (what == "halt_cluster" || what == "run_cluster")
+            return command(cluster::cluster_admin{what == "run_cluster"});
+        if (what == "start_package") return command(cluster::package_start_asked{text("package"), text("node")});
+        if (what == "enable_package") return command(cluster::package_switching{text("package"), text("node"), true});
+        if (what == "halt_package")
+            return text("node").empty() ? command(cluster::package_halt_asked{text("package")})
+                                        : command(cluster::package_halt_asked_on{text("package"), text("node")});
         if (what == "move") return command(cluster::package_move{text("package"), text("node")});
         if (what == "fail_package") return fail_package();
         if (what == "script") return script();
@@ -43,7 +51,8 @@ public:
         if (what == "apply" && next_ < applied_.size()) return command(cluster::configure{applied_[next_++], {}});
         return refuse(kind::nonsense, "'" + what + "' is nothing that can happen",
                       "fail_node, return_node, halt_node, fail_link, fail_package, script, fail_subnet, resource, "
-                      "on_battery, move, apply");
+                      "on_battery, move, apply, run_node, halt_cluster, run_cluster, start_package, halt_package, "
+                      "enable_package");
     }
 
 private:
@@ -253,6 +262,10 @@ forecast_answer<std::string> first_forecast_json(const std::string& canonical, c
     auto seen = policy::foresee_first(canonical, *list);
     if (!seen) return refuse(kind::refused, seen.error().message);
     return forecast_json(first->after, *seen);
+}
+
+result<std::string> described_forecast_json(const policy::described& told) {
+    return policy::foresee_described(told).map([](const auto& seen) { return forecast_json(seen.after, seen); });
 }
 
 }  // namespace mainstay::runtime

@@ -35,5 +35,7 @@ using forecast_answer = tl::expected<T, forecast_refusal>;
 // The forecast for a cluster that is not formed yet, with these happenings after its start.
 [[nodiscard]] forecast_answer<std::string> first_forecast_json(const std::string& canonical,
                                                                const std::string& happenings);
+// The forecast for a cluster that is only described.
+[[nodiscard]] result<std::string> described_forecast_json(const policy::described& told);
 
 }  // namespace mainstay::runtime
