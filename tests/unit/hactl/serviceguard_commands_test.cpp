@@ -281,7 +281,7 @@ TEST_CASE("cm: a package that is down by a failure is failed, not halted") {
 }
 
 TEST_CASE("cm: packages start and halt in the order of their dependencies, and only if Serviceguard would") {
-    CHECK(steps_of(cmhaltpkg, "db logs web") == "package.halt logs\npackage.halt web\npackage.halt db\n");
+    CHECK(steps_of(cmhaltpkg, "db logs web") == "package.halt web\npackage.halt db\npackage.halt logs\n");
     CHECK(steps_of(cmhaltpkg, "logs -n n1 n2") == "package.halt logs n1\npackage.halt logs n2\n");
     CHECK_THAT(steps_of(cmhaltpkg, "logs db"), Contains("package web depends on it"));
     CHECK_THAT(steps_of(cmhaltpkg, "web old"), Contains("package old: it is not currently running"));
