@@ -33,6 +33,7 @@ inline constexpr std::size_t interfaces_per_node = 30;  // as in Serviceguard
 inline constexpr std::size_t links = 8;                 // every beat goes out on each of them
 inline constexpr std::size_t plugin_instances = 64;     // per kind
 inline constexpr std::size_t params_per_instance = 64;
+inline constexpr std::size_t users_per_policy = 8;  // as in Serviceguard
 // The values of a package's pev_ variables. Each of its processes gets them, and Linux allows at most 2 MiB.
 inline constexpr std::size_t variables_bytes = 256U << 10U;
 
@@ -74,6 +75,23 @@ inline constexpr std::size_t request_bytes = 2U << 20U;
 // The number of values in one request. Parsing a value costs more than its bytes suggest.
 inline constexpr std::size_t request_values = 20'000;
 inline constexpr std::size_t connections = 200;  // to the administration socket
+
+// ---- users other than root ----
+
+// Their connections don't count as root's, so they can't take root's place.
+inline constexpr std::size_t user_connections = 32;
+inline constexpr std::size_t connections_per_user = 8;
+// They send no files.
+inline constexpr std::size_t user_request_bytes = 16U << 10U;
+// One parameter, such as a reason. It may end up in the history.
+inline constexpr std::size_t user_text_bytes = 200;
+// The changes of one user. Each is written to every disk, and pushes an older entry out of the history.
+inline constexpr rate user_changes{60, duration{2'000'000}};
+// Forecasts and looks into the past, of all users of a node together. Each works on its own copy of the state.
+inline constexpr rate user_long_questions{20, duration{500'000}};
+inline constexpr std::size_t user_long_questions_waiting = 4;
+// The refused changes that a node writes into the history.
+inline constexpr rate refusals_told{10, duration{60'000'000}};
 
 // ---- rates ----
 

@@ -34,7 +34,6 @@ mainstay_library(hactl
   render_history.cpp
   render_status.cpp
   script_commands.cpp
-  secrets.cpp
   setting_up.cpp
   suggest.cpp
   LINK mainstay_model mainstay_runtime mainstay_arbitrator Boost::program_options nlohmann_json::nlohmann_json PkgConfig::SODIUM)

@@ -82,6 +82,7 @@ exit_code watch(context& c) {
     if (!began) return report(c, began.error());
     while (true) {
         auto event = connected->next_event();
+        if (!event && event.error().code == exit_code::denied) return report(c, event.error());
         if (!event) return report(c, {exit_code::unreachable, "mainstayd ended the stream of events", {}});
         if (c.to.json) {
             c.to.line(event->dump(-1, ' ', false, json::error_handler_t::replace));

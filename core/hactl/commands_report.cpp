@@ -9,7 +9,7 @@
 #include "hactl/fields.hpp"
 #include "hactl/own_machine.hpp"
 #include "hactl/render.hpp"
-#include "hactl/secrets.hpp"
+#include "model/secrets.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/node_reports.hpp"
 #include "runtime/own_files.hpp"
@@ -144,7 +144,8 @@ exit_code write_report(context& c) {
                     ? fmt::format("mainstay-report-{}-{}.txt", c.around.node, runtime::wall_now().us / 1'000'000)
                     : c.given.words.front();
     if (is_there(path)) return refuse(c, path + " is there already: name a new file");
-    if (auto open = c.around.connect(c.given.socket); !open && open.error().code == exit_code::denied)
+    // That method is for root only, as the logs are.
+    if (auto open = ask_daemon(c, "plugins.list", json::object()); !open && open.error().code == exit_code::denied)
         return report(c, open.error());
     report_text text(c);
     text.collect();

@@ -66,6 +66,8 @@ exit_code exit_of(std::int64_t code) {
             return exit_code::no_leader;
         case 4:
             return exit_code::unconfirmed;
+        case 7:
+            return exit_code::denied;
         default:
             return exit_code::refused;
     }
@@ -113,7 +115,14 @@ tl::expected<connection, call_error> connection::open(const std::string& path) {
     }
     int code = errno;
     auto message = fmt::format("mainstayd does not answer on {}: {}", path, std::strerror(code));
-    if (code == EACCES || code == EPERM) return stop(exit_code::denied, message + "; only root may administer a node");
+    if (code == EACCES || code == EPERM) {
+        // Other users have a socket of their own, while there is an access policy.
+        auto for_users = path.substr(0, path.rfind('/') + 1) + "users.sock";
+        if (for_users != path && ::access(for_users.c_str(), F_OK) == 0) return open(for_users);
+        return stop(exit_code::denied, message +
+                                           "; only root may administer a node, unless the cluster file has "
+                                           "user_name, user_host and user_role lines for you");
+    }
     if (path == "/run/mainstay/admin.sock" && ::access("/etc/mainstay/key", F_OK) != 0 && errno == ENOENT)
         return stop(
             exit_code::unreachable,
@@ -206,6 +215,7 @@ tl::expected<json, call_error> connection::next_event() {
         auto message = receive(0);
         if (!message) return message;
         auto method = message->find("method");
+        if (message->contains("error")) return tl::make_unexpected(error_of(message->at("error")));
         auto params = message->find("params");
         if (method != message->end() && *method == "event" && params != message->end()) return *params;
     }

@@ -31,7 +31,7 @@ constexpr std::array exit_codes{code_help{0, "done"},
                                 code_help{3, "no mainstayd on this node"},
                                 code_help{4, "no leader: no quorum, or no cluster yet"},
                                 code_help{5, "the outcome is unknown: see hactl history"},
-                                code_help{6, "only root may do this"},
+                                code_help{6, "not allowed for this user"},
                                 code_help{7, "with --exit-code: done, and something was changed"}};
 
 // The first line begins behind what is there already.

@@ -80,6 +80,8 @@ std::string failed_packages(const context& c, const one_change& change) {
 reply<one_change> begin_change(const context& c) {
     auto got = ask_daemon(c, "cluster.get", json::object());
     if (!got) return tl::make_unexpected(got.error());
+    if (is_set(*got, "hidden"))
+        return tl::make_unexpected(call_error{exit_code::denied, "only root may change the configuration", {}});
     auto parsed = parse_configuration(std::vector<named_text>{{"in force", text_of(*got, "text")}});
     if (!parsed.ok()) return refusal("this hactl can't read the configuration in force: " + to_text(parsed.found[0]));
     return one_change{parsed.config, text_of(*got, "id"), parsed.config};

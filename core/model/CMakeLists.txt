@@ -1,4 +1,5 @@
 mainstay_library(model
+  access.cpp
   address.cpp
   config_package.cpp
   config_plugin.cpp
@@ -10,11 +11,13 @@ mainstay_library(model
   partial_start.cpp
   parts.cpp
   problem.cpp
+  secrets.cpp
   timing.cpp
   toolkit.cpp
   value.cpp
   weight.cpp
   rules/check.cpp
+  rules/check_access.cpp
   rules/check_cluster.cpp
   rules/check_filesystems.cpp
   rules/check_package.cpp
@@ -36,6 +39,7 @@ mainstay_library(model
   syntax/changes.cpp
   syntax/difference.cpp
   syntax/keyword.cpp
+  syntax/keywords_access.cpp
   syntax/keywords_cluster.cpp
   syntax/keywords_package.cpp
   syntax/keywords_parts.cpp

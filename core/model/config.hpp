@@ -90,6 +90,7 @@ struct cluster_config {
     std::vector<arbitrator_config> arbitrators;
     std::vector<event_source> event_sources;
     std::vector<notifier> notifiers;
+    std::vector<access_policy> access;
     std::vector<std::string> subnets;  // SUBNET lines and those derived from interfaces
     // SG weight_default: the weight of packages that give none of that name. Without a default, package_limit is 1.
     weights weight_defaults;

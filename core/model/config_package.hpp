@@ -10,6 +10,7 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
+#include "model/config_access.hpp"
 #include "model/config_plugin.hpp"
 
 namespace mainstay {
@@ -170,6 +171,7 @@ struct package_config {
     // How often each resource is started again in place before the package fails; nullopt = unlimited.
     std::optional<std::uint32_t> resource_restart = 0;
     std::vector<service_config> services;
+    std::vector<access_policy> access;  // who may administer this package
     source_position where;
     keyword_lines lines;
 

@@ -35,6 +35,7 @@ mainstay_library(runtime
   admin/added_services.cpp
   admin/explain.cpp
   admin/forecast.cpp
+  admin/handlers_access.cpp
   admin/handlers_commands.cpp
   admin/handlers_configuration.cpp
   admin/handlers_forecast.cpp
@@ -56,6 +57,7 @@ mainstay_library(runtime
   admin/server.cpp
   admin/standing.cpp
   admin/status.cpp
+  admin/users.cpp
   LINK mainstay_node mainstay_plugin mainstay_guard mainstay_secret Boost::headers nlohmann_json::nlohmann_json PkgConfig::SODIUM
        PkgConfig::SQLITE Threads::Threads)
 set_source_files_properties(admin/status.cpp node_reports.cpp PROPERTIES COMPILE_DEFINITIONS MAINSTAY_VERSION="${PROJECT_VERSION}")

@@ -624,6 +624,7 @@ private:
     }
     void act(const node::configuration_changed&) {
         hosts_->configure(node_->state().config);
+        if (admin_) admin_->follow_configuration();
         files_.configuration_changed();
         programs_changed_ = true;
         keep_files_in_force();

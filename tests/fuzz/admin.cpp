@@ -78,7 +78,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     runtime::admin_methods methods(daemon);
     for (const auto& request : fuzz::messages_of(fuzz::text_of(data, size))) {
         bool answered = false;
-        methods.handle(request, "root@n1", [&answered](const std::string& line) {
+        methods.handle(request, {"root", nullptr}, [&answered](const std::string& line) {
             fuzz::must(line.find('\n') == std::string::npos && nlohmann::ordered_json::accept(line));
             answered = true;
         });

@@ -210,6 +210,9 @@ void describe(story& told, const cluster_event& body) {
         return told.say(body.event, body.severity,
                         "node " + told.node(body.node) + " has taken the new key " + detail_of(body, "key") + " from " +
                             detail_of(body, "by"));
+    if (body.event == "access_refused")
+        return told.say(body.event, body.severity,
+                        detail_of(body, "user") + " was not allowed " + detail_of(body, "said"));
     if (body.event == "key_given")
         return told.say(body.event, body.severity,
                         "node " + told.node(body.node) + " gives the cluster's key to " + detail_of(body, "to"));

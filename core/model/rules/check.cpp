@@ -25,6 +25,7 @@ problems check_configuration(const configuration& config, std::span<const plugin
     checking::check_together(config, found);
     checking::check_storage(config, found);
     checking::check_filesystems(config, found);
+    checking::check_access(config, found);
     checking::check_plugins(config, schemas, found);
     return found;
 }

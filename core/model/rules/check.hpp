@@ -31,6 +31,7 @@ void check_sites(const configuration& config, problems& found);
 void check_together(const configuration& config, problems& found);
 void check_storage(const configuration& config, problems& found);
 void check_filesystems(const configuration& config, problems& found);
+void check_access(const configuration& config, problems& found);
 void check_plugins(const configuration& config, std::span<const plugin_schema> schemas, problems& found);
 
 // Where `key` stood (see keyword_lines), or where its section began.

@@ -34,6 +34,7 @@ std::vector<head> heads_of(const configuration& config) {
     inside(cluster.arbitrators, true);
     inside(cluster.event_sources, true);
     inside(cluster.notifiers, true);
+    inside(cluster.access, true);
     for (const auto& package : config.packages) {
         list.push_back({package.where, true, false});
         inside(package.dependencies, false);
@@ -41,6 +42,7 @@ std::vector<head> heads_of(const configuration& config) {
         inside(package.filesystems, false);
         inside(package.resources, false);
         inside(package.services, false);
+        inside(package.access, false);
     }
     std::stable_sort(list.begin(), list.end(),
                      [](const head& a, const head& b) { return key(a.where) < key(b.where); });

@@ -81,6 +81,10 @@ bool builder::is_open(section of) {
             return !packages.empty() && !package().generic_resources.empty();
         case section::filesystem:
             return !packages.empty() && !package().filesystems.empty();
+        case section::access:
+            return !cluster().access.empty();
+        case section::package_access:
+            return !packages.empty() && !package().access.empty();
     }
     return false;
 }
@@ -122,6 +126,9 @@ keyword_lines* builder::lines_of(section of) {
             return &generic_resource().lines;
         case section::filesystem:
             return &filesystem().lines;
+        case section::access:
+        case section::package_access:
+            return &policies(of).back().lines;
     }
     return nullptr;
 }

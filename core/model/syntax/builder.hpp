@@ -36,6 +36,9 @@ public:
     dependency_config& dependency() { return package().dependencies.back(); }
     generic_resource_config& generic_resource() { return package().generic_resources.back(); }
     filesystem_config& filesystem() { return package().filesystems.back(); }
+    std::vector<access_policy>& policies(section of) {
+        return of == section::access ? cluster().access : package().access;
+    }
 
     section reading = section::cluster;  // of the keyword that is being read
     plugin_instance& instance();         // of that section

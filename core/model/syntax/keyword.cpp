@@ -26,6 +26,7 @@ section parent_of(section of) {
         case section::dependency:
         case section::generic_resource:
         case section::filesystem:
+        case section::package_access:
             return section::package;
         default:
             return section::cluster;

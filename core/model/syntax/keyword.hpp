@@ -30,6 +30,7 @@ enum class section {
     arbitrator,
     event,
     notifier,
+    access,
     package,
     subnet,
     resource,
@@ -39,7 +40,8 @@ enum class section {
     dependency,
     weight,
     generic_resource,
-    filesystem
+    filesystem,
+    package_access
 };
 
 // From when a change of a keyword counts for a package that runs (SG 3.11). `cluster apply` tells the administrator.
@@ -68,6 +70,7 @@ struct keyword {
     bool repeats = false;
     bool gap = false;
     bool default_left_out = false;
+    bool may_be_secret = true;
     std::uint32_t level = first_feature_level;
     std::string_view same_as = {};
     condition written_if = nullptr;
@@ -88,6 +91,8 @@ struct keyword {
     [[nodiscard]] constexpr keyword after_gap() const { return with(&keyword::gap, true); }
     // It is written only when its value is not the default.
     [[nodiscard]] constexpr keyword unless_default() const { return with(&keyword::default_left_out, true); }
+    // Users other than root may see its value. row() says so for all but free text.
+    [[nodiscard]] constexpr keyword never_secret() const { return with(&keyword::may_be_secret, false); }
     // It is written only where it means something.
     [[nodiscard]] constexpr keyword only_if(condition holds) const { return with(&keyword::written_if, holds); }
     // It came after the first release, with this feature level. Older nodes can't read it, so its default is left out,

@@ -7,6 +7,7 @@
 #include "model/address.hpp"
 #include "model/events.hpp"
 #include "model/syntax/builder.hpp"
+#include "model/syntax/keywords_access.hpp"
 #include "model/syntax/keywords_plugin.hpp"
 
 namespace mainstay::parsing {
@@ -188,6 +189,7 @@ constexpr std::array cluster_table{
         .repeating(),
     keyword{section::default_weight, "weight_name", counts::at_once,
             "names the weight that weight_default below is about", open_default_weight, write_default_weights}
+        .never_secret()
         .opening()
         .repeating(),
     keyword{section::default_weight, "weight_default", counts::at_once,
@@ -219,6 +221,7 @@ constexpr std::array cluster_table{
         .only_if(has_watchdog),
     keyword{section::capacity, "capacity_name", counts::at_once,
             "names the capacity that capacity_value below is about", open_capacity, write_capacities}
+        .never_secret()
         .opening()
         .repeating(),
     keyword{section::capacity, "capacity_value", counts::at_once,
@@ -284,6 +287,10 @@ constexpr std::array cluster_table{
     row<&notifier::events, list_by<add_events>>(section::notifier, "notifier_event", counts::at_once,
                                                 "the events that the notifier is called for; all alarms if not given")
         .repeating(),
+
+    user_name_row(section::access),
+    user_host_row(section::access),
+    user_role_row(section::access, "monitor, package_admin or full_admin: what the users may do"),
 };
 
 }  // namespace

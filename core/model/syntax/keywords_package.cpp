@@ -4,6 +4,7 @@
 
 #include "base/limits.hpp"
 #include "model/syntax/builder.hpp"
+#include "model/syntax/keywords_access.hpp"
 #include "model/syntax/rows.hpp"
 
 namespace mainstay::parsing {
@@ -103,7 +104,8 @@ constexpr auto type_words = words("failover", "multi_node", "system_multi_node")
 constexpr auto failover_words = words("configured_node", "min_package_node", "site_preferred", "site_preferred_manual");
 constexpr auto failback_words = words("manual", "automatic");
 constexpr auto description_row =
-    row<&package_config::description, any_text>(section::package, "description", counts::at_once, "a text for people");
+    row<&package_config::description, any_text>(section::package, "description", counts::at_once, "a text for people")
+        .never_secret();
 
 constexpr auto attribute_row =
     keyword{section::package,  "tkit/*",
@@ -121,6 +123,7 @@ constexpr std::array package_table{
         "failover, multi_node or system_multi_node: on how many nodes it runs at once"),
     keyword{section::package, "node_name", counts::at_once,
             "a node that the package may run on, first choice first; * is all", add_candidate, write_candidates}
+        .never_secret()
         .repeating(),
     row<&package_config::auto_run, yes_no>(section::package, "auto_run", counts::next_cluster_start,
                                            "start the package with the cluster, and elsewhere after a failure"),
@@ -190,6 +193,9 @@ std::span<const keyword> package_keywords() {
         std::vector<keyword> all(package_table.begin(), package_table.end());
         for (auto more : {placement_keywords(), storage_keywords(), parts_keywords()})
             all.insert(all.end(), more.begin(), more.end());
+        all.push_back(user_name_row(section::package_access));
+        all.push_back(user_host_row(section::package_access));
+        all.push_back(user_role_row(section::package_access, "package_admin: the users may run and halt this package"));
         return all;
     }();
     return whole;

@@ -76,6 +76,7 @@ bool has_command(const page& out) { return !out.at<service_config>().by_script()
 constexpr std::array parts_table{
     keyword{section::subnet, "ip_subnet", counts::when_down, "the subnet of the addresses below it", open_subnet,
             write_addresses}
+        .never_secret()
         .opening()
         .repeating()
         .naming(part_kind::address),

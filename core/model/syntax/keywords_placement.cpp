@@ -129,11 +129,13 @@ constexpr auto monitored_row =
     keyword{section::package, "monitored_subnet",
             counts::at_once,  "a node can run the package only while it is connected to this subnet",
             add_monitored,    write_monitored}
+        .never_secret()
         .repeating();
 
 constexpr std::array placement_table{
     keyword{section::weight, "weight_name", counts::at_once, "names the capacity that weight_value below is about",
             open_own_weight, write_own_weights}
+        .never_secret()
         .opening()
         .repeating(),
     keyword{section::weight, "weight_value", counts::at_once, "how much of that capacity of its node the package takes",
@@ -150,7 +152,8 @@ constexpr std::array placement_table{
     opener<dependency_config>(section::dependency, "dependency_name", counts::at_once,
                               "begins a dependency on another package", open_dependency),
     keyword{section::dependency, "dependency_condition", counts::at_once, "PACKAGE = UP or PACKAGE = DOWN",
-            set_condition, write_condition},
+            set_condition, write_condition}
+        .never_secret(),
     row<&dependency_config::location, one_of<location_words>>(
         section::dependency, "dependency_location", counts::at_once, "where the other package has to be up or down"),
 
@@ -160,7 +163,8 @@ constexpr std::array placement_table{
         section::generic_resource, "generic_resource_evaluation_type", counts::at_once,
         "whether the resource has to be up before the start, or at its end"),
     keyword{section::generic_resource, "generic_resource_up_criteria", counts::at_once,
-            "the values with which the resource is up, such as >= 5", set_criterion, write_criterion},
+            "the values with which the resource is up, such as >= 5", set_criterion, write_criterion}
+        .never_secret(),
 };
 
 }  // namespace

@@ -25,7 +25,7 @@ void read_param(builder& b, const statement& s) {
 
 void write_params(page& out, const keyword& k) {
     for (const auto& param : out.at<plugin_instance>().params)
-        out.line(k.name, quoted_word(param.name) + ' ' + quoted_whole(param.value));
+        out.line(k.name, quoted_whole(param.value), quoted_word(param.name) + ' ');
 }
 
 void read_node_param(builder& b, const statement& s) {
@@ -36,7 +36,7 @@ void read_node_param(builder& b, const statement& s) {
 void write_node_params(page& out, const keyword& k) {
     for (const auto& [node, params] : out.at<plugin_instance>().node_params)
         for (const auto& param : params)
-            out.line(k.name, quoted_word(node) + ' ' + quoted_word(param.name) + ' ' + quoted_whole(param.value));
+            out.line(k.name, quoted_whole(param.value), quoted_word(node) + ' ' + quoted_word(param.name) + ' ');
 }
 
 void write_weights(page& out, const keyword& k, std::string_view value_keyword, const weights& all) {

@@ -90,6 +90,7 @@ using side_by_side = number<1, 100>;
 constexpr std::array storage_table{
     row<&storage_config::activation, text_by<read_activation>>(section::package, "vgchange_cmd", counts::when_down,
                                                                "the command that activates a volume group")
+        .never_secret()
         .only_if(has_groups)
         .after_gap(),
     // The tries are a second apart, and a stop has time for no more than 100.
@@ -108,6 +109,7 @@ constexpr std::array storage_table{
         .unless_default(),
     keyword{section::package, "vg", counts::when_down, "an LVM volume group that is activated where the package runs",
             take_group, write_groups}
+        .never_secret()
         .repeating(),
 
     row<&storage_config::mount_retries, number<0, 1000>>(

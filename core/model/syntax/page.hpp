@@ -7,6 +7,7 @@
 #include <type_traits>
 
 #include "model/config.hpp"
+#include "model/secrets.hpp"
 #include "model/syntax/lexer.hpp"
 #include "model/value.hpp"
 
@@ -14,11 +15,13 @@ namespace mainstay {
 
 class page {
 public:
-    void line(std::string_view keyword, std::string_view value) {
+    // `names` stand before the value, and are shown even if the value is hidden.
+    void line(std::string_view keyword, std::string_view value, std::string_view names = {}) {
         constexpr std::size_t column = 28;
         text_.append(indent_, ' ').append(keyword);
         std::size_t used = indent_ + keyword.size();
-        text_.append(used < column ? column - used : 1, ' ').append(value) += '\n';
+        text_.append(used < column ? column - used : 1, ' ').append(names);
+        text_.append(hides_ ? hidden_value : value) += '\n';
     }
     void word(std::string_view keyword, std::string_view value) {
         if (!value.empty()) line(keyword, quoted_word(value));
@@ -32,6 +35,7 @@ public:
         indent_ = 0;
     }
     void indent(std::size_t columns) { indent_ = columns; }
+    void hide_values(bool hides) { hides_ = hides; }
     std::string take() { return std::move(text_); }
 
     // The item that is being written, and those that it stands in. Rows find their values there.
@@ -53,10 +57,11 @@ private:
     using pointers = std::tuple<const T*...>;
     pointers<cluster_config, node_config, network_interface, plugin_instance, stonith_device, arbitrator_config,
              event_source, notifier, package_config, storage_config, service_config, service_probes, dependency_config,
-             generic_resource_config, filesystem_config>
+             generic_resource_config, filesystem_config, access_policy>
         items_;
     std::string text_;
     std::size_t indent_ = 0;
+    bool hides_ = false;
 };
 
 }  // namespace mainstay

@@ -22,6 +22,10 @@ public:
         write_section(of, 0);
         return *this;
     }
+    printer& hiding(bool secrets) {
+        hides_secrets_ = secrets;
+        return *this;
+    }
     std::string text() { return out_.take(); }
     [[nodiscard]] const keyword* newest() const { return newest_; }
 
@@ -31,6 +35,7 @@ private:
         if (row.written_if != nullptr && !row.written_if(out_)) return;
         if (row.gap) out_.gap();
         out_.indent(indent);
+        out_.hide_values(hides_secrets_ && row.may_be_secret);
         auto before = out_.size();
         row.write(out_, row);
         if (out_.size() > before && (newest_ == nullptr || row.level > newest_->level)) newest_ = &row;
@@ -83,6 +88,10 @@ private:
                 return write_each(out_.at<package_config>().resources, opener, indent);
             case section::service:
                 return write_each(out_.at<package_config>().services, opener, indent);
+            case section::access:
+                return write_each(out_.at<cluster_config>().access, opener, indent);
+            case section::package_access:
+                return write_each(out_.at<package_config>().access, opener, indent);
             default:  // weights and subnets are no items: the opener writes all their lines
                 return write(opener, indent);
         }
@@ -92,7 +101,19 @@ private:
     keyword_filter wanted_;
     page out_;
     const keyword* newest_ = nullptr;
+    bool hides_secrets_ = false;
 };
+
+std::string print_all(const configuration& config, bool hide) {
+    std::string out;
+    if (!config.cluster.name.empty())
+        out = printer(parsing::cluster_keywords()).hiding(hide).whole(section::cluster, config.cluster).text();
+    for (const auto& package : config.packages) {
+        if (!out.empty()) out += '\n';
+        out += printer(parsing::package_keywords()).hiding(hide).whole(section::package, package).text();
+    }
+    return out;
+}
 
 }  // namespace
 
@@ -104,14 +125,9 @@ std::string print_package(const package_config& package, keyword_filter wanted) 
     return printer(parsing::package_keywords(), std::move(wanted)).whole(section::package, package).text();
 }
 
-std::string print_configuration(const configuration& config) {
-    std::string out = config.cluster.name.empty() ? std::string() : print_cluster(config.cluster);
-    for (const auto& package : config.packages) {
-        if (!out.empty()) out += '\n';
-        out += print_package(package);
-    }
-    return out;
-}
+std::string print_configuration(const configuration& config) { return print_all(config, false); }
+
+std::string print_without_secrets(const configuration& config) { return print_all(config, true); }
 
 const keyword* newest_keyword(const configuration& config) {
     const auto* newest = printer(parsing::cluster_keywords()).whole(section::cluster, config.cluster).newest();

@@ -17,6 +17,8 @@ struct keyword;
 using keyword_filter = std::function<bool(const parsing::keyword&)>;
 
 [[nodiscard]] std::string print_configuration(const configuration& config);
+// The same for users other than root. It shows the values of keywords that are never_secret(), and hides all others.
+[[nodiscard]] std::string print_without_secrets(const configuration& config);
 // Says why this text is too large for the log, with its size; empty = it fits.
 [[nodiscard]] std::string too_large(const std::string& canonical);
 // These print one part of a configuration. Two packages are the same when their texts are.

@@ -97,6 +97,7 @@ struct list_by {
 // The rest of the line, which `Read` checks. An empty one is not written.
 template <void (*Read)(builder&, const statement&, std::string&)>
 struct text_by {
+    static constexpr bool free_text = true;  // it may hold a password
     static void read(builder& b, const statement& s, std::string& value) { Read(b, s, value); }
     static void write(page& out, std::string_view name, const std::string& value) { out.whole(name, value); }
 };
@@ -122,14 +123,15 @@ constexpr keyword row(section of, std::string_view name, counts when, std::strin
         const auto& value = out.at<owner>().*Member;
         if (!k.default_left_out || !(value == owner{}.*Member)) Kind::write(out, k.name, value);
     };
-    return {of, name, when, help, read, write};
+    constexpr bool free_text = requires { Kind::free_text; };
+    return keyword{of, name, when, help, read, write}.with(&keyword::may_be_secret, free_text);
 }
 
 // The row that opens a section whose items have a name. `open` adds the item.
 template <class Item>
 constexpr keyword opener(section of, std::string_view name, counts when, std::string_view help, keyword::reader open) {
     auto write = [](page& out, const keyword& k) { out.word(k.name, out.at<Item>().name); };
-    return keyword{of, name, when, help, open, write}.opening();
+    return keyword{of, name, when, help, open, write}.opening().never_secret();
 }
 
 }  // namespace mainstay::parsing

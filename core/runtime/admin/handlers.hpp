@@ -7,12 +7,18 @@
 #include <vector>
 
 #include "model/syntax/parse.hpp"
+#include "runtime/admin/parameters.hpp"
 #include "runtime/admin/request.hpp"
 
 namespace mainstay::runtime::handlers {
 
 using json = nlohmann::ordered_json;
 using enum admin_error;
+
+// In handlers_access.cpp. Both answer with an error when they return false.
+// Whether a user other than root may make this request now. `row` is null for a method that is not in the table.
+[[nodiscard]] bool admit_user(admin_request& r, const admin_method* row);
+[[nodiscard]] bool needs_root(const admin_request& r, const std::string& action);
 
 // In handlers_submit.cpp.
 // Puts the command into the log and answers when it is done. It honours `wait_ms`, `plan` and `plan_id`.

@@ -99,7 +99,8 @@ void plan(admin_request& r, const node::admin_body& body, json more) {
     auto wrong = cluster::against_newer_command(r.state(), *asked);
     if (wrong.empty()) wrong = policy::against_sending(r.state(), *asked);
     if (!wrong.empty()) return r.error(refused, wrong);
-    more["plan_id"] = cluster::plan_id_of(r.state(), *asked);
+    // The id has a hash of the configuration, with its passwords.
+    if (r.caller().is_root()) more["plan_id"] = cluster::plan_id_of(r.state(), *asked);
     answer_forecast(
         r,
         [item = policy::asked{r.actor(), *asked}, so = !cluster::is_so_already(r.state(), *asked).empty()](
@@ -116,6 +117,7 @@ void simulate(admin_request& r) {
     auto found = r.params().find("happenings");
     bool files = found != r.params().end() && std::any_of(found->begin(), found->end(), applies_files);
     if (!files) return simulate_with(r, {});
+    if (!needs_root(r, "simulate with files")) return;
     r.backend().list_plugins(
         [self = r.shared_from_this()](const result<plugin_list>& installed) { check_and_simulate(*self, installed); });
 }

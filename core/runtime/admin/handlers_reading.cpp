@@ -5,6 +5,7 @@
 
 #include "cluster/plan_id.hpp"
 #include "model/problem.hpp"
+#include "model/syntax/print.hpp"
 #include "model/syntax/written.hpp"
 #include "runtime/admin/explain.hpp"
 #include "runtime/admin/handlers.hpp"
@@ -80,6 +81,11 @@ void cluster_get(admin_request& r) {
     auto mark = std::string(configuration_mark) + cluster::configuration_id(r.state()) +
                 ": cluster apply refuses this text once another one is in force\n";
     json out{{"text", mark + r.state().configuration_text}, {"id", cluster::configuration_id(r.state())}};
+    // Others get no id either, because it is a hash of the text with its passwords.
+    if (!r.caller().is_root())
+        out = {{"text", "# Only root sees the hidden values. Don't apply this text.\n" +
+                            print_without_secrets(r.state().config)},
+               {"hidden", true}};
     for (const auto& item : r.core().history()) {
         bool applied = (item.event == "configuration_applied" || item.event == "cluster_formed") && !item.refused;
         if (!applied) continue;

@@ -1,5 +1,6 @@
-// The methods of the administration API, a row each: its name, whether it changes something, its parameters, and its
-// handler. A new method also needs a line in docs/reference/admin-api.md; `./dev check pages` compares the two.
+// The methods of the administration API, a row each: its name, whether it changes something, the least role that may
+// call it, its parameters, and its handler. A new method also needs a line in docs/reference/admin-api.md; `./dev check
+// pages` compares the two.
 #include "runtime/admin/handlers.hpp"
 #include "runtime/admin/parameters.hpp"
 
@@ -10,6 +11,7 @@ namespace method_rows {
 
 using handlers::submit;
 using request = admin_request;
+using enum access_role;
 
 constexpr bool changes = true;
 constexpr bool reads = false;
@@ -25,70 +27,71 @@ constexpr auto known_resource = text("resource").required().checked_by(handlers:
 
 // clang-format off
 const std::vector<admin_method> table{
-    {"status", reads, {}, handlers::status},
+    {"status", reads, monitor, {}, handlers::status},
 
-    {"package.start", changes, {known_package, text("node"), text("to"), list("without")}, handlers::package_start},
-    {"package.halt", changes, {known_package, text("node"), flag("partial")}, handlers::package_halt},
-    {"package.move", changes, {known_package, text("node")},
+    {"package.start", changes, package_admin,
+     {known_package, text("node"), text("to"), list("without")}, handlers::package_start},
+    {"package.halt", changes, package_admin, {known_package, text("node"), flag("partial")}, handlers::package_halt},
+    {"package.move", changes, package_admin, {known_package, text("node")},
      [](request& r) { submit(r, cluster::package_move{r.package_name(), r.node_name()}); }},
-    {"package.reset_restarts", changes, {known_package, text("node"), text("service")},
+    {"package.reset_restarts", changes, package_admin, {known_package, text("node"), text("service")},
      [](request& r) { submit(r, cluster::restarts_reset{r.package_name(), r.node_name(), r.text("service")}); }},
-    {"package.enable", changes, {known_package, text("node")},
+    {"package.enable", changes, package_admin, {known_package, text("node")},
      [](request& r) { submit(r, cluster::package_switching{r.package_name(), r.node_name(), true}); }},
-    {"package.disable", changes, {known_package, text("node")},
+    {"package.disable", changes, package_admin, {known_package, text("node")},
      [](request& r) { submit(r, cluster::package_switching{r.package_name(), r.node_name(), false}); }},
-    {"package.maintenance", changes,
+    {"package.maintenance", changes, package_admin,
      {known_package, text("node"), flag("on").required("true or false"), text("reason"), number("until")},
      handlers::package_maintenance},
-    {"package.pin", changes, {known_package, text("node").required(), text("reason"), number("until")},
+    {"package.pin", changes, package_admin, {known_package, text("node").required(), text("reason"), number("until")},
      [](request& r) { submit(r, cluster::package_pin{r.package_name(), r.node_name(), r.text("reason"), r.until()}); }},
-    {"package.unpin", changes, {known_package},
+    {"package.unpin", changes, package_admin, {known_package},
      [](request& r) { submit(r, cluster::package_pin{r.package_name(), "", "", {}}); }},
 
-    {"resource.set", changes, {known_resource, text("node"), text("value").required()},
+    {"resource.set", changes, root, {known_resource, text("node"), text("value").required()},
      [](request& r) {
          submit(r, cluster::resource_set{r.text("resource"), handlers::node_of_resource(r), r.text("value")});
      }},
-    {"resource.get", reads, {known_resource, text("node")}, handlers::resource_get},
-    {"resource.list", reads, {}, handlers::resource_list},
+    {"resource.get", reads, monitor, {known_resource, text("node")}, handlers::resource_get},
+    {"resource.list", reads, monitor, {}, handlers::resource_list},
 
-    {"node.run", changes, {text("node").required()},
+    {"node.run", changes, full_admin, {text("node").required()},
      [](request& r) { submit(r, cluster::node_admin{r.text("node"), true}); }},
-    {"node.halt", changes, {text("node").required()},
+    {"node.halt", changes, full_admin, {text("node").required()},
      [](request& r) { submit(r, cluster::node_admin{r.text("node"), false}); }},
-    {"node.detach", changes, {text("node").required(), text("reason")},
+    {"node.detach", changes, root, {text("node").required(), text("reason")},
      [](request& r) { submit(r, cluster::node_detach{r.text("node"), r.text("reason")}); }},
-    {"node.attach", changes, {text("node").required()},
+    {"node.attach", changes, root, {text("node").required()},
      [](request& r) { submit(r, cluster::node_attach{r.text("node")}); }},
-    {"node.fence", changes, {text("node").required()},
+    {"node.fence", changes, root, {text("node").required()},
      [](request& r) { submit(r, cluster::fence_node{r.text("node")}); }},
-    {"node.report", reads, {text("node").required(), text("log"), number("offset")}, handlers::node_report},
+    {"node.report", reads, root, {text("node").required(), text("log"), number("offset")}, handlers::node_report},
 
-    {"cluster.run", changes, {}, [](request& r) { submit(r, cluster::cluster_admin{true}); }},
-    {"cluster.halt", changes, {}, [](request& r) { submit(r, cluster::cluster_admin{false}); }},
-    {"cluster.detach", changes, {text("reason")},
+    {"cluster.run", changes, full_admin, {}, [](request& r) { submit(r, cluster::cluster_admin{true}); }},
+    {"cluster.halt", changes, full_admin, {}, [](request& r) { submit(r, cluster::cluster_admin{false}); }},
+    {"cluster.detach", changes, root, {text("reason")},
      [](request& r) { submit(r, cluster::node_detach{"", r.text("reason")}); }},
-    {"cluster.attach", changes, {text("reason")}, [](request& r) { submit(r, cluster::node_attach{""}); }},
-    {"cluster.certify", changes, {list("nodes"), flag("abandon"), flag("confirm")}, handlers::cluster_certify},
+    {"cluster.attach", changes, root, {text("reason")}, [](request& r) { submit(r, cluster::node_attach{""}); }},
+    {"cluster.certify", changes, root, {list("nodes"), flag("abandon"), flag("confirm")}, handlers::cluster_certify},
     // The key is not changed through the log, so there is no plan of it.
-    {"cluster.key", reads, {list("without"), number("wait_ms")}, handlers::cluster_key},
-    {"cluster.key_given", changes, {text("name").required()}, handlers::cluster_key_given},
-    {"cluster.check", reads,
+    {"cluster.key", reads, root, {list("without"), number("wait_ms")}, handlers::cluster_key},
+    {"cluster.key_given", changes, root, {text("name").required()}, handlers::cluster_key_given},
+    {"cluster.check", reads, root,
      {list("files").required(handlers::files_example), list("remove"), list("absent"), text("since")},
      handlers::cluster_check},
-    {"cluster.apply", changes,
+    {"cluster.apply", changes, root,
      {list("files").required(handlers::files_example), list("remove"), list("absent"), text("since")},
      handlers::cluster_apply},
-    {"cluster.get", reads, {}, handlers::cluster_get},
+    {"cluster.get", reads, monitor, {}, handlers::cluster_get},
 
-    {"simulate", reads, {list("happenings")}, handlers::simulate},
-    {"explain", reads, {text("package").required(), text("node"), number("at")}, handlers::explain},
-    {"proof", reads, {text("package").required()}, handlers::proof},
-    {"timing", reads, {}, handlers::timing},
-    {"history", reads, {text("package"), text("node"), number("limit"), number("before")}, handlers::history},
-    {"watch", reads, {text("package"), text("node"), number("since")}, handlers::watch},
-    {"plugins.list", reads, {}, handlers::plugins_list},
-    {"plugins.info", reads, {text("name").required()}, handlers::plugins_info},
+    {"simulate", reads, monitor, {list("happenings")}, handlers::simulate},
+    {"explain", reads, monitor, {text("package").required(), text("node"), number("at")}, handlers::explain},
+    {"proof", reads, monitor, {text("package").required()}, handlers::proof},
+    {"timing", reads, monitor, {}, handlers::timing},
+    {"history", reads, monitor, {text("package"), text("node"), number("limit"), number("before")}, handlers::history},
+    {"watch", reads, monitor, {text("package"), text("node"), number("since")}, handlers::watch},
+    {"plugins.list", reads, root, {}, handlers::plugins_list},
+    {"plugins.info", reads, root, {text("name").required()}, handlers::plugins_info},
 };
 // clang-format on
 

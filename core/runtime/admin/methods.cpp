@@ -45,7 +45,7 @@ void answer_without_row(admin_request& request, const std::string& method) {
 
 }  // namespace
 
-std::optional<watch_filter> admin_methods::handle(const std::string& line, const std::string& actor, send_line send) {
+std::optional<watch_filter> admin_methods::handle(const std::string& line, const admin_caller& caller, send_line send) {
     json id;
     auto refuse = [&](admin_error code, const std::string& why) {
         send(error_text(id, static_cast<std::int64_t>(code), why, nullptr));
@@ -70,8 +70,10 @@ std::optional<watch_filter> admin_methods::handle(const std::string& line, const
     auto method = message["method"].get<std::string>();
     if (auto wrong = wrong_parameter(method, params); !wrong.empty()) return refuse(admin_error::bad_params, wrong);
 
-    auto request = std::make_shared<admin_request>(backend_, actor, std::move(send), std::move(id), std::move(params));
-    if (const auto* row = find_admin_method(method); row == nullptr) {
+    auto request = std::make_shared<admin_request>(backend_, caller, std::move(send), std::move(id), std::move(params));
+    const auto* row = find_admin_method(method);
+    if (!caller.is_root() && !handlers::admit_user(*request, row)) return std::nullopt;
+    if (row == nullptr) {
         answer_without_row(*request, method);
     } else if (needs_parameters(*request, row->parameters)) {
         row->handle(*request);

@@ -16,6 +16,14 @@ struct watch_filter {
     std::string node;
 };
 
+class admin_users;
+
+struct admin_caller {
+    std::string user;
+    admin_users* users;  // null for root, whom nothing limits
+    [[nodiscard]] bool is_root() const { return users == nullptr; }
+};
+
 class admin_methods {
 public:
     using send_line = std::function<void(std::string line)>;
@@ -24,7 +32,7 @@ public:
 
     // Answers through `send`, at once or when the work is done; `send` may outlive the connection
     // and must then do nothing. Returns the filter when the request was `watch`.
-    std::optional<watch_filter> handle(const std::string& line, const std::string& actor, send_line send);
+    std::optional<watch_filter> handle(const std::string& line, const admin_caller& caller, send_line send);
 
     // The `event` notification for a watcher, or nothing when its filter says no.
     [[nodiscard]] static std::optional<std::string> event_line(const node::happened& item, const watch_filter& filter);

@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "model/config_access.hpp"
+
 namespace mainstay::runtime {
 
 class admin_request;
@@ -36,7 +38,8 @@ struct admin_parameter {
 
 struct admin_method {
     std::string_view name;
-    bool changes;  // so it takes wait_ms, plan and plan_id as well
+    bool changes;       // so it takes wait_ms, plan and plan_id as well
+    access_role needs;  // the least role that may call it
     std::vector<admin_parameter> parameters;
     void (*handle)(admin_request&);
 };

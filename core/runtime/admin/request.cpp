@@ -5,6 +5,7 @@
 
 #include "model/problem.hpp"
 #include "runtime/admin/json_text.hpp"
+#include "runtime/admin/users.hpp"
 #include "runtime/clock.hpp"
 
 namespace mainstay::runtime {
@@ -38,10 +39,11 @@ struct admin_request::parsed {
     json params;
 };
 
-admin_request::admin_request(admin_backend& backend, std::string actor, admin_methods::send_line send, json id,
+admin_request::admin_request(admin_backend& backend, admin_caller caller, admin_methods::send_line send, json id,
                              json params)
     : backend_(backend),
-      actor_(std::move(actor)),
+      caller_(std::move(caller)),
+      actor_(caller_.user + "@" + backend.core().name()),
       send_(std::move(send)),
       parsed_(std::make_unique<const parsed>(parsed{std::move(id), std::move(params)})) {}
 
@@ -93,7 +95,14 @@ std::optional<wall_time> admin_request::until() const {
 }
 
 duration admin_request::patience() const {
-    return duration{std::clamp<std::int64_t>(number("wait_ms", 30'000), 1, 3'600'000) * 1000};
+    // A user's request must not wait long for a leader: the role may be taken away meanwhile.
+    std::int64_t longest = caller_.is_root() ? 3'600'000 : 30'000;
+    return duration{std::clamp<std::int64_t>(number("wait_ms", 30'000), 1, longest) * 1000};
+}
+
+bool admin_request::work_beside(std::function<void()> work, std::function<void()> then) {
+    if (caller_.is_root()) return backend_.work_beside(std::move(work), std::move(then));
+    return caller_.users->work_beside(std::move(work), std::move(then));
 }
 
 bool admin_request::is_deeper_than(int levels) const { return deeper_than(params(), levels); }

@@ -25,6 +25,7 @@ enum class admin_error : int {
     unconfirmed = 4,
     not_formed = 5,
     not_found = 6,
+    denied = 7,
     invalid = 8,
 };
 
@@ -37,7 +38,7 @@ class admin_request : public std::enable_shared_from_this<admin_request> {
 public:
     using json = nlohmann::ordered_json;
 
-    admin_request(admin_backend& backend, std::string actor, admin_methods::send_line send, json id, json params);
+    admin_request(admin_backend& backend, admin_caller caller, admin_methods::send_line send, json id, json params);
     ~admin_request();
 
     [[nodiscard]] admin_backend& backend() const { return backend_; }
@@ -45,6 +46,7 @@ public:
     [[nodiscard]] const cluster::state& state() const { return core().state(); }
     // Work beside the core needs a state that does not change under it.
     [[nodiscard]] std::shared_ptr<const cluster::state> copy_of_state() const;
+    [[nodiscard]] const admin_caller& caller() const { return caller_; }
     [[nodiscard]] const std::string& actor() const { return actor_; }
 
     // A parameter that is not given reads as empty or false.
@@ -77,7 +79,7 @@ public:
     template <class Work, class Then>
     void beside_core(Work work, Then then) {
         auto made = std::make_shared<std::optional<std::invoke_result_t<Work&>>>();
-        bool taken = backend_.work_beside(
+        bool taken = work_beside(
             [made, work = std::move(work)]() mutable { made->emplace(work()); },
             [made, self = shared_from_this(), then = std::move(then)]() mutable { then(*self, std::move(**made)); });
         if (!taken) error(admin_error::refused, "too many long questions at once; ask again in a moment");
@@ -88,7 +90,10 @@ public:
 private:
     struct parsed;
 
+    bool work_beside(std::function<void()> work, std::function<void()> then);
+
     admin_backend& backend_;
+    admin_caller caller_;
     std::string actor_;
     admin_methods::send_line send_;
     std::unique_ptr<const parsed> parsed_;

@@ -22,7 +22,11 @@
 #include <set>
 
 #include "base/limits.hpp"
+#include "model/access.hpp"
 #include "runtime/admin/methods.hpp"
+#include "runtime/admin/request.hpp"
+#include "runtime/admin/users.hpp"
+#include "runtime/beside.hpp"
 
 namespace mainstay::runtime {
 
@@ -38,6 +42,7 @@ constexpr std::size_t pause_lines = 16;
 constexpr std::size_t lag_bytes = 64U << 10;  // for the line that says so
 constexpr std::chrono::seconds lag_patience{30};
 
+// It may wait for a directory service for ever, so the loop never calls it.
 std::string user_name(uid_t uid) {
     std::array<char, 4096> buffer{};
     passwd entry{};
@@ -46,16 +51,51 @@ std::string user_name(uid_t uid) {
     return "uid" + std::to_string(uid);
 }
 
+std::optional<uid_t> uid_of(local::socket& socket) {
+    ucred peer{};
+    socklen_t size = sizeof peer;
+    if (::getsockopt(socket.native_handle(), SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) return std::nullopt;
+    return peer.uid;
+}
+
+// Nothing is read from it.
+void turn_away(local::socket socket, std::int64_t code, const std::string& why) {
+    auto line = admin_methods::error_line(code, why) + '\n';
+    (void)::send(socket.native_handle(), line.data(), line.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+}
+
+result<void> listen_at(local::acceptor& acceptor, const std::string& path, mode_t mode) {
+    ::unlink(path.c_str());
+    boost::system::error_code error;
+    acceptor.open(local(), error);
+    auto mask = ::umask(0177);
+    if (!error) acceptor.bind(local::endpoint(path), error);
+    ::umask(mask);
+    if (!error && ::chmod(path.c_str(), mode) != 0) error.assign(errno, boost::system::system_category());
+    if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);
+    if (!error) return {};
+    boost::system::error_code ignored;
+    acceptor.close(ignored);
+    return fail(path + ": " + error.message());
+}
+
+constexpr auto denied_code = static_cast<std::int64_t>(admin_error::denied);
+
 class connection : public std::enable_shared_from_this<connection> {
 public:
-    connection(local::socket socket, admin_methods& methods, std::string actor, std::function<void(connection*)> gone)
+    connection(local::socket socket, admin_methods& methods, admin_caller caller, std::function<void(connection*)> gone)
         : socket_(std::move(socket)),
           methods_(methods),
-          actor_(std::move(actor)),
+          caller_(std::move(caller)),
           gone_(std::move(gone)),
           patience_(socket_.get_executor()) {}
 
     void start() { read(); }
+    [[nodiscard]] const std::string& user() const { return caller_.user; }
+    void dismiss(const std::string& why) {
+        send(admin_methods::error_line(denied_code, why));
+        close();
+    }
 
     // Nothing was asked for that is not answered yet.
     [[nodiscard]] bool idle() const { return !watching_ && asked_.use_count() == 1 && output_.empty(); }
@@ -72,6 +112,7 @@ public:
         if (!watching_ || lagging_) return;
         auto line = admin_methods::event_line(item, *watching_);
         if (!line) return;
+        if (!caller_.is_root()) line = caller_.users->cleaned(std::move(*line), {});
         if (unsent_ + line->size() > unsent_bytes_max) return lag();
         send(std::move(*line), item.index.value);
     }
@@ -110,6 +151,7 @@ private:
 
     // One after the other, as their answers are taken: who asks much and reads little waits.
     void take_lines() {
+        if (!caller_.is_root()) return take_in_turn();
         std::size_t from = 0;
         auto end = input_.find('\n', searched_);
         for (; end != std::string::npos && open_ && !behind(); end = input_.find('\n', from)) {
@@ -121,8 +163,26 @@ private:
         paused_ = behind();
         if (!open_ || paused_) return;
         if (input_.size() <= limits::request_bytes) return read();
-        send(admin_methods::error_line(
-            -32600, "a request may have at most " + std::to_string(limits::request_bytes) + " bytes"));
+        end_too_long(limits::request_bytes);
+    }
+
+    // Of other users than root, one line is taken in each turn.
+    void take_in_turn() {
+        auto end = input_.find('\n');
+        paused_ = behind();
+        if (!open_ || paused_) return;
+        if (std::min(end, input_.size()) > limits::user_request_bytes) return end_too_long(limits::user_request_bytes);
+        if (end == std::string::npos) return read();
+        caller_.users->in_turn([self = shared_from_this(), end] {
+            if (!self->open_) return;
+            self->take(self->input_.substr(0, end));
+            self->input_.erase(0, end + 1);
+            self->take_in_turn();
+        });
+    }
+
+    void end_too_long(std::size_t limit) {
+        send(admin_methods::error_line(-32600, "a request may have at most " + std::to_string(limit) + " bytes"));
         close();
     }
 
@@ -132,9 +192,13 @@ private:
         if (line.empty()) return;
         std::weak_ptr<connection> weak = shared_from_this();
         // Whoever still holds `asked` has not answered yet.
-        auto filter = methods_.handle(line, actor_, [weak, asked = asked_](std::string answer) {
-            if (auto self = weak.lock()) self->send(std::move(answer));
-        });
+        auto filter = methods_.handle(
+            line, caller_, [weak, asked = asked_, said = caller_.is_root() ? std::string() : line](std::string answer) {
+                auto self = weak.lock();
+                if (!self || !self->open_) return;
+                self->send(self->caller_.is_root() ? std::move(answer)
+                                                   : self->caller_.users->cleaned(std::move(answer), said));
+            });
         if (filter) watching_ = filter;
     }
 
@@ -173,7 +237,7 @@ private:
 
     local::socket socket_;
     admin_methods& methods_;
-    std::string actor_;
+    admin_caller caller_;
     std::function<void(connection*)> gone_;
     std::array<char, 8192> buffer_{};
     std::string input_;
@@ -198,11 +262,21 @@ private:
 
 struct admin_server::body {
     body(asio::io_context& loop, admin_backend& backend, std::string where)
-        : acceptor(loop), later(loop), methods(backend), node(backend), path(std::move(where)) {}
+        : acceptor(loop),
+          later(loop),
+          methods(backend),
+          node(backend),
+          path(std::move(where)),
+          users(loop, backend),
+          user_acceptor(loop),
+          user_path(path.substr(0, path.rfind('/') + 1) + "users.sock"),
+          names(loop) {}
     ~body() {
         boost::system::error_code ignored;
         acceptor.close(ignored);
         ::unlink(path.c_str());
+        ::unlink(user_path.c_str());
+        for (const auto& item : std::set(user_connections)) item->dismiss("the socket is closed; connect again");
     }
     body(const body&) = delete;
     body& operator=(const body&) = delete;
@@ -223,24 +297,72 @@ struct admin_server::body {
     }
 
     void admit(local::socket socket) {
-        ucred peer{};
-        socklen_t size = sizeof peer;
-        bool known = ::getsockopt(socket.native_handle(), SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0;
-        if (!known || (peer.uid != 0 && peer.uid != ::geteuid())) return;
-        if (connections.size() >= limits::connections && !make_room()) {
-            auto line = admin_methods::error_line(-32000, "too many connections, at most " +
-                                                              std::to_string(limits::connections) +
-                                                              ", and each waits for an answer or watches") +
-                        '\n';
-            (void)::send(socket.native_handle(), line.data(), line.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+        auto uid = uid_of(socket);
+        if (!uid || (*uid != 0 && *uid != ::geteuid())) return;
+        if (connections.size() >= limits::connections && !make_room())
+            return turn_away(std::move(socket), -32000,
+                             "too many connections, at most " + std::to_string(limits::connections) +
+                                 ", and each waits for an answer or watches");
+        add(connections, std::move(socket), {*uid == 0 ? "root" : "uid" + std::to_string(*uid), nullptr});
+    }
+
+    void add(std::set<std::shared_ptr<connection>>& all, local::socket socket, admin_caller caller) {
+        auto fresh = std::make_shared<connection>(
+            std::move(socket), methods, std::move(caller),
+            [&all](connection* gone) { std::erase_if(all, [gone](const auto& item) { return item.get() == gone; }); });
+        all.insert(fresh);
+        fresh->start();
+    }
+
+    // Users come in one by one. While the name of one is looked up, the others wait in the kernel's queue.
+    void accept_user() {
+        accepts_user = user_acceptor.is_open();
+        if (!accepts_user) return;
+        user_acceptor.async_accept(
+            [this, alive = std::weak_ptr(life)](const boost::system::error_code& error, local::socket socket) {
+                if (alive.expired()) return;
+                auto uid = error ? std::nullopt : uid_of(socket);
+                if (!uid) return users.in_turn([this] { accept_user(); });
+                newcomer = std::move(socket);
+                auto name = std::make_shared<std::string>();
+                names.run([name, id = *uid] { *name = user_name(id); },
+                          [this, name] {
+                              users.in_turn([this, name] {
+                                  admit_user(std::move(*newcomer), *name);
+                                  accept_user();
+                              });
+                          });
+            });
+    }
+
+    [[nodiscard]] std::string against_looking(const std::string& user) const {
+        return against_access(node.core().state().config,
+                              {user, node.core().name(), "a look at the cluster", access_role::monitor});
+    }
+
+    void admit_user(local::socket socket, const std::string& user) {
+        if (auto wrong = against_looking(user); !wrong.empty()) return turn_away(std::move(socket), denied_code, wrong);
+        auto own = std::count_if(user_connections.begin(), user_connections.end(),
+                                 [&user](const auto& item) { return item->user() == user; });
+        if (static_cast<std::size_t>(own) >= limits::connections_per_user ||
+            user_connections.size() >= limits::user_connections)
+            return turn_away(std::move(socket), -32000,
+                             "too many connections, at most " + std::to_string(limits::connections_per_user) +
+                                 " for a user and " + std::to_string(limits::user_connections) + " for all users");
+        add(user_connections, std::move(socket), {user, &users});
+    }
+
+    void follow_configuration() {
+        for (const auto& item : std::set(user_connections))
+            if (auto wrong = against_looking(item->user()); !wrong.empty()) item->dismiss(wrong);
+        if (!has_access_policies(node.core().state().config)) {
+            boost::system::error_code ignored;
+            user_acceptor.close(ignored);
+            ::unlink(user_path.c_str());
             return;
         }
-        auto actor = user_name(peer.uid) + "@" + node.core().name();
-        auto fresh = std::make_shared<connection>(std::move(socket), methods, actor, [this](connection* gone) {
-            std::erase_if(connections, [gone](const auto& item) { return item.get() == gone; });
-        });
-        connections.insert(fresh);
-        fresh->start();
+        users.follow_configuration();
+        if (!user_acceptor.is_open() && listen_at(user_acceptor, user_path, 0666) && !accepts_user) accept_user();
     }
 
     // Who leaks connections must not lock out administrators, nor scripts that say what they need.
@@ -258,6 +380,16 @@ struct admin_server::body {
     admin_backend& node;
     std::string path;
     std::set<std::shared_ptr<connection>> connections;
+
+    // Other users have their own socket, so that no flood of theirs stands in root's way.
+    admin_users users;
+    local::acceptor user_acceptor;
+    std::string user_path;
+    std::set<std::shared_ptr<connection>> user_connections;
+    beside names;
+    std::optional<local::socket> newcomer;  // whose name is being looked up
+    bool accepts_user = false;
+    std::shared_ptr<bool> life = std::make_shared<bool>();  // a handler may be due already when this body ends
 };
 
 admin_server::admin_server(std::unique_ptr<body> made) : body_(std::move(made)) {}
@@ -266,20 +398,17 @@ admin_server::~admin_server() = default;
 result<std::unique_ptr<admin_server>> admin_server::open(asio::io_context& loop, const std::string& path,
                                                          admin_backend& backend) {
     auto made = std::make_unique<body>(loop, backend, path);
-    ::unlink(path.c_str());
-    boost::system::error_code error;
-    made->acceptor.open(local(), error);
-    auto mask = ::umask(0177);
-    if (!error) made->acceptor.bind(local::endpoint(path), error);
-    ::umask(mask);
-    if (!error) made->acceptor.listen(asio::socket_base::max_listen_connections, error);
-    if (error) return fail(path + ": " + error.message());
+    if (auto listens = listen_at(made->acceptor, path, 0600); !listens) return tl::make_unexpected(listens.error());
     made->accept();
+    made->follow_configuration();
     return std::unique_ptr<admin_server>(new admin_server(std::move(made)));
 }
 
+void admin_server::follow_configuration() { body_->follow_configuration(); }
+
 void admin_server::happened(const node::happened& item) {
     auto everyone = body_->connections;  // one of them may leave meanwhile
+    everyone.insert(body_->user_connections.begin(), body_->user_connections.end());
     for (const auto& connection : everyone) connection->happened(item);
     // Many that don't read are not to fill this machine's memory, which the daemon has locked.
     std::size_t unread = 0;

@@ -18,12 +18,14 @@ namespace mainstay::runtime {
 
 class admin_server {
 public:
-    // Makes the socket anew; only the daemon's own user and root may talk to it.
+    // Makes the socket anew; only the daemon's own user and root may talk to it. Other users have users.sock beside it.
     [[nodiscard]] static result<std::unique_ptr<admin_server>> open(boost::asio::io_context& loop,
                                                                     const std::string& path, admin_backend& backend);
     ~admin_server();
     // An applied entry, for everyone who watches.
     void happened(const node::happened& item);
+    // users.sock is there only while an access policy is. Users who have lost their role are disconnected.
+    void follow_configuration();
 
 private:
     struct body;

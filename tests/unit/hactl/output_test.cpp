@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "hactl/render.hpp"
-#include "hactl/secrets.hpp"
+#include "model/secrets.hpp"
 
 using namespace mainstay::hactl;
 using Catch::Matchers::Contains;

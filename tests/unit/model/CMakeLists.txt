@@ -1,4 +1,5 @@
 add_executable(test_model
+  access_test.cpp
   address_test.cpp
   cases_test.cpp
   check_plugins_test.cpp

@@ -87,7 +87,9 @@ configuration full() {
     dress(mail);
     mail.network_switch = mail.power_source = "";
     c.cluster.notifiers = {mail};
+    c.cluster.access = {{.users = {"ann", "bob"}, .host = "a", .role = access_role::full_admin}};
     package_config web;
+    web.access = {{.users = {"cy"}, .host = "b", .role = access_role::package_admin}};
     web.name = "web";
     web.description = "Joe's \"shop\" # one";
     web.nodes = {"b", "a"};
@@ -282,4 +284,16 @@ TEST_CASE("a package prints the same from its own file and from the whole") {
     auto whole = print_configuration(full());
     CHECK(whole.find(print_package(full().packages[0])) != std::string::npos);
     CHECK(whole.rfind(print_cluster(full().cluster), 0) == 0);
+}
+
+// A new row that brings its own functions fails here until it says never_secret(), unless it takes any text.
+TEST_CASE("the text for other users hides all free text, and can still be read") {
+    named_text file{"shown", print_without_secrets(full())};
+    for (const char* secret : {" value", "ttyS1", "water", "/opt/x", "/opt/ready", "/opt/check", "ro,soft"})
+        CHECK_THAT(file.text, !Catch::Contains(secret));
+    auto outcome = parse_configuration(std::span(&file, 1));
+    for (const auto& item : outcome.found) UNSCOPED_INFO(to_text(item));
+    REQUIRE(outcome.found.empty());
+    CHECK(print_configuration(outcome.config) == file.text);
+    CHECK(outcome.config.packages.at(0).nodes == full().packages.at(0).nodes);
 }

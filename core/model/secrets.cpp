@@ -1,4 +1,4 @@
-#include "hactl/secrets.hpp"
+#include "model/secrets.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -6,11 +6,11 @@
 #include <string_view>
 #include <vector>
 
-namespace mainstay::hactl {
+namespace mainstay {
 
 namespace {
 
-constexpr std::string_view hidden = "(hidden)";
+constexpr std::size_t shortest_secret = 4;  // a shorter one is part of too many other words
 constexpr auto nowhere = std::string_view::npos;
 
 std::string in_lower_case(std::string_view text) {
@@ -72,7 +72,7 @@ std::string line_without_secrets(std::string_view line, const std::set<std::stri
                                                        : static_cast<std::size_t>(found.value.data() - line.data()));
         if (auto word = in_lower_case(kept); word.ends_with("_param"))
             words_to_name = word.ends_with("_node_param") ? 2 : 1;
-        out.append(kept).append(found.value.empty() ? "" : hidden);
+        out.append(kept).append(found.value.empty() ? "" : hidden_value);
         if (found.sure) values.insert({std::string(found.value), std::string(first_value(found.value))});
         line.remove_prefix(kept.size() + found.value.size());
     }
@@ -81,20 +81,31 @@ std::string line_without_secrets(std::string_view line, const std::set<std::stri
 
 }  // namespace
 
+std::set<std::string> secrets_in(const std::string& text) {
+    std::set<std::string> values;
+    std::istringstream lines(text);
+    for (std::string line; std::getline(lines, line);) line_without_secrets(line, {}, values);
+    std::erase_if(values, [](const auto& value) { return value.size() < shortest_secret; });
+    return values;
+}
+
+std::string without_values(std::string text, const std::set<std::string>& values) {
+    // Backwards, so that a value comes before those that it begins with.
+    for (auto value = values.rbegin(); value != values.rend(); ++value) {
+        if (value->size() < shortest_secret) continue;
+        for (auto at = text.find(*value); at != nowhere; at = text.find(*value, at + hidden_value.size()))
+            text.replace(at, value->size(), hidden_value);
+    }
+    return text;
+}
+
 std::string without_secrets(const std::string& text, const std::set<std::string>& secret_parameters,
                             std::set<std::string> values) {
-    constexpr std::size_t shortest = 4;  // a shorter one is part of too many other words
     std::string out;
     std::istringstream lines(text);
     for (std::string line; std::getline(lines, line);)
         out += line_without_secrets(line, secret_parameters, values) + '\n';
-    // Backwards, so that a value comes before those that it begins with.
-    for (auto value = values.rbegin(); value != values.rend(); ++value) {
-        if (value->size() < shortest) continue;
-        for (auto at = out.find(*value); at != nowhere; at = out.find(*value, at + hidden.size()))
-            out.replace(at, value->size(), hidden);
-    }
-    return out;
+    return without_values(std::move(out), values);
 }
 
-}  // namespace mainstay::hactl
+}  // namespace mainstay

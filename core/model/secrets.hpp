@@ -1,10 +1,13 @@
-// Takes passwords out of a text that leaves the cluster. Pure.
+// Takes passwords out of a text that somebody other than root will read.
 #pragma once
 
 #include <set>
 #include <string>
+#include <string_view>
 
-namespace mainstay::hactl {
+namespace mainstay {
+
+inline constexpr std::string_view hidden_value = "(hidden)";
 
 // A password is recognised by its place: the value of a pev_ variable, of a parameter in `secret_parameters`, or of
 // anything whose name sounds like a password; after -p or -P; or in a URL. A value that was found once is hidden
@@ -12,4 +15,8 @@ namespace mainstay::hactl {
 [[nodiscard]] std::string without_secrets(const std::string& text, const std::set<std::string>& secret_parameters,
                                           std::set<std::string> values);
 
-}  // namespace mainstay::hactl
+// The two halves of that: the values that are passwords for sure, and a text in which such values are hidden.
+[[nodiscard]] std::set<std::string> secrets_in(const std::string& text);
+[[nodiscard]] std::string without_values(std::string text, const std::set<std::string>& values);
+
+}  // namespace mainstay

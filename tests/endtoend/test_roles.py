@@ -1,0 +1,87 @@
+"""Access roles with real users: what each may do and see, and that a change of the policies counts at once."""
+import json
+import subprocess
+
+from cluster import Cluster, echo_package, program
+from mainstay_case import MainstayCase
+
+PASSWORD = "s3cr3t-of-web"
+POLICIES = """
+user_name daemon
+user_host CLUSTER_MEMBER_NODE
+user_role monitor
+user_name sys
+user_host node1
+user_role full_admin
+"""
+OF_PACKAGE = f"pev_db_password {PASSWORD}\nuser_name bin\nuser_host node1\nuser_role package_admin\n"
+
+
+class Roles(MainstayCase):
+    def make(self):
+        return Cluster(nodes=3, packages={"web": lambda lab: echo_package(shared=lab.shared)})
+
+    def command(self, user, *arguments):
+        return ["setpriv", "--reuid", user, "--regid", "65534", "--clear-groups", program("hactl"), *arguments]
+
+    def exits(self, code, user, *arguments, node="node1"):
+        run = self.lab.run(node, *self.command(user, *arguments), check=False)
+        self.assertEqual(run.returncode, code, run.stdout + run.stderr)
+        return run.stdout + run.stderr
+
+    def apply(self, of_cluster, of_package):
+        self.lab.write("node1", "/etc/mainstay/cluster.conf", self.lab.text + of_cluster)
+        self.lab.write("node1", "/etc/mainstay/packages/web.conf", echo_package(shared=self.lab.shared) + of_package)
+        self.lab.hactl("node1", "cluster", "apply")
+
+    def has_user_socket(self, node):
+        return self.lab.run(node, "test", "-e", "/run/mainstay/users.sock", check=False).returncode == 0
+
+    def test_roles(self):
+        self.assertIn("only root", self.exits(6, "daemon", "status"))
+        self.assertFalse(self.has_user_socket("node1"))
+        self.apply(POLICIES, OF_PACKAGE)
+        self.lab.wait("node2 has the policies", lambda: self.has_user_socket("node2"))
+        self.check_what_each_may_do()
+        self.check_secrets()
+        self.check_watchers()
+        self.check_safety()
+
+    def check_what_each_may_do(self):
+        self.assertIn("`user_name nobody`", self.exits(6, "nobody", "status"))
+        self.assertIn("web", self.exits(0, "daemon", "status", node="node2"))
+        self.exits(0, "daemon", "simulate", "--fail-node", "node1")
+        self.assertIn("`user_role package_admin` to package web", self.exits(6, "daemon", "package", "halt", "web"))
+        self.exits(0, "bin", "package", "disable", "web")
+        self.exits(6, "bin", "package", "enable", "web", node="node2")
+        self.exits(6, "bin", "node", "run", "node3")
+        self.exits(0, "sys", "package", "enable", "web")
+        self.exits(0, "sys", "node", "run", "node3")
+        for of_root in (["node", "fence", "node2", "--yes"], ["node", "detach", "node2"], ["report", "/tmp/roles-report"]):
+            self.assertIn("root only", self.exits(6, "sys", *of_root))
+        self.assertTrue(self.kinds("node1", actor="bin@node1", package="web"))
+        self.assertEqual(self.kinds("node1", actor="daemon@node1"), ["access_refused"])
+
+    def check_secrets(self):
+        self.assertIn(PASSWORD, self.lab.hactl("node1", "cluster", "get").stdout)
+        shown = self.exits(0, "daemon", "cluster", "get", "--json")
+        self.assertRegex(json.loads(shown)["text"], r"pev_db_password +\(hidden\)")
+        self.assertNotIn(PASSWORD, shown)
+        self.assertNotIn("id", json.loads(shown))
+        self.lab.hactl("node1", "package", "pin", "web", "node1", "--reason", f"it is {PASSWORD}")
+        self.assertIn("it is (hidden)", self.exits(0, "daemon", "history"))
+
+    def check_watchers(self):
+        """One more than a user may have. The others watch until the role is taken away."""
+        watchers = [self.lab.spawn("node1", *self.command("daemon", "watch"), stdout=subprocess.DEVNULL,
+                                   stderr=subprocess.PIPE, text=True) for _ in range(9)]
+        for watcher in watchers:
+            self.addCleanup(self.lab.end, watcher)
+        self.lab.wait("one is turned away", lambda: any(watcher.poll() is not None for watcher in watchers))
+        self.exits(0, "sys", "status")
+        self.apply("", OF_PACKAGE)
+        said = [watcher.communicate(timeout=30)[1] for watcher in watchers]
+        self.assertEqual(sum("too many connections" in text for text in said), 1, said)
+        self.assertEqual(sum("daemon has no role" in text for text in said), 8, said)
+        self.apply("", "")
+        self.assertFalse(self.has_user_socket("node1"))
