@@ -57,7 +57,7 @@ class Roles(MainstayCase):
         self.exits(6, "bin", "node", "run", "node3")
         self.exits(0, "sys", "package", "enable", "web")
         self.exits(0, "sys", "node", "run", "node3")
-        for of_root in (["node", "fence", "node2", "--yes"], ["node", "detach", "node2"], ["report", "/tmp/roles-report"]):
+        for of_root in (["node", "fence", "node2", "--yes"], ["node", "detach", "node2"], ["report", "/tmp/r.txt"]):
             self.assertIn("root only", self.exits(6, "sys", *of_root))
         self.assertTrue(self.kinds("node1", actor="bin@node1", package="web"))
         self.assertEqual(self.kinds("node1", actor="daemon@node1"), ["access_refused"])

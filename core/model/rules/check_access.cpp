@@ -12,7 +12,7 @@ namespace mainstay::checking {
 
 namespace {
 
-void check_policy(const access_policy& policy, const cluster_config& cluster, problems& found) {
+void check_access_policy(const access_policy& policy, const cluster_config& cluster, problems& found) {
     if (policy.role == access_role::none)
         add_missing(found, policy.where, "user_name", "this policy has no user_role", "a user_role line below it");
     if (policy.host.empty())
@@ -29,10 +29,10 @@ void check_policy(const access_policy& policy, const cluster_config& cluster, pr
 }
 
 // A wildcard counts as a name of its own: it does not conflict with the names that it includes.
-void check_policies(const std::vector<access_policy>& policies, const cluster_config& cluster, problems& found) {
+void check_access_policies(const std::vector<access_policy>& policies, const cluster_config& cluster, problems& found) {
     std::map<std::pair<std::string, std::string>, const access_policy*> first;
     for (const auto& policy : policies) {
-        check_policy(policy, cluster, found);
+        check_access_policy(policy, cluster, found);
         if (policy.host.empty() || policy.role == access_role::none) continue;
         for (const auto& user : policy.users) {
             auto [known, fresh] = first.emplace(std::pair(user, policy.host), &policy);
@@ -48,8 +48,8 @@ void check_policies(const std::vector<access_policy>& policies, const cluster_co
 }  // namespace
 
 void check_access(const configuration& config, problems& found) {
-    check_policies(config.cluster.access, config.cluster, found);
-    for (const auto& package : config.packages) check_policies(package.access, config.cluster, found);
+    check_access_policies(config.cluster.access, config.cluster, found);
+    for (const auto& package : config.packages) check_access_policies(package.access, config.cluster, found);
 }
 
 }  // namespace mainstay::checking
