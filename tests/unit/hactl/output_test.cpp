@@ -44,8 +44,8 @@ TEST_CASE("passwords are hidden") {
           "pev_DB s3cr3t", "service_cmd PGPASSWORD='x s3cr3t' psql", "fence -p s3cr3t -o off", "mysql -ps3cr3t",
           "fence --password s3cr3t", "fence --password=s3cr3t", "curl https://me:s3cr3t@host/", "curl -u me:s3cr3t",
           "curl 'http://h/?a=1&token=s3cr3t'", "it said s3cr3t\nevent_param password s3cr3t"})
-        CHECK_THAT(without_secrets(line, {"pin"}, {}), Contains("(hidden)") && !Contains("s3cr3t"));
-    CHECK(without_secrets("key 4f0e7a19\n", {}, {"4f0e7a19"}) == "key (hidden)\n");
+        CHECK_THAT(mainstay::without_secrets(line, {"pin"}, {}), Contains("(hidden)") && !Contains("s3cr3t"));
+    CHECK(mainstay::without_secrets("key 4f0e7a19\n", {}, {"4f0e7a19"}) == "key (hidden)\n");
     const std::string harmless = "  stonith_param password_file /etc/k\nthe time has passed now\n\n";
-    CHECK(without_secrets(harmless, {}, {}) == harmless);
+    CHECK(mainstay::without_secrets(harmless, {}, {}) == harmless);
 }
