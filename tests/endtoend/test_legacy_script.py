@@ -30,11 +30,9 @@ class LegacyCase(MainstayCase):
         return Cluster(nodes=3, packages={"pkg1": self.package})
 
     def package(self, lab):
-        conf = f"{FOLDER}/cmcluster.conf"
         for node in lab.names:
-            lab.write(node, conf, example("cmcluster.conf", sbin=("SGSBIN=/usr/local/sbin", f"SGSBIN={BUILD}/bin")))
             lab.write(node, f"{FOLDER}/pkg1.cntl", example(
-                "pkg1.cntl", conf=("/etc/cmcluster.conf", conf), restart=('"-r 2"', f'"{self.restart}"'),
+                "pkg1.cntl", restart=('"-r 2"', f'"{self.restart}"'),
                 command=("/usr/local/bin/pkg1 --port 7000", SERVICE)), 0o755)
         return example("pkg1.conf", folder=("/etc/cmcluster/pkg1", FOLDER), time=("         30", "         5"))
 

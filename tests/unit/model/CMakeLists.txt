@@ -15,6 +15,7 @@ add_executable(test_model
   print_test.cpp
   programs_test.cpp
   reference_test.cpp
+  script_text_test.cpp
   validations_test.cpp
   written_test.cpp
   value_test.cpp)
