@@ -225,9 +225,11 @@ void links::publish(node::publish_beat item) {
     bool sooner = false;
     {
         std::lock_guard lock(shared_->mutex);
-        sooner = item.period < shared_->beat.period;
+        auto now = boot_now();
+        bool was_stale = shared_->beat.data.empty() || now - shared_->published >= shared_->beat.stale_after;
+        sooner = was_stale || item.period < shared_->beat.period;
         shared_->beat = std::move(item);
-        shared_->published = boot_now();
+        shared_->published = now;
         shared_->urgent = shared_->urgent || urgent;
     }
     if (urgent || sooner) nudge();
@@ -331,7 +333,10 @@ void links::run() {
             if (now >= me.next_beat) me.next_beat = std::max(me.next_beat + me.beat_period, now + me.beat_period / 2);
         }
         me.ping(now);
-        auto due = std::min(now + me.beat_period, std::max(me.next_beat, now + duration{1'000}));
+        // While the daemon's loop is late there is no beat to send, and publish() wakes this thread. If it looked again
+        // and again, it would take the processor from that very loop.
+        auto due = now + me.beat_period;
+        if (alive) due = std::min(due, std::max(me.next_beat, now + shortest_pause));
         std::vector<pollfd> fds{{event_fd_, POLLIN, 0}};
         for (auto& item : me.list) {
             if (now >= item->next_tick || item->transport.wants_write())

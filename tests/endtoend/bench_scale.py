@@ -74,6 +74,7 @@ def main(arguments):
         lab = Cluster(nodes=count, text=cluster_text(count, links=("eth0",)), packages={"web": package})
         try:
             rows.append(measure(lab, int(argument(arguments, "--seconds", "10"))))
+            print(f"{count} nodes are measured: {rows[-1]}", file=sys.stderr, flush=True)
         finally:
             lab.down()
     if "--json" in arguments:
