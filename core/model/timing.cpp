@@ -82,7 +82,9 @@ timings timings_of(const cluster_config& cluster) {
     timings out;
     out.member_timeout = cluster.member_timeout;
     bool given = cluster.heartbeat_interval.count() != 0;
-    out.heartbeat_interval = given ? cluster.heartbeat_interval : cluster.member_timeout / 8;
+    // In a large cluster the voters hear so many that half the rate is chosen.
+    auto beats = cluster.nodes.size() > limits::all_hear_all ? 4 : 8;
+    out.heartbeat_interval = given ? cluster.heartbeat_interval : cluster.member_timeout / beats;
     out.voters = static_cast<std::uint32_t>(std::min(cluster.nodes.size(), limits::voters));
     out.tie_break = tie_break_of(cluster);
     auto tie = tie_times_of(cluster);

@@ -290,7 +290,7 @@ struct publish_beat {
     bool urgent = false;  // send it now: somebody waits for what has changed in it
     // On a link of more than limits::all_hear_all nodes only these get it; nothing = all (peers/audience.hpp).
     std::optional<std::vector<std::string>> audience;
-    bool is_hello = false;  // of a node without a cluster: one of the others gets it too, each in its turn
+    bool is_hello = false;  // it has no cluster, or hears no voter: one of the others gets it too, each in its turn
     MAINSTAY_FIELDS(data, period, stale_after, urgent, audience, is_hello)
 };
 

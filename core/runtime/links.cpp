@@ -553,7 +553,9 @@ void links::worker::greet_outsider(link& on, const std::string& peer) {
 void links::worker::ping(time_point now) {
     for (auto& item : list) {
         if (now < item->next_ping) continue;
-        auto period = since && !item->slow ? probe_period : ping_period;
+        // A ping only measures, and costs three datagrams.
+        auto usual = item->names.size() > limits::all_hear_all ? 5 * ping_period : ping_period;
+        auto period = since && !item->slow ? probe_period : usual;
         item->next_ping = now + std::max(period, 16 * item->beat_period / (item->slow ? 1 : 16));
         if (since) probe(*item);
         auto sealed = sealing.seal(frame_kind::ping, with_time(boot_now()));

@@ -150,7 +150,7 @@ constexpr std::array cluster_table{
     row<&cluster_config::heartbeat_interval,
         time_span<limits::heartbeat_interval_min.count(), longest_wait, bare_number::microseconds>>(
         section::cluster, "heartbeat_interval", counts::at_once,
-        "how often a node sends a heartbeat; member_timeout / 8 if not given")
+        "how often a node sends a heartbeat; if not given, it follows from member_timeout")
         .unless_default(),
     row<&cluster_config::daemon_restart_time, time_span<0, longest_wait>>(
         section::cluster, "daemon_restart_time", counts::at_once,

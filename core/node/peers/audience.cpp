@@ -21,14 +21,20 @@ bool beat_to_each_other(const view& now, node_id one, node_id other) {
     return !is_large(now) || beats_to_all(now, one) || beats_to_all(now, other);
 }
 
-std::optional<std::vector<std::string>> audience_of(const view& now) {
-    if (!is_large(now) || beats_to_all(now, now.self.id)) return std::nullopt;
-    std::vector<std::string> names;
+bool is_worth_relaying(const view& now, node_id one, node_id other) {
+    return !is_large(now) || now.raft.leader() == one || now.raft.leader() == other ||
+           (now.raft.is_voter(one) && now.raft.is_voter(other));
+}
+
+void choose_audience(const view& now, publish_beat& out) {
+    if (!is_large(now) || beats_to_all(now, now.self.id)) return;
+    auto& names = out.audience.emplace();
     if (!now.state.formed()) {
         // Whoever is heard is a voter, because only voters beat to a new node.
         for (const auto& [id, name] : now.self.joined->names)
             if (!now.is_silent(id)) names.push_back(name);
-        return names.empty() ? std::nullopt : std::optional(std::move(names));
+        out.is_hello = names.empty();
+        return;
     }
     bool hears_one = false;
     for (const auto& [id, item] : now.state.nodes) {
@@ -39,9 +45,9 @@ std::optional<std::vector<std::string>> audience_of(const view& now) {
         names.push_back(item.name);
         hears_one = hears_one || !now.is_silent(id);
     }
-    // Others may have the votes by now. A daemon that has just started has not had the time to hear any.
-    bool lost_them = !hears_one && now.at - now.clock.started_at > 3 * now.times.member_timeout;
-    return lost_them ? std::nullopt : std::optional(std::move(names));
+    // Others may have the votes by now. They are tried in turn: on a machine or network that is overloaded, beats to
+    // all would make it worse.
+    out.is_hello = !hears_one;
 }
 
 bool seems_there(const view& now, node_id other) {

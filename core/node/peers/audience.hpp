@@ -14,8 +14,12 @@ namespace mainstay::node {
 [[nodiscard]] bool is_large(const view& now);
 [[nodiscard]] bool beat_to_each_other(const view& now, node_id one, node_id other);
 
-// The nodes that get this node's beats; nothing = all.
-[[nodiscard]] std::optional<std::vector<std::string>> audience_of(const view& now);
+// A beat of one is passed on to the other if the way between them is broken. In a large cluster a learner needs that
+// only with the leader.
+[[nodiscard]] bool is_worth_relaying(const view& now, node_id one, node_id other);
+
+// Says who gets this beat.
+void choose_audience(const view& now, publish_beat& out);
 
 // This node hears `other`. Or the two don't beat to each other, and a voter says that it hears `other`.
 [[nodiscard]] bool seems_there(const view& now, node_id other);

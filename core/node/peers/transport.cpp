@@ -245,7 +245,7 @@ void pass_on(turn& now, node_id from, const bytes& data) {
     // In a large cluster the voters are relays enough.
     if (!now.heard.direct(from, now.at, limit) || (is_large(now) && !now.raft.is_voter(now.self.id))) return;
     for (const auto& [other, known] : now.heard.all()) {
-        if (!beat_to_each_other(now, from, other)) continue;
+        if (!is_worth_relaying(now, from, other)) continue;
         if (other == from || !now.heard.direct(other, now.at, limit) || now.heard.direct_to(other, from, limit))
             continue;
         now.out.add(send{now.state.node_name(other), datagram_of(wrap(now, relay{other, data}))});
@@ -321,7 +321,7 @@ bool transport::publish(turn& now) {
         now.out.add(std::move(out));
         return false;
     }
-    out.audience = audience_of(now);
+    choose_audience(now, out);
     beat item;
     if (life_to_tell(now))
         item.life = own_life{now.self.store, now.self.kernel, now.self.watchdog, now.self.feature_level};
