@@ -5,6 +5,7 @@ mainstay_library(hactl
   commands_arbitrator.cpp
   commands_cluster.cpp
   commands_condition.cpp
+  commands_convert.cpp
   commands_files.cpp
   commands_init.cpp
   commands_invite.cpp
@@ -17,6 +18,13 @@ mainstay_library(hactl
   commands_simulate.cpp
   connection.cpp
   console.cpp
+  convert/convert.cpp
+  convert/draft.cpp
+  convert/from_ha_cf.cpp
+  convert/from_haresources.cpp
+  convert/from_keepalived.cpp
+  convert/from_serviceguard.cpp
+  convert/keepalived_syntax.cpp
   fields.cpp
   first_file.cpp
   help.cpp

@@ -68,6 +68,7 @@ struct invocation {
     std::string bmc;       // cluster init, cluster join, node add: the BMC's address
     std::string bmc_user;
     std::string bmc_password_file;
+    std::string into = "mainstay";   // convert: the folder for the new files
     bool tell_change = false;        // --exit-code
     bool check = false;              // status: for a monitoring system
     std::vector<std::string> files;  // simulate: the files of a cluster without mainstayd

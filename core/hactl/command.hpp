@@ -112,6 +112,9 @@ exit_code cluster_join(context& c);
 [[nodiscard]] reply<nlohmann::json> open_invitation(const context& c, bool anew);
 [[nodiscard]] std::uint16_t join_port_of(const invocation& given);
 
+// In commands_convert.cpp.
+exit_code convert_command(context& c);
+
 // In commands_report.cpp.
 exit_code write_report(context& c);
 

@@ -205,6 +205,8 @@ constexpr std::array table_of_commands{
             history, "--package web --limit 100"},
     command{"report", "[FILE]", "write logs, history, configuration and versions of all nodes into one file", 0, 1, "",
             write_report, "/root/report.txt"},
+    command{"convert", "FILE...", "write Mainstay's files from those of Serviceguard, Heartbeat or keepalived", 1, 1024,
+            "into plugin-dir", convert_command, "ha.cf haresources --into /root/new"},
     command{"edit", "[PACKAGE]", "edit a package or the cluster in your editor, then see the plan and confirm it", 0, 1,
             "wait yes", edit, "web"},
     command{"package add", "FILE", "check a new package, add it to the configuration and start it", 1, 1,

@@ -6,9 +6,12 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cctype>
 #include <chrono>
+#include <sstream>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "common/run_command.hpp"
 #include "common/text.hpp"
@@ -24,6 +27,13 @@ using std::chrono::milliseconds;
 
 constexpr milliseconds no_limit = 7 * 24h;
 
+bool says_running(const std::string& output) {
+    std::string lower = output;
+    for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    if (lower.find("not running") != std::string::npos) return false;
+    return lower.find("running") != std::string::npos || output.find("OK") != std::string::npos;
+}
+
 class init_script {
 public:
     static constexpr sdk::about about{"init-script", "1.0", "a service driven by its init script"};
@@ -31,6 +41,14 @@ public:
         sdk::param{.name = "script",
                    .required = true,
                    .help = "path of the script, or its name in /etc/init.d; the node must not start it at boot"},
+        sdk::param{.name = "arguments",
+                   .help = "words that the script gets before start, stop or status, as Heartbeat's scripts do"},
+        sdk::param{.name = "status_by",
+                   .type = sdk::type::choice,
+                   .fallback = "exit_code",
+                   .choices = "exit_code|output",
+                   .help = "output: the service runs if `status` prints running or OK, and not `not running`; "
+                           "Heartbeat's scripts answer like that"},
         sdk::param{
             .name = "start_timeout",
             .type = sdk::type::duration,
@@ -94,6 +112,10 @@ public:
         if (auto text = script_problem(); !text.empty()) return {sdk::outcome::unknown, text};
         auto end = run("status", params_.duration("status_timeout"));
         auto text = script_ + " status: " + end.text();
+        // With 126 and 127 the shell says that it could not run something.
+        if (params_.text("status_by") == "output" && end.what == kit::command_end::how::exited && end.code < 126)
+            return says_running(end.output) ? sdk::answer{sdk::outcome::ok, {}}
+                                            : sdk::answer{sdk::outcome::not_running, text};
         if (end.exited_with(0)) return {sdk::outcome::ok, {}};
         if (end.exited_with(1) || end.exited_with(2) || end.exited_with(3)) return {sdk::outcome::not_running, text};
         return {sdk::outcome::unknown, text};
@@ -109,8 +131,12 @@ private:
     }
 
     [[nodiscard]] kit::command_end run(const char* action, milliseconds timeout) const {
+        std::vector<std::string> argv{script_};
+        std::istringstream arguments(params_.text("arguments"));
+        for (std::string word; arguments >> word;) argv.push_back(word);
+        argv.emplace_back(action);
         return kit::run_command(
-            {.argv = {script_, action},
+            {.argv = argv,
              // Debian's scripts would hand the call on to systemd, which would own
              // the service then.
              .environment = {{"SYSTEMCTL_SKIP_REDIRECT", "1"},

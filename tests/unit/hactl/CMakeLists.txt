@@ -2,6 +2,7 @@ add_executable(test_hactl
   cli_test.cpp
   configuration_test.cpp
   connection_test.cpp
+  convert_test.cpp
   first_file_test.cpp
   output_test.cpp
   help_test.cpp

@@ -136,3 +136,26 @@ TEST_CASE("init-script: a script that a user may change is not run") {
         CHECK_THAT(host.call(what).text, Contains("uid 4711 may change it"));
     CHECK(test::read_file(dir / "state").empty());
 }
+
+TEST_CASE("init-script: a script of Heartbeat gets its arguments first, and prints its status") {
+    const test::scratch dir;
+    const auto script = make_script(dir, R"([ "$1/$2" = r0/fast ] || exit 127
+case $3 in
+start) echo "r0 is Running" > $state;;
+stop) echo "r0 is not running" > $state;;
+status) cat $state;;
+esac
+exit 0)");
+    test::host_process host(service(script, {{"arguments", "r0 fast"}, {"status_by", "output"}}));
+    using pair = std::pair<const char*, outcome>;
+    for (auto [said, wanted] : {pair{"OK", outcome::ok}, pair{"stopped", outcome::not_running}}) {
+        test::write_file(dir / "state", said);
+        CHECK(host.call(verb::status).outcome == wanted);
+    }
+    CHECK(host.call(verb::start).outcome == outcome::ok);
+    CHECK(host.call(verb::status).outcome == outcome::ok);
+    CHECK(host.call(verb::stop).outcome == outcome::ok);
+    CHECK(host.call(verb::status).outcome == outcome::not_running);
+    test::host_process without(service(script, {{"status_by", "output"}}));
+    CHECK(without.call(verb::status).outcome == outcome::unknown);
+}
