@@ -88,10 +88,14 @@ result<conversion> convert_files(std::span<const named_text> files, const old_no
 
 std::string_view word_for(fate what) {
     switch (what) {
-        case fate::kept: return "kept";
-        case fate::translated: return "translated";
-        case fate::not_needed: return "not needed";
-        case fate::refused: break;
+        case fate::kept:
+            return "kept";
+        case fate::translated:
+            return "translated";
+        case fate::not_needed:
+            return "not needed";
+        case fate::refused:
+            break;
     }
     return "refused";
 }

@@ -80,7 +80,8 @@ conversion draft::finish() && {
     conversion out{{}, std::move(report_)};
     for (const auto& [name, text] : texts_) {
         std::string head = "# Written by hactl convert.\n";
-        if (text.find(" <") != std::string::npos) head += "# Fill in what stands in <...>: the old files don't say it.\n";
+        if (text.find(" <") != std::string::npos)
+            head += "# Fill in what stands in <...>: the old files don't say it.\n";
         out.files.push_back({name, head + text});
     }
     return out;

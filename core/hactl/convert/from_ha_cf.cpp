@@ -166,7 +166,8 @@ private:
         const auto& nodes = cluster_.nodes;
         if (!is_me(node) && nodes.size() == 2 && others.size() == 1 && std::any_of(nodes.begin(), nodes.end(), is_me))
             return others[0];
-        return others.empty() ? unknown_address : fmt::format("{}  # ucast: {}", unknown_address, fmt::join(others, " "));
+        return others.empty() ? unknown_address
+                              : fmt::format("{}  # ucast: {}", unknown_address, fmt::join(others, " "));
     }
 
     void write_node(const std::string& node) {

@@ -1,5 +1,5 @@
-// What keepalived.conf becomes: a package for each sync group, and for each instance outside of one. The file is that of
-// one machine, so the others are known by their addresses at most.
+// What keepalived.conf becomes: a package for each sync group, and for each instance outside of one. The file is that
+// of one machine, so the others are known by their addresses at most.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -100,8 +100,9 @@ private:
             return line.value() == "root" ? pass_over(line, "scripts run as root")
                                           : refuse(line, "scripts run as root; put `runuser -u USER --` before them");
         if (is_among(keyword, "virtual_server virtual_server_group"))
-            return refuse(line, "Mainstay balances no load. Run a load balancer as a resource of the package; "
-                                "keepalived without its VRRP blocks can be that");
+            return refuse(line,
+                          "Mainstay balances no load. Run a load balancer as a resource of the package; "
+                          "keepalived without its VRRP blocks can be that");
         if (is_among(keyword, "virtual_routes virtual_rules"))
             return refuse(line, "add and remove them in a script", {"external_script /etc/mainstay/packages/SCRIPT"});
         if (keyword.starts_with("static_")) return refuse(line, "put them into the machine's own network settings");
@@ -147,8 +148,9 @@ private:
             for (const auto& [interface, network] : networks_) {
                 auto address = i == 0 ? network.own : std::nullopt;
                 if (i > 0 && i <= network.peers.size()) address = network.peers[i - 1];
-                out_.write(cluster_file, {"  network_interface " + interface,
-                                          "    heartbeat_ip " + (address ? out_.with_prefix(*address) : unknown_address)});
+                out_.write(cluster_file,
+                           {"  network_interface " + interface,
+                            "    heartbeat_ip " + (address ? out_.with_prefix(*address) : unknown_address)});
             }
         }
     }
@@ -193,13 +195,15 @@ private:
         if (keyword == "unicast_src_ip") return translated(line, "it is the heartbeat_ip of the first node");
         if (keyword == "state") return translated(line, "a MASTER is the first node of the package, a BACKUP the last");
         if (keyword == "priority")
-            return pass_over(line, "the order of the node_name lines counts; compare it with the other machine's priority");
+            return pass_over(line,
+                             "the order of the node_name lines counts; compare it with the other machine's priority");
         if (is_among(keyword, "preempt nopreempt")) return translated(line, "it decides the failback_policy");
         if (keyword == "advert_int" && parse_duration(line.value(), bare_number::seconds))
             return translated(line, "member_timeout is three times the shortest of these");
         if (keyword.starts_with("notify")) return notify(line);
-        if (!is_among(keyword, "group unicast_peer virtual_ipaddress virtual_ipaddress_excluded track_script "
-                               "track_interface"))
+        if (!is_among(keyword,
+                      "group unicast_peer virtual_ipaddress virtual_ipaddress_excluded track_script "
+                      "track_interface"))
             return other(line);
         translated(line, "its lines are judged one by one");
         for (const auto& item : line.inside) entry(keyword, item, instance.value_of("interface"));
@@ -229,8 +233,9 @@ private:
         auto subnet = parse_subnet(line.from.keyword);
         if (!subnet || *subnet == alone) subnet = out_.subnet_here(*plain);
         if (subnet)
-            return out_.translate(line.from, file_, {"ip_subnet " + out_.use_subnet(subnet), "  ip_address " + text},
-                                  line.values.empty() ? "" : "its options are dropped: the subnet selects the interface");
+            return out_.translate(
+                line.from, file_, {"ip_subnet " + out_.use_subnet(subnet), "  ip_address " + text},
+                line.values.empty() ? "" : "its options are dropped: the subnet selects the interface");
         auto dev = std::find(line.values.begin(), line.values.end(), "dev");
         if (line.values.end() - dev > 1) interface = dev[1];
         out_.translate(line.from, file_,

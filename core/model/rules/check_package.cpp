@@ -280,7 +280,11 @@ void check_own_server(const package_config& package, const plugin_instance& reso
         where = param.where;
     }
     if (path.empty()) return;
-    auto [first, fresh] = known.emplace(plain_path(path), std::pair(package.name, where));
+    auto server = plain_path(path);
+    // One script of Heartbeat serves many things, and its arguments say which.
+    for (const auto& param : resource.params)
+        if (param.name == "arguments") server += ' ' + param.value;
+    auto [first, fresh] = known.emplace(server, std::pair(package.name, where));
     if (fresh) return;
     const auto& [other, place] = first->second;
     add_error(found, where, "resource_param",

@@ -224,7 +224,8 @@ TEST_CASE("convert: Serviceguard's files mean the same afterwards") {
     std::vector<named_text> old{
         {"cluster.ascii",
          "CLUSTER_NAME old\nQS_HOST judge\nNODE_NAME alpha\nNETWORK_INTERFACE eth0\nHEARTBEAT_IP 10.1.0.1\n"
-         "NODE_NAME beta\nNETWORK_INTERFACE eth0\nHEARTBEAT_IP 10.1.0.2\nNODE_TIMEOUT 2000000\n" + fencing},
+         "NODE_NAME beta\nNETWORK_INTERFACE eth0\nHEARTBEAT_IP 10.1.0.2\nNODE_TIMEOUT 2000000\n" +
+             fencing},
         {"db.ascii", "PACKAGE_NAME db\nNODE_NAME beta\nPKG_SWITCHING_ENABLED NO\nPEV_PASSWORD sesame77\n"}};
     converted c(old);
     CHECK_THAT(c.report, Contains("cluster.ascii:1: CLUSTER_NAME: kept\n") &&
@@ -259,7 +260,8 @@ TEST_CASE("convert: the command writes files, checks them, and overwrites nothin
     auto run = run_command({"convert", dir + "/ha.cf", "--into", dir + "/new"});
     CHECK(run.code == exit_code::refused);
     CHECK_THAT(run.out, Contains("ha.cf:10: ping: refused") && Contains("wrote " + dir + "/new/cluster.conf"));
-    CHECK_THAT(run.err, Contains("error: heartbeat_ip") && Contains("refused lines: 1") && !Contains("unknown keyword"));
+    CHECK_THAT(run.err,
+               Contains("error: heartbeat_ip") && Contains("refused lines: 1") && !Contains("unknown keyword"));
     CHECK_THAT(run_command({"convert", dir + "/ha.cf", "--into", dir + "/good"}).err, Contains("is there already"));
     CHECK_THAT(runtime::read_text(dir + "/good/cluster.conf").text, Contains("cluster_name pair"));
     std::filesystem::remove_all(dir);
