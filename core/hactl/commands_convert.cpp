@@ -10,7 +10,6 @@
 #include "hactl/fields.hpp"
 #include "hactl/render.hpp"
 #include "hactl/setting_up.hpp"
-#include "model/value.hpp"
 #include "runtime/host_addresses.hpp"
 
 namespace mainstay::hactl {
@@ -47,6 +46,15 @@ result<void> write_converted(const std::vector<named_text>& files) {
     return {};
 }
 
+// The report has shown the refused lines. Their marks would only keep the check from saying what else is missing.
+std::vector<named_text> without_marks(std::vector<named_text> files) {
+    const auto mark = fmt::format("\n{} ", convert::refused_mark);
+    for (auto& file : files)
+        for (auto at = file.text.find(mark); at != std::string::npos; at = file.text.find(mark, at))
+            file.text[at + 1] = '#';
+    return files;
+}
+
 nlohmann::json conversion_json(const convert::conversion& done) {
     nlohmann::json out{{"files", nlohmann::json::array()}, {"lines", nlohmann::json::array()}};
     for (const auto& file : done.files) out["files"].push_back(file.name);
@@ -73,11 +81,8 @@ exit_code convert_command(context& c) {
         for (const auto& line : done->report) c.to.line(convert::to_text(line));
         for (const auto& file : done->files) c.to.line("wrote " + file.name);
     }
-    auto checked = check_without_daemon(c, done->files);
-    // The report has shown the refused lines, with better words than the check has for their marks.
-    auto left = nlohmann::json::array();
-    for (const auto& item : member(checked, "problems"))
-        if (!same_word(text_of(item, "keyword"), convert::refused_mark)) left.push_back(item);
+    auto checked = check_without_daemon(c, without_marks(done->files));
+    const auto& left = member(checked, "problems");
     bool ok = refused == 0 && is_set(checked, "ok");
     if (c.to.json) {
         auto out = conversion_json(*done);
@@ -92,7 +97,8 @@ exit_code convert_command(context& c) {
         return exit_code::done;
     }
     auto marks = refused == 0 ? "" : fmt::format(" (refused lines: {}; look for {})", refused, convert::refused_mark);
-    return refuse(c, "the files are not complete yet" + marks + ". Edit them, then run hactl cluster check on them");
+    return refuse(c, "the files are not complete yet" + marks +
+                         ". Edit them, then run hactl cluster check on them, which may find more");
 }
 
 }  // namespace mainstay::hactl

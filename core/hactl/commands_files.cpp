@@ -13,9 +13,9 @@
 
 namespace mainstay::hactl {
 
-using json = nlohmann::json;
-
 namespace {
+
+using json = nlohmann::json;
 
 reply<one_change> change_by_package_file(const context& c) {
     auto file = runtime::read_text(c.given.words.front());

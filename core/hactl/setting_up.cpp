@@ -47,11 +47,11 @@ std::string against_fencing(const nlohmann::json& checked) {
 }
 
 std::string against_other_bmc(const cluster_config& cluster, const std::string& node, const std::string& bmc) {
-    auto known = bmc_of(cluster, node);
-    if (bmc.empty() || bmc == known) return {};
+    auto in_force = bmc_of(cluster, node);
+    if (bmc.empty() || bmc == in_force) return {};
     return fmt::format(
         "the cluster has {} already, with {}. If {} is right, change it first: hactl edit, on a node of the cluster",
-        node, known.empty() ? "no BMC" : "the BMC " + known, bmc);
+        node, in_force.empty() ? "no BMC" : "the BMC " + in_force, bmc);
 }
 
 std::string against_second_node(const cluster_config& cluster) {

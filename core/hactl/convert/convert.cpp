@@ -101,7 +101,7 @@ std::string_view word_for(fate what) {
 }
 
 std::string to_text(const verdict& line) {
-    auto text = fmt::format("{}: {}: {}", to_string(line.where), line.keyword, word_for(line.what));
+    auto text = fmt::format("{}:{}: {}: {}", line.where.file, line.where.line, line.keyword, word_for(line.what));
     if (!line.why.empty()) text += ": " + line.why;
     for (const auto& item : line.lines) text += "\n    " + item;
     return text;

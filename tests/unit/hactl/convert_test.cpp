@@ -176,7 +176,7 @@ TEST_CASE("convert: on another machine, the addresses of Heartbeat's nodes are n
 }
 
 TEST_CASE("convert: a refused line keeps its file from passing the check") {
-    auto [directive, group, keyword] = GENERATE(table<std::string, std::string, std::string>(
+    auto [directive, group, keyword] = GENERATE(Catch::Generators::table<std::string, std::string, std::string>(
         {{"ping 10.1.0.254", "exim", "ping"},
          {"crm respawn", "exim", "crm"},
          {"stonith_host * baytech 10.9.0.1 admin sesame77", "exim", "stonith_host"},
