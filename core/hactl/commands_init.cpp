@@ -17,9 +17,9 @@
 
 namespace mainstay::hactl {
 
-using json = nlohmann::json;
-
 namespace {
+
+using json = nlohmann::json;
 
 void show_findings(const context& c, const first_node& node) {
     if (c.to.json) return;

@@ -182,7 +182,7 @@ TEST_CASE("convert: a refused line keeps its file from passing the check") {
          {"stonith_host * baytech 10.9.0.1 admin sesame77", "exim", "stonith_host"},
          {"dedtime 3", "exim", "dedtime"},
          {"", "drbddisk::r0 Filesystem::/dev/drbd0::/srv::ext4", "drbddisk"},
-         {"", "IPaddr::www", "IPaddr"}}));
+         {"", "IPaddr::www exim", "IPaddr"}}));
     converted c({{"ha.cf", ha_cf + directive}, {"haresources", "alpha " + group}});
     c.text("cluster.conf") += fencing;
     CHECK_THAT(c.everything(), Contains(keyword + ": refused: ") && !Contains("sesame77"));
@@ -226,7 +226,8 @@ TEST_CASE("convert: Serviceguard's files mean the same afterwards") {
          "CLUSTER_NAME old\nQS_HOST judge\nNODE_NAME alpha\nNETWORK_INTERFACE eth0\nHEARTBEAT_IP 10.1.0.1\n"
          "NODE_NAME beta\nNETWORK_INTERFACE eth0\nHEARTBEAT_IP 10.1.0.2\nNODE_TIMEOUT 2000000\n" +
              fencing},
-        {"db.ascii", "PACKAGE_NAME db\nNODE_NAME beta\nPKG_SWITCHING_ENABLED NO\nPEV_PASSWORD sesame77\n"}};
+        {"db.ascii",
+         "PACKAGE_NAME db\nRUN_SCRIPT /x\nHALT_SCRIPT /x\nPKG_SWITCHING_ENABLED NO\nPEV_PASSWORD sesame77\n"}};
     converted c(old);
     CHECK_THAT(c.report, Contains("cluster.ascii:1: CLUSTER_NAME: kept\n") &&
                              Contains("cluster.ascii:2: QS_HOST: not needed") &&
