@@ -12,7 +12,7 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "lab"))
 from bench_load import argument  # noqa: E402
-from cluster import ADDRESS, PORT, Cluster, cluster_text, echo_package  # noqa: E402
+from cluster import ADDRESS, BUILD, PORT, Cluster, cluster_text, echo_package  # noqa: E402
 from lab import wait  # noqa: E402
 from watchers import Prober  # noqa: E402
 
@@ -49,6 +49,10 @@ def measure(lab, seconds):
     lab.apply()
     wait("all nodes are in", lambda: all_run(lab), LIMIT_S, pace_s=0.5)
     formed = time.monotonic() - begin
+    # Each node asks the fencing device about each other node. Here all these calls share this machine's processors.
+    for name in lab.names:
+        wait("the device has answered", lambda n=name: (lab.status(n) or {}).get("fencing", {}).get("state") in
+             ("answers", "verified"), LIMIT_S, pace_s=1)
     lab.wait_running("web")
     lab.hactl("node1", "package", "move", "web", last)
     prober = Prober(lab, "udp", ADDRESS, PORT)
@@ -57,6 +61,8 @@ def measure(lab, seconds):
     time.sleep(5)  # pace: what follows the forming is no rest
     cores = cores_at_rest(lab, seconds)
     lost = sum(entry["kind"] == "node_lost" for entry in lab.history("node1"))
+    if lost:
+        lab.keep_logs(f"{BUILD}/lab-logs/bench_scale")
     begin = time.monotonic()
     lab.power_off(last)
     time.sleep(3)  # pace: asking for the status would disturb the failover

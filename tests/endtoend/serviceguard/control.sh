@@ -1,4 +1,4 @@
-# A control script with the traits of one that HP-UX generates: no #! line, functions of ksh88, the HP-UX forms of mount.
+# It has the traits of a control script that HP-UX generates: no #! line, functions of ksh88, the HP-UX form of mount.
 . ${SGCONFFILE:=/etc/cmcluster.conf}
 PATH=$SGSBIN:/usr/bin:/usr/sbin:/etc:/bin
 

@@ -89,7 +89,7 @@ TEST_CASE("cmsetresource and cmgetresource, from wherever a monitor runs") {
 }
 
 TEST_CASE("cmgetpkgenv prints what the package's scripts have") {
-    CHECK(run("cmgetpkgenv", {"web"}).out == "SG_PACKAGE=web\nSG_NODE=node1\nPEV_COLOR=deep blue\n");
+    CHECK(run("cmgetpkgenv", {"web"}).out == "SG_PACKAGE=web\nSG_NODE=node1\nPEV_COLOR='deep blue'\n");
     CHECK(run("cmgetpkgenv", {}).code == 0);
     CHECK(run("cmgetpkgenv", {"other"}).code == 1);
 }
