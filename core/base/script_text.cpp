@@ -79,6 +79,15 @@ script_shell shell_for(std::string_view script) {
     return named == "/bin/sh" ? script_shell::bash : script_shell::hpux;
 }
 
+std::string shell_options_of(std::string_view script) {
+    auto line = script.starts_with("#!") ? take_line(script) : std::string_view();
+    auto dash = std::min(line.find(" -"), line.find("\t-"));
+    if (dash == std::string_view::npos) return {};
+    line.remove_prefix(dash + 2);
+    line = line.substr(0, line.find_first_not_of("abcdefghijklmnopqrstuvwxyz"));
+    return line.empty() ? std::string() : '-' + std::string(line);
+}
+
 std::optional<foreign_line> first_foreign_line(std::string_view script) {
     if (!is_control_script(script)) return std::nullopt;
     for (std::uint32_t number = 1; !script.empty(); ++number)

@@ -16,6 +16,8 @@ enum class script_shell {
     hpux,  // mksh: it has the scopes of variables that ksh88 has. With ksh93 a control script mounts nothing
 };
 [[nodiscard]] script_shell shell_for(std::string_view script);
+// The options in its first line, such as -e; empty if it has none.
+[[nodiscard]] std::string shell_options_of(std::string_view script);
 
 struct foreign_line {
     std::uint32_t number = 0;

@@ -23,10 +23,14 @@ std::filesystem::path programs_folder() {
 std::string scripts_folder() { return programs_folder().parent_path() / "lib/mainstay/serviceguard"; }
 
 // Empty if the script can run as it is, or must not run at all.
-std::string shell_before(const std::string& path) {
+std::vector<std::string> shell_before(const std::string& path) {
     if (!path.starts_with('/') || ::access(path.c_str(), X_OK) != 0) return {};
-    auto shell = shell_for(script_text(path));
-    return shell == script_shell::hpux ? scripts_folder() + "/hpux-sh" : shell == script_shell::bash ? "/bin/bash" : "";
+    auto text = script_text(path);
+    auto shell = shell_for(text);
+    if (shell == script_shell::as_named) return {};
+    std::vector<std::string> words{shell == script_shell::hpux ? scripts_folder() + "/hpux-sh" : "/bin/bash"};
+    if (auto options = shell_options_of(text); !options.empty()) words.push_back(std::move(options));
+    return words;
 }
 
 // Where `program` stands in the line as a word of its own.
@@ -59,11 +63,12 @@ std::string script_text(const std::string& path) {
 std::vector<std::string> with_fitting_shell(std::vector<std::string> argv) {
     if (argv.size() == 3 && argv[0] == "/bin/sh" && argv[1] == "-c") {
         auto program = files_run_by(argv[2]).program;
-        auto shell = shell_before(program);
-        if (auto at = place_in(argv[2], program); !shell.empty() && at != std::string::npos)
-            argv[2].insert(at, '\'' + shell + "' ");
-    } else if (auto shell = shell_before(argv.front()); !shell.empty()) {
-        argv.insert(argv.begin(), std::move(shell));
+        std::string shell;
+        for (const auto& word : shell_before(program)) shell.append("'").append(word).append("' ");
+        if (auto at = place_in(argv[2], program); at != std::string::npos) argv[2].insert(at, shell);
+    } else {
+        auto shell = shell_before(argv.front());
+        argv.insert(argv.begin(), shell.begin(), shell.end());
     }
     return argv;
 }

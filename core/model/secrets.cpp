@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "model/toolkit.hpp"
+
 namespace mainstay {
 
 namespace {
@@ -52,6 +54,7 @@ secret_place secret_at(std::string_view rest, bool in_parameter, const std::set<
         return {at != nowhere && colon < at ? word.substr(colon + 1, at - colon - 1) : ""};
     }
     if (lower.starts_with("pev_") && word.find('=') == nowhere) return {behind, sounds_secret(word)};
+    if (!toolkit_of(word).empty() && sounds_secret(word)) return {behind};
     if (in_parameter && (parameters.contains(lower) || sounds_secret(word))) return {behind};
     if ((word.starts_with('-') && sounds_secret(word)) || lower == "bearer") return {first_value(behind)};
     if (lower.starts_with("-p")) return {first_value(rest.substr(2)), false};

@@ -61,6 +61,9 @@ class Roles(MainstayCase):
             self.assertIn("root only", self.exits(6, "sys", *of_root))
         self.assertTrue(self.kinds("node1", actor="bin@node1", package="web"))
         self.assertEqual(self.kinds("node1", actor="daemon@node1"), ["access_refused"])
+        as_monitor = self.command("daemon")[:-1]
+        self.assertIn("package:web|status=up",
+                      self.lab.run("node1", *as_monitor, program("cmviewcl"), "-f", "line").stdout)
 
     def check_secrets(self):
         self.assertIn(PASSWORD, self.lab.hactl("node1", "cluster", "get").stdout)
@@ -70,6 +73,12 @@ class Roles(MainstayCase):
         self.assertNotIn("id", json.loads(shown))
         self.lab.hactl("node1", "package", "pin", "web", "node1", "--reason", f"it is {PASSWORD}")
         self.assertIn("it is (hidden)", self.exits(0, "daemon", "history"))
+        # An answer that hid a guess would confirm it. JSON can spell the guess in another way.
+        guess = f'{{"id":"\\u{ord(PASSWORD[0]):04x}{PASSWORD[1:]}","method":"x"}}\n'
+        ask = ("import socket, sys; s = socket.socket(socket.AF_UNIX); s.connect('/run/mainstay/users.sock'); "
+               "s.sendall(sys.argv[1].encode()); print(s.makefile().readline())")
+        answer = self.lab.run("node1", *self.command("daemon")[:-1], "/usr/bin/python3", "-c", ask, guess)
+        self.assertEqual(json.loads(answer.stdout)["id"], PASSWORD)
 
     def check_watchers(self):
         """One more than a user may have. The others watch until the role is taken away."""

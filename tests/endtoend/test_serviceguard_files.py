@@ -133,6 +133,14 @@ class HpuxCommands(unittest.TestCase):
                 ("vgchange -a n vg01", "vgchange -a n vg01")):
             self.assertEqual(self.called(line), linux)
 
+    def test_the_options_of_the_first_line_count(self):
+        with tempfile.NamedTemporaryFile("w") as script:
+            script.write("false\necho it went on\n")
+            script.flush()
+            run = subprocess.run([f"{BUILD}/lib/mainstay/serviceguard/hpux-sh", "-e", script.name], capture_output=True,
+                                 timeout=60)
+        self.assertEqual((run.returncode, run.stdout), (1, b""))
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

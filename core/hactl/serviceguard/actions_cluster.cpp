@@ -14,6 +14,15 @@ using json = nlohmann::json;
 
 namespace {
 
+// A user other than root gets it too, with its secrets hidden.
+reply<one_change> configuration_to_read(const call& c) {
+    auto got = ask_daemon(c.hactl, "cluster.get", json::object());
+    if (!got) return tl::make_unexpected(got.error());
+    auto parsed = parse_configuration(std::vector<named_text>{{"in force", text_of(*got, "text")}});
+    if (!parsed.ok()) return refusal("this hactl can't read the configuration in force: " + to_text(parsed.found[0]));
+    return one_change{parsed.config, text_of(*got, "id"), parsed.config};
+}
+
 reply<one_change> last_seen_configuration(const call& c, const call_error& why) {
     auto file = runtime::read_text(runtime::followed_file(c.hactl.given.state_dir));
     auto parsed = parse_configuration(std::vector{file});
@@ -27,7 +36,7 @@ reply<cluster_view> view_with_quorum(const call& c) {
     using namespace std::chrono_literals;
     auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(c.hactl.given.wait_ms);
     for (;; std::this_thread::sleep_for(100ms)) {  // pace: no event tells a node without a leader that it has one
-        auto known = begin_change(c.hactl);
+        auto known = configuration_to_read(c);
         auto status = known ? ask_daemon(c.hactl, "status", json::object()) : tl::make_unexpected(known.error());
         if (!status) return tl::make_unexpected(status.error());
         auto view = view_of(known->before, *status, {});
@@ -79,7 +88,7 @@ outcome carry_out(const call& c, const errand& asked) {
 }  // namespace
 
 reply<one_change> known_configuration(const call& c) {
-    auto known = begin_change(c.hactl);
+    auto known = configuration_to_read(c);
     if (!known) known = last_seen_configuration(c, known.error());
     if (known && c.line.has('c') && c.line.value('c') != known->before.cluster.name)
         return refusal("This node is in cluster " + known->before.cluster.name +

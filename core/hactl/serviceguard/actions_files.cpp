@@ -1,5 +1,6 @@
 // The commands that read or write files.
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -34,9 +35,17 @@ reply<named_text> text_of_file(const std::string& path) {
 outcome deliver(const call& c, const result<std::string>& text, const std::string& path, mode_t mode) {
     if (!text) return refusal(text.error().message);
     if (path.empty()) return c.to.out(*text), outcome();
-    const runtime::unique_fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode));
+    // It may hold passwords, so it follows no link, and does not keep the mode of a former file.
+    bool is_device = path.starts_with("/dev/std") || path == "/dev/null";
+    const runtime::unique_fd file(
+        ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | (is_device ? 0 : O_NOFOLLOW), mode));
+    if (file.get() < 0) return refusal("Unable to write " + path + ": " + std::strerror(errno));
+    struct stat info {};
+    if (::fstat(file.get(), &info) == 0 && S_ISREG(info.st_mode) && !is_device &&
+        (info.st_uid != ::geteuid() || ::fchmod(file.get(), mode) != 0))
+        return refusal("Unable to write " + path + ": it belongs to another user");
     for (std::string_view left = *text; !left.empty();) {
-        auto written = file.get() < 0 ? -1 : ::write(file.get(), left.data(), left.size());
+        auto written = ::write(file.get(), left.data(), left.size());
         if (written < 0) return refusal("Unable to write " + path + ": " + std::strerror(errno));
         left.remove_prefix(static_cast<std::size_t>(written));
     }
@@ -174,8 +183,11 @@ outcome apply_configuration(const call& c) {
     if (!change) return tl::make_unexpected(change.error());
     if (change->given.empty()) return refusal("name the files with -C, -P or -p");
     if (change->since.empty()) {
-        if (auto status = ask_daemon(c.hactl, "status", json::object()); !status)
-            return tl::make_unexpected(status.error());
+        auto status = ask_daemon(c.hactl, "status", json::object());
+        if (!status) return tl::make_unexpected(status.error());
+        if (is_set(*status, "formed"))
+            return refusal(
+                "Nothing was changed: the configuration in force could not be read. Only root may change it");
         return create_cluster(c, *change);
     }
     if (const auto& ask = c.hactl.around.ask; ask && !c.line.has('f')) {

@@ -5,6 +5,7 @@
 
 #include "base/mutation.hpp"
 #include "cluster/service_warnings.hpp"
+#include "model/serviceguard/translate.hpp"
 #include "node/packages/exit_text.hpp"
 
 namespace mainstay::node {
@@ -37,7 +38,8 @@ run_process process_of(const situation& now, const std::string& name, std::uint3
     run.environment.emplace_back("service_restart", std::to_string(restarts));
     run.environment.emplace_back("SERVICE_RESTART_COUNT", std::to_string(restarts));
     run.environment.emplace_back("MAINSTAY_SERVICE", name);
-    now.add_attributes(run.environment);
+    // Only the monitor of a toolkit needs them. Another service may run as a user who must not see them.
+    if (command.starts_with(serviceguard::conf_directory)) now.add_attributes(run.environment);
     run.log_file = now.config.script_log_file;
     return run;
 }

@@ -41,6 +41,17 @@ void hide_in_texts(nlohmann::ordered_json& item, const std::set<std::string>& se
         for (auto& inner : item) hide_in_texts(inner, secrets);
 }
 
+// JSON has many spellings of one text, so the texts are compared as they were read.
+bool is_asked_in(const std::string& request, const std::string& value) {
+    using json = nlohmann::ordered_json;
+    bool found = false;
+    auto look = [&](int, json::parse_event_t, const json& item) {
+        found = found || (item.is_string() && item.get_ref<const std::string&>().find(value) != std::string::npos);
+        return true;
+    };
+    return json::parse(request, look, false).is_discarded() ? request.find(value) != std::string::npos : found;
+}
+
 }  // namespace
 
 struct admin_users::body {
@@ -115,7 +126,7 @@ std::string admin_users::cleaned(std::string line, const std::string& request) c
         auto written = dump(value);
         written = written.substr(1, written.size() - 2);
         if (line.find(written) == std::string::npos) continue;
-        if (request.find(written) == std::string::npos) found.insert(value);
+        if (!is_asked_in(request, value)) found.insert(value);
     }
     if (found.empty()) return line;
     auto message = nlohmann::ordered_json::parse(line, nullptr, false);

@@ -236,7 +236,7 @@ TEST_CASE("convert: Serviceguard's files mean the same afterwards") {
     CHECK(c.errors() == "");
     CHECK(print_configuration(parse_files(c.files).config) ==
           print_configuration(parse_files(old, alpha().networks).config));
-    CHECK_THAT(converted({{"p", "package_name ../p\nfrobnicate 1\n"}}).text("packages/p.conf"),
+    CHECK_THAT(converted(std::vector<named_text>{{"p", "package_name ../p\nfrobnicate 1\n"}}).text("packages/p.conf"),
                Contains("NOT_CONVERTED frobnicate"));
 }
 

@@ -2,6 +2,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "model/secrets.hpp"
 #include "model/toolkit.hpp"
 
 using namespace mainstay;
@@ -13,6 +14,15 @@ TEST_CASE("a script gets the shell that it was written for") {
     CHECK(shell_for("#! /bin/sh\n  integer i=0\n") == script_shell::hpux);
     CHECK(shell_for("#!/bin/sh\nfunction halt {\n:\n}\n") == script_shell::bash);
     CHECK(shell_for("#!/usr/bin/ksh\nfunction customer_defined_run_cmds\n") == script_shell::hpux);
+}
+
+TEST_CASE("the options of a first line are kept for the other shell") {
+    CHECK(shell_options_of("#!/bin/sh -eu\nfunction f\n") == "-eu");
+    CHECK(shell_options_of("#!/bin/sh\nls -l\n").empty());
+}
+
+TEST_CASE("the password of a toolkit is a secret") {
+    CHECK(secrets_in("ecmt/oracle/oracle/LISTENER_PASS hunter2\n") == std::set<std::string>{"hunter2"});
 }
 
 TEST_CASE("other scripts keep their shell") {
