@@ -251,6 +251,8 @@ parse_outcome read_all(std::span<const named_text> files, std::optional<std::spa
         auto now = part::none;
         auto lines = split_statements(file.name, file.text, b.out.found);
         if (here) lines = translated(std::move(lines), *here, b);
+        // Former builds wrote this keyword into the log, where it stays.
+        if (!here) std::erase_if(lines, [](const statement& s) { return s.keyword == "auto_start_timeout"; });
         for (auto& s : lines) {
             if (b.out.found.size() > limits::problems) break;
             read_statement(b, s, now);

@@ -43,13 +43,13 @@ void hide_in_texts(nlohmann::ordered_json& item, const std::set<std::string>& se
 
 // JSON has many spellings of one text, so the texts are compared as they were read.
 bool is_asked_in(const std::string& request, const std::string& value) {
-    using json = nlohmann::ordered_json;
     bool found = false;
-    auto look = [&](int, json::parse_event_t, const json& item) {
+    auto look = [&](int, nlohmann::json::parse_event_t, const nlohmann::json& item) {
         found = found || (item.is_string() && item.get_ref<const std::string&>().find(value) != std::string::npos);
         return true;
     };
-    return json::parse(request, look, false).is_discarded() ? request.find(value) != std::string::npos : found;
+    return nlohmann::json::parse(request, look, false).is_discarded() ? request.find(value) != std::string::npos
+                                                                      : found;
 }
 
 }  // namespace

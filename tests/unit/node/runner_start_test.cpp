@@ -31,7 +31,7 @@ TEST_CASE("what a process is given: arguments, environment, limits") {
     CHECK(script.argv == words{"/run", "start"});
     CHECK(script.timeout == 60'000 * ms);
     CHECK_FALSE(script.service);
-    CHECK(script.environment == string_pairs{{"SG_PACKAGE", "web"}});
+    CHECK(script.environment == string_pairs{{"SG_PACKAGE", "web"}, {"PACKAGE", "web"}, {"NODE", "n1"}});
     const auto& service = lab.processes.at("run service:probe");
     CHECK(service.service);
     CHECK_FALSE(service.timeout);
