@@ -10,6 +10,13 @@ function(mainstay_library name)
   target_compile_options(mainstay_${name} PRIVATE -ffunction-sections -fdata-sections)
 endfunction()
 
+# mainstay_small(TARGET): optimised for size. It is for code that mostly waits, so that a node stays below 10 MB.
+function(mainstay_small target)
+  if(NOT MAINSTAY_SANITIZE)
+    target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Os>)
+  endif()
+endfunction()
+
 # mainstay_plugin(NAME SOURCES... [LINK targets...]): a shared library that sees core/sdk alone.
 function(mainstay_plugin name)
   cmake_parse_arguments(arg "" "" "LINK" ${ARGN})

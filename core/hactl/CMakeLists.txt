@@ -46,6 +46,7 @@ mainstay_library(hactl
   suggest.cpp
   LINK mainstay_model mainstay_runtime mainstay_arbitrator Boost::program_options nlohmann_json::nlohmann_json PkgConfig::SODIUM)
 add_subdirectory(serviceguard)
+mainstay_small(mainstay_hactl)
 mainstay_program(hactl main.cpp LINK mainstay_hactl mainstay_hactl_serviceguard)
 target_compile_definitions(hactl PRIVATE MAINSTAY_VERSION="${PROJECT_VERSION}")
 # hactl is started often: it loads only the libraries it uses.

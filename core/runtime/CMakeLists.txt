@@ -61,3 +61,4 @@ mainstay_library(runtime
   LINK mainstay_node mainstay_plugin mainstay_guard mainstay_secret Boost::headers nlohmann_json::nlohmann_json PkgConfig::SODIUM
        PkgConfig::SQLITE Threads::Threads)
 set_source_files_properties(admin/status.cpp node_reports.cpp PROPERTIES COMPILE_DEFINITIONS MAINSTAY_VERSION="${PROJECT_VERSION}")
+mainstay_small(mainstay_runtime)

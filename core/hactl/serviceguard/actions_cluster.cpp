@@ -14,13 +14,13 @@ using json = nlohmann::json;
 
 namespace {
 
-// A user other than root gets it too, with its secrets hidden.
+// A user other than root gets it too, with its secrets and its id hidden.
 reply<one_change> configuration_to_read(const call& c) {
     auto got = ask_daemon(c.hactl, "cluster.get", json::object());
     if (!got) return tl::make_unexpected(got.error());
     auto parsed = parse_configuration(std::vector<named_text>{{"in force", text_of(*got, "text")}});
     if (!parsed.ok()) return refusal("this hactl can't read the configuration in force: " + to_text(parsed.found[0]));
-    return one_change{parsed.config, text_of(*got, "id"), parsed.config};
+    return one_change{parsed.config, text_of(*got, "id", "hidden"), parsed.config};
 }
 
 reply<one_change> last_seen_configuration(const call& c, const call_error& why) {
