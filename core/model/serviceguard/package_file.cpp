@@ -1,4 +1,4 @@
-// The lines of a Serviceguard package file that need more than a row: variables in paths, and EMS (SG 3.3, SG 3.8).
+// The lines of a Serviceguard package file that need more than a row: variables in paths, and EMS.
 #include <cctype>
 
 #include "model/serviceguard/chapter.hpp"
