@@ -1,6 +1,7 @@
 // systemd-unit: start, stop and status of a unit of systemd.
 #include <mainstay/plugin.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
@@ -76,28 +77,21 @@ public:
         return running(before.active == "active" ? unit_ + " was already running" : "");
     }
 
+    // A unit with Restart= may come back while its parts are being stopped. It cancels their stop then, or starts them
+    // again. So the stop is repeated until all are down.
     sdk::answer stop() {
+        constexpr int rounds = 5;
         watch_.reset();
         unit_manager systemd;
-        for (const auto& unit : units_to_stop(systemd, unit_)) {
-            auto now = systemd.look_at(unit);
-            if (systemd.is_down_for_good(unit) && (unit != unit_ || now.load != "loaded") &&
-                !systemd.has_processes(unit))
-                continue;
-            if (now.active == "active" && unit != unit_ && !mainstay::systemd_unit::is_trigger(unit_)) {
-                host_.log(sdk::severity::info, unit + " is stopped together with " + unit_);
-                start_later(unit, unit_);
-            }
-            auto end = systemd.stop(unit, limit("stop_timeout"));
-            if (end != "done") return {sdk::outcome::failed, unit + " did not stop: " + why(end)};
-            // systemd reports the job as done. But if the unit has no process of its own, only ExecStop= ends what it
-            // has started.
-            if (now.detail == "exited" && systemd.look_at(unit).active == "failed")
-                return {sdk::outcome::failed, "the stop command of " + unit + " has failed: journalctl says why"};
-            if (!end_leftovers(systemd, unit))
-                return {sdk::outcome::failed, "processes of " + unit + " survive SIGKILL"};
+        auto family = units_to_stop(systemd, unit_);
+        for (int round = 1;; ++round) {
+            for (const auto& unit : family)
+                if (auto wrong = stop_one(systemd, unit); !wrong.empty()) return {sdk::outcome::failed, wrong};
+            auto back = std::find_if(family.begin(), family.end(),
+                                     [&](const auto& unit) { return !systemd.is_down_for_good(unit); });
+            if (back == family.end()) return {sdk::outcome::ok, {}};
+            if (round == rounds) return {sdk::outcome::failed, *back + " did not stop: something starts it again"};
         }
-        return {sdk::outcome::ok, {}};
     }
 
     sdk::answer status() {
@@ -118,6 +112,25 @@ public:
     }
 
 private:
+    // Returns what went wrong, if another round would not help.
+    std::string stop_one(unit_manager& systemd, const std::string& unit) {
+        auto now = systemd.look_at(unit);
+        if (systemd.is_down_for_good(unit) && (unit != unit_ || now.load != "loaded") && !systemd.has_processes(unit))
+            return {};
+        if (now.active == "active" && unit != unit_ && !mainstay::systemd_unit::is_trigger(unit_)) {
+            host_.log(sdk::severity::info, unit + " is stopped together with " + unit_);
+            start_later(unit, unit_);
+        }
+        auto end = systemd.stop(unit, limit("stop_timeout"));
+        if (end == "canceled" && !systemd.is_down_for_good(unit)) return {};
+        if (end != "done" && end != "canceled") return unit + " did not stop: " + why(end);
+        // systemd reports the job as done. But if the unit has no process of its own, only ExecStop= ends what it has
+        // started.
+        if (now.detail == "exited" && systemd.look_at(unit).active == "failed")
+            return "the stop command of " + unit + " has failed: journalctl says why";
+        return end_leftovers(systemd, unit) ? "" : "processes of " + unit + " survive SIGKILL";
+    }
+
     // The unit is down, but its server may still run: as a part, or because somebody has started it by hand. Then the
     // resource is neither healthy nor halted.
     [[nodiscard]] std::string runs_without_unit(unit_manager& systemd,

@@ -19,7 +19,9 @@ UNITS = {
     "behind": "[Unit]\nRequires=gate.service\nAfter=gate.service\n[Service]\nExecStart=/bin/sleep 1005\n",
     "late": "[Unit]\nAfter=mainstay.service\n[Service]\nExecStart=/bin/sleep 1006\n",
     "client": "[Unit]\nRequires=postgresql@15-main.service\n[Service]\nExecStart=/bin/sleep 1007\n",
-    "side": "[Unit]\nPartOf=app1.2.service\n[Service]\nExecStart=/bin/sleep 1003\n",
+    # In a crash loop its stop takes so long that the next restart of app1.2 cancels it.
+    "side": "[Unit]\nPartOf=app1.2.service\n[Service]\nExecStart=/bin/sleep 1003\n"
+            "ExecStop=/bin/sh -c 'test ! -e /run/broken || sleep 4'\n",
 }
 
 
@@ -87,6 +89,7 @@ class SystemdUnit(MachinesCase):
         self.form_with("app1.2")
         self.on("node1", "touch /run/broken; systemctl kill app1.2")
         self.runs_on("node2", "db")
+        self.refused("node1", "pgrep -x sleep")
 
     def test_a_late_unit_does_not_break_the_shutdown(self):
         self.form_with("app1.2")
