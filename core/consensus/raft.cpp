@@ -121,8 +121,7 @@ void raft::stored(std::uint64_t count, time_point now) {
     }
     auto before = commit_;
     set_commit(wanted_commit_);
-    if (role_ == role::leader && commit_ > before)
-        for (node_id peer : peers()) replicate(peer, now);
+    if (role_ == role::leader && commit_ > before) tell_all(now);
     if (role_ == role::candidate && stable_term_ == term_) {
         votes_[self_.node] = {self_.store, settled_};
         count_votes(now);

@@ -75,6 +75,10 @@ public:
     // These nodes are reached only by a serial cable. They get small messages, repeated unchanged until they arrive.
     void set_narrow(std::vector<node_id> nodes) { narrow_ = std::move(nodes); }
     static constexpr std::size_t narrow_bytes_max = 600;
+    // Nothing waits for these learners. They get the entries of a moment in one message, which costs them one write and
+    // leaves the leader free for the nodes that act. Beats tell them what is committed. `nodes` is sorted.
+    void set_bystanders(std::vector<node_id> nodes, time_point now);
+    static constexpr duration gather_time{250'000};
     // The owner can no longer read the log (D2). The node still votes, but neither stands for election nor leads.
     void set_barred(bool barred, time_point now);
     // Fills an empty store with the founding entries of a new cluster. They count as committed.
@@ -187,8 +191,9 @@ private:
         time_point large_until = time_point::min();  // the request is not repeated before this time
         time_point match_since = time_point::min();  // when the node last confirmed `match`
         log_index had;                               // the node had acknowledged this index and lost it (R7); 0 = no
+        time_point gathered = never;                 // a bystander gets its new entries then
         MAINSTAY_FIELDS(store, next, match, sent, tries, snapshot, offset, large, large_first, large_from, large_commit,
-                        large_offset, large_until, match_since, had)
+                        large_offset, large_until, match_since, had, gathered)
     };
     struct touch {  // our send time of the newest beat that was answered in our term (R6)
         store_id store;
@@ -222,6 +227,7 @@ private:
     void advance_commit(time_point now);
     [[nodiscard]] bool stored_by_all_limited(log_index index) const;
     [[nodiscard]] time_point repeat_at(const progress& known) const;
+    void tell_all(time_point now);
     void replicate(node_id to, time_point now);
     void append(entry_body body, time_point now);
     void follow(node_id leader, const mainstay::term& term, time_point now);
@@ -256,6 +262,7 @@ private:
     bool settled_ = false;
     bool mute_ = false;
     std::vector<node_id> narrow_;
+    std::vector<node_id> bystanders_;
     bool barred_ = false;
     bool joined_ = false;
     bool lost_end_ = false;
@@ -315,12 +322,12 @@ private:
 
 public:
     // The whole value, for save and load.
-    MAINSTAY_FIELDS(self_, times_, random_state_, settled_, mute_, narrow_, barred_, joined_, term_, stable_term_,
-                    commit_, stored_commit_, stable_commit_, wanted_commit_, log_, stable_index_, active_, incoming_,
-                    role_, leader_, leader_heard_, elected_at_, stand_at_, judge_after_, resend_at_, failed_tries_,
-                    standing_for_, transferred_, votes_, means_, wanted_, yielding_to_, yielding_since_, limited_,
-                    limited_voters_, limited_index_, learners_, transfer_again_, progress_, contact_, verified_,
-                    writes_made_, writes_stored_, pending_, held_, writes_out_, messages_out_, lost_end_)
+    MAINSTAY_FIELDS(self_, times_, random_state_, settled_, mute_, narrow_, bystanders_, barred_, joined_, term_,
+                    stable_term_, commit_, stored_commit_, stable_commit_, wanted_commit_, log_, stable_index_, active_,
+                    incoming_, role_, leader_, leader_heard_, elected_at_, stand_at_, judge_after_, resend_at_,
+                    failed_tries_, standing_for_, transferred_, votes_, means_, wanted_, yielding_to_, yielding_since_,
+                    limited_, limited_voters_, limited_index_, learners_, transfer_again_, progress_, contact_,
+                    verified_, writes_made_, writes_stored_, pending_, held_, writes_out_, messages_out_, lost_end_)
 };
 
 }  // namespace mainstay::consensus

@@ -1,5 +1,6 @@
 // Fills the log: appending, matching, committing (R2, R3).
 #include <algorithm>
+#include <utility>
 
 #include "base/assert.hpp"
 #include "base/mutation.hpp"
@@ -25,14 +26,36 @@ void raft::append(entry_body body, time_point now) {
     std::vector<entry> added;
     added.push_back(entry{term_, std::move(body)});
     record(last_index(), std::move(added));
-    for (node_id peer : peers()) replicate(peer, now);
+    tell_all(now);
     advance_commit(now);
+}
+
+// There is a new entry, or more is committed. A bystander that is still being fed does not wait.
+void raft::tell_all(time_point now) {
+    for (node_id peer : peers()) {
+        auto& known = progress_[peer];
+        bool stands_by = std::binary_search(bystanders_.begin(), bystanders_.end(), peer) && !is_voter(peer);
+        if (!stands_by || (known.gathered == never && known.next < last_index())) {
+            replicate(peer, now);
+        } else if (known.next <= last_index()) {
+            known.gathered = std::min(known.gathered, now + gather_time);
+        }
+    }
+}
+
+void raft::set_bystanders(std::vector<node_id> nodes, time_point now) {
+    auto former = std::exchange(bystanders_, std::move(nodes));
+    if (role_ != role::leader || former == bystanders_) return;
+    for (node_id node : former)
+        if (!std::binary_search(bystanders_.begin(), bystanders_.end(), node) && progress_.contains(node))
+            replicate(node, now);
 }
 
 // Each repetition waits twice as long as the one before: a serial line that needs a second for an
 // append would otherwise be filled with copies of it and never carry a whole one.
 time_point raft::repeat_at(const progress& known) const {
     constexpr std::uint32_t doublings_max = 4;
+    if (known.gathered != never) return known.gathered;
     if (known.sent == time_point::min()) return known.sent;
     return std::max(known.sent + times_.resend * (1U << std::min(known.tries, doublings_max)), known.large_until);
 }
@@ -41,6 +64,7 @@ time_point raft::repeat_at(const progress& known) const {
 // tells the commit index.
 void raft::replicate(node_id to, time_point now) {
     auto& known = progress_[to];
+    known.gathered = never;
     if (known.had.value > 0) {
         known.sent = now;
         return send_now(to, store_went_back{term_, known.store, known.had});
@@ -127,8 +151,7 @@ void raft::advance_commit(time_point now) {
         limited_ = false;  // then R2 applies
         elected_at_ = now;
     }
-    if (commit_ > before)
-        for (node_id peer : peers()) replicate(peer, now);  // tells the commit at once
+    if (commit_ > before) tell_all(now);
     bool removed = active_.size() == 1 && !active_.front().set.contains(self_.node);
     if (removed && may_decide()) step_down(now);
 }
@@ -219,7 +242,7 @@ void raft::handle(node_id from, const append_answer& answer, time_point now) {
     known.tries = 0;
     known.next = std::max(known.next, log_index{known.match.value + 1});
     advance_commit(now);
-    if (role_ == role::leader && known.next <= last_index()) replicate(from, now);
+    if (role_ == role::leader && known.next <= last_index() && known.gathered == never) replicate(from, now);
 }
 
 void raft::handle(node_id from, const store_went_back& word, time_point now) {

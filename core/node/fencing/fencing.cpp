@@ -97,6 +97,11 @@ void fencing::look_at_devices(turn& now) {
     auto troubles = device_troubles(now);
     for (const auto& [device, seen] : devices_.all()) {
         if (!seen.works) continue;
+        // In nearly all turns nothing is wrong and nothing was, and a large cluster has many nodes to ask that of.
+        auto about_it = device + " " + cluster::device_event;
+        auto standing = now.state.alarms.lower_bound(about_it);
+        bool has_alarm = standing != now.state.alarms.end() && standing->first.starts_with(about_it);
+        if (!has_alarm && troubles.empty() && devices_told_.empty()) continue;
         tell_of_device(now, device, "", troubles);
         for (const auto& item : now.state.config.cluster.nodes)
             if (item.name != now.self.name) tell_of_device(now, device, item.name, troubles);

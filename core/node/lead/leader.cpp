@@ -6,6 +6,7 @@
 #include "base/mutation.hpp"
 #include "base/text.hpp"
 #include "node/lead/members.hpp"
+#include "node/peers/audience.hpp"
 #include "node/peers/hearing.hpp"
 #include "node/peers/own_links.hpp"
 #include "node/requests.hpp"
@@ -62,6 +63,12 @@ void leader::lead(turn& now, arbitrators& arbiters, fencing& fences) {
     decide(now);
     tend_members(now, arbiters);
     switch_on_again(now, fences);
+    auto has_asked = [&](node_id id) {
+        auto applied = now.state.submissions.find(id);
+        if (applied == now.state.submissions.end()) return accepted_of(id).second > 0;
+        return accepted_of(id) > std::pair{applied->second.boot, applied->second.serial};
+    };
+    now.log.set_bystanders(bystanders(now, has_asked), now.at);
 }
 
 std::pair<boot_id, std::uint64_t> leader::accepted_of(node_id origin) const {

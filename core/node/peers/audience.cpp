@@ -1,6 +1,7 @@
 #include "node/peers/audience.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "base/limits.hpp"
 
@@ -48,6 +49,20 @@ void choose_audience(const view& now, publish_beat& out) {
     // Others may have the votes by now. They are tried in turn: on a machine or network that is overloaded, beats to
     // all would make it worse.
     out.is_hello = !hears_one;
+}
+
+std::vector<node_id> bystanders(const view& now, const std::function<bool(node_id)>& has_asked) {
+    std::vector<node_id> found;
+    if (!is_large(now)) return found;
+    std::set<node_id> acting;
+    for (const auto& [name, item] : now.state.packages)
+        if (item.phase == cluster::package_phase::starting || item.phase == cluster::package_phase::halting)
+            acting.insert(item.owner);
+    for (const auto& [target, fence] : now.state.fences)
+        if (!fence.done) acting.insert(fence.request.executor);
+    for (const auto& [id, item] : now.state.nodes)
+        if (!beats_to_all(now, id) && !acting.contains(id) && !has_asked(id)) found.push_back(id);
+    return found;
 }
 
 bool seems_there(const view& now, node_id other) {

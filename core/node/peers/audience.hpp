@@ -3,6 +3,7 @@
 // don't hear it. So voters beat to all, and a learner beats only to the voters and the leader.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,6 +21,10 @@ namespace mainstay::node {
 
 // Says who gets this beat.
 void choose_audience(const view& now, publish_beat& out);
+
+// The learners of a large cluster that nothing waits for: they start or halt no package, fence nobody, and have no
+// request on its way.
+[[nodiscard]] std::vector<node_id> bystanders(const view& now, const std::function<bool(node_id)>& has_asked);
 
 // This node hears `other`. Or the two don't beat to each other, and a voter says that it hears `other`.
 [[nodiscard]] bool seems_there(const view& now, node_id other);

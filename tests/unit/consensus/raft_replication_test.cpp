@@ -227,3 +227,40 @@ TEST_CASE("a large entry gets the time that it needs: it is not sent again while
     REQUIRE(net.run_until([&] { return net.at(3).commit() == net.at(1).last_index(); }));
     CHECK(copies() == 2);
 }
+
+TEST_CASE("a bystander gets the entries of a moment in one message, and at once when it has to act") {
+    network net({1, 2, 3}, {1, 2, 3, 4});
+    net.elect();
+    net.at(1).set_learners({node_id{4}}, net.now());
+    net.run(50 * ms);
+    net.at(1).set_bystanders({node_id{2}, node_id{4}}, net.now());
+    net.sent.clear();
+    for (const char* text : {"a", "b", "c"}) {
+        auto index = net.propose(1, text);
+        net.run(10 * ms);
+        CHECK(net.at(2).commit() == index);  // a voter never waits
+    }
+    CHECK(texts(net.at(4)).back() == "took over");
+    net.run(raft::gather_time);
+    CHECK(net.at(4).commit() == net.at(1).last_index());
+    CHECK(std::count_if(net.sent.begin(), net.sent.end(), [](const auto& item) { return item.to == 4; }) == 1);
+
+    auto order = net.propose(1, "start a package on 4");
+    net.run(10 * ms);
+    net.at(1).set_bystanders({}, net.now());
+    net.run(3 * ms);
+    CHECK(net.at(4).commit() == order);
+}
+
+TEST_CASE("a bystander whose message was lost gets it again") {
+    network net({1, 2, 3}, {1, 2, 3, 4});
+    net.elect();
+    net.at(1).set_learners({node_id{4}}, net.now());
+    net.at(1).set_bystanders({node_id{4}}, net.now());
+    net.run(50 * ms);
+    net.cut(1, 4);
+    auto index = net.propose(1, "a");
+    net.run(2 * raft::gather_time);
+    net.heal();
+    CHECK(net.run_until([&] { return net.at(4).commit() == index; }));
+}
