@@ -21,8 +21,11 @@ mainstay_fuzz(arbitrator mainstay_arbitrator)
 mainstay_fuzz(admin mainstay_runtime)
 mainstay_fuzz(link mainstay_runtime)
 mainstay_fuzz(plugins mainstay_plugin mainstay_plugin_kit)
+mainstay_fuzz(convert mainstay_cluster)
 # Single sources, so that hactl and the plugins need not be built with sanitizers.
 target_sources(fuzz_sealed PRIVATE ${PROJECT_SOURCE_DIR}/core/hactl/invitation.cpp)
+file(GLOB converters CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/core/hactl/convert/*.cpp)
+target_sources(fuzz_convert PRIVATE ${converters})
 foreach(source plugins/event-ups-nut/listener plugins/event-ups-nut/nut_client
     plugins/heartbeat-serial/frame plugins/stonith-ipmi/dialogue
     resources/filesystem/mounts resources/lvm/owner resources/lvm/tools resources/relocatable-ip/address

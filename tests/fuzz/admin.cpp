@@ -1,14 +1,23 @@
 // Lines on the administration socket. A real node that leads a cluster of one carries them out. Every answer is one
-// line of JSON. Nothing is run on this machine: no plugin is installed, and no program is looked at.
+// line of JSON, and a user who may only read changes nothing.
+// Nothing is run on this machine: no plugin is installed, and no program is looked at.
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
 #include <nlohmann/json.hpp>
 
 #include "formed_node.hpp"
 #include "input.hpp"
 #include "runtime/admin/methods.hpp"
+#include "runtime/admin/users.hpp"
 
 namespace {
 
 using namespace mainstay;
+
+constexpr const char* policies =
+    "user_name watcher\nuser_host CLUSTER_MEMBER_NODE\nuser_role monitor\n"
+    "user_name operator\nuser_host n1\nuser_role package_admin\n"
+    "user_name chief\nuser_host n1\nuser_role full_admin\n";
 
 class lone_leader : public runtime::admin_backend {
 public:
@@ -36,6 +45,7 @@ public:
     }
     void validate_scripts(const std::vector<script_to_validate>&, validations_handler done) override { done({}); }
     void change_key(const std::vector<std::string>&, runtime::key_change::done_handler done) override {
+        changed_ = true;
         done(fail("no key"));
     }
     void ask_report(node::report_message, runtime::node_reports::handler done) override { done(fail("no logs")); }
@@ -46,10 +56,14 @@ public:
     }
     void ask(node::admin_body body, const std::string& actor, duration patience, progress_handler,
              done_handler done) override {
+        const auto* command = std::get_if<cluster::command_body>(&body);
+        const auto* event = command != nullptr ? std::get_if<cluster::cluster_event>(command) : nullptr;
+        changed_ = changed_ || event == nullptr || event->event != "access_refused";
         last_ = {++calls_, node::admin_result::unconfirmed, "still at work"};
         step(node::admin_call{calls_, actor, patience, std::move(body)});
         done(node::admin_done(last_));
     }
+    [[nodiscard]] bool was_changed() const { return changed_; }
 
 private:
     // The disk confirms each write at once.
@@ -63,11 +77,12 @@ private:
         if (writes_ != before) step(node::stored{writes_});
     }
 
-    node::node core_ = fuzz::formed_node(1);
+    node::node core_ = fuzz::formed_node(1, policies);
     node::moment at_ = fuzz::first_moment;
     node::admin_done last_;
     std::uint64_t calls_ = 0;
     std::uint64_t writes_ = 0;
+    bool changed_ = false;
 };
 
 }  // namespace
@@ -76,13 +91,25 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     static const lone_leader fresh;
     auto daemon = fresh;
     runtime::admin_methods methods(daemon);
+    boost::asio::io_context loop;
+    runtime::admin_users users(loop);
+    // The length of the input chooses the caller, so that every known request is soon tried by each of them.
+    const std::array<runtime::admin_caller, 5> callers{
+        {{"root", nullptr}, {"nobody", &users}, {"watcher", &users}, {"operator", &users}, {"chief", &users}}};
+    const auto& caller = callers.at(size % callers.size());
+    bool only_reads = caller.user == "nobody" || caller.user == "watcher";
     for (const auto& request : fuzz::messages_of(fuzz::text_of(data, size))) {
         bool answered = false;
-        methods.handle(request, {"root", nullptr}, [&answered](const std::string& line) {
-            fuzz::must(line.find('\n') == std::string::npos && nlohmann::ordered_json::accept(line));
+        methods.handle(request, caller, [&](std::string line) {
+            if (!caller.is_root()) runtime::hide_plan_ids(line);
+            fuzz::must(line.find('
+') == std::string::npos && nlohmann::ordered_json::accept(line));
             answered = true;
         });
-        fuzz::must(answered);
+        // A user's long question is answered from another thread.
+        auto busy = boost::asio::make_work_guard(loop);
+        for (loop.restart(); !answered;) loop.run_one();
+        fuzz::must(!only_reads || !daemon.was_changed());
     }
     return 0;
 }

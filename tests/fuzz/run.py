@@ -14,7 +14,7 @@ sys.path.insert(0, os.path.join(ROOT, "tests"))
 from runner import sanitized  # noqa: E402
 
 NAMES = ["admin", "datagram", "arbitrator", "link", "plugins", "guard", "sealed", "entries", "snapshot", "sectors",
-         "configuration"]
+         "configuration", "convert"]
 # The arbitrator syncs each record. That is only fast in memory.
 IN_MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
 
