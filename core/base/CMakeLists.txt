@@ -1,6 +1,7 @@
 mainstay_library(base
   assert.cpp
   command_line.cpp
+  controls.cpp
   script_text.cpp
   text.cpp
   LINK tl::expected fmt::fmt)

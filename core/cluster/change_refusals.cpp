@@ -15,9 +15,11 @@ namespace {
 // The keywords that can't change in the package's present state, the first difference first.
 std::vector<std::string> held_keywords(const state& now, const package_state& item, const package_config& from,
                                        const package_config& to) {
-    // SG 7.2
-    if (item.maintained) return differing(from, to);
-    return needs_down(from, to, now.parts_may_change(item));
+    if (!item.maintained) return needs_down(from, to, now.parts_may_change(item));
+    // SG 7.2. But a user who may begin a maintenance must not keep root from taking that right away.
+    auto rest = to;
+    rest.access = from.access;
+    return differing(from, rest);
 }
 
 // A part can't move to another package in one change: both would have it for a while.

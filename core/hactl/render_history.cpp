@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/controls.hpp"
 #include "hactl/fields.hpp"
 #include "hactl/render.hpp"
 #include "model/problem.hpp"
@@ -27,13 +28,6 @@ std::string candidate_text(const json& candidate, std::int64_t now_us) {
     return (here || verdict.empty() ? "" : verdict + (text.empty() ? "" : ": ")) + text +
            (since ? (here ? "; since " : ", since ") + date_text(*since, now_us) : "") +
            (remedy.empty() ? "" : "; " + remedy);
-}
-
-// A reason that somebody gave, or what a device said: it must not look like another entry.
-std::string one_line(std::string text) {
-    for (char& c : text)
-        if (static_cast<unsigned char>(c) < ' ' || c == '\x7f') c = ' ';
-    return text;
 }
 
 std::string range_text(const json& param) {
@@ -63,7 +57,7 @@ std::string render_entry(const json& entry, const console& to) {
     auto when = number_of(entry, "time");
     // The entries of a new cluster have no leader yet to date them.
     auto out = (when && *when > 0 ? timestamp_text(*when) : std::string("-")) + "  ";
-    auto text = one_line(text_of(entry, "text", text_of(entry, "kind", "-").c_str()));
+    auto text = without_controls(text_of(entry, "text", text_of(entry, "kind", "-").c_str()));
     out += to.paint(text, is_set(entry, "refused") ? tone::dim : tone_of_severity(text_of(entry, "severity")));
     if (auto actor = text_of(entry, "actor"); !actor.empty()) out += to.paint(" (" + actor + ")", tone::dim);
     return out + '\n';

@@ -1,8 +1,8 @@
 #include "node/admission.hpp"
 
-#include <algorithm>
 #include <type_traits>
 
+#include "base/controls.hpp"
 #include "base/limits.hpp"
 #include "cluster/plan_id.hpp"
 #include "model/syntax/print.hpp"
@@ -20,11 +20,7 @@ struct cutter {
     void operator()(const char*, auto& member) const { cut(member); }
     void cut(std::string& text) const {
         // What scripts and plugins say is shown on terminals.
-        std::replace_if(
-            text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; }, ' ');
-        // U+0080 to U+009F are controls too.
-        for (std::size_t i = 1; i < text.size(); ++i)
-            if (text[i - 1] == '\xc2' && static_cast<unsigned char>(text[i]) < 0xa0) text[i - 1] = text[i] = ' ';
+        text = without_controls(std::move(text));
         cut_to_size(text);
     }
     template <class A, class B>

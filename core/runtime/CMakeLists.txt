@@ -16,6 +16,7 @@ mainstay_library(runtime
   own_files.cpp
   plugin_catalog.cpp
   plugin_hosts.cpp
+  printed_secrets.cpp
   processes.cpp
   program_files.cpp
   punctual.cpp

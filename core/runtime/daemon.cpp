@@ -32,6 +32,7 @@
 #include "runtime/file_follower.hpp"
 #include "runtime/links.hpp"
 #include "runtime/plugin_hosts.hpp"
+#include "runtime/printed_secrets.hpp"
 #include "runtime/processes.hpp"
 #include "runtime/punctual.hpp"
 #include "runtime/questions.hpp"
@@ -528,6 +529,7 @@ private:
     [[nodiscard]] static node::moment moment() { return {boot_now(), wall_now()}; }
 
     void feed(node::input item) {
+        secrets_.hide_in(item);
         inputs_.push_back(std::move(item));
         if (turning_ || !node_) return;
         turning_ = true;
@@ -623,6 +625,7 @@ private:
         links_->configure(std::move(wanted));
     }
     void act(const node::configuration_changed&) {
+        secrets_.follow(node_->state());
         hosts_->configure(node_->state().config);
         if (admin_) admin_->follow_configuration();
         files_.configuration_changed();
@@ -667,6 +670,7 @@ private:
     std::map<std::string, std::string> strays_;  // as the last look found them
     node::strays_seen strays_told_{.complete = false};
     stray_servers stray_servers_;
+    printed_secrets secrets_;
     static constexpr std::uint64_t strays_every = 10;  // 5 s
     beside beside_{loop_};
     file_follower files_{loop_, options_, log_line};

@@ -11,6 +11,7 @@
 #include <set>
 #include <utility>
 
+#include "base/controls.hpp"
 #include "base/limits.hpp"
 #include "model/links_in_use.hpp"
 #include "model/timing.hpp"
@@ -70,13 +71,6 @@ struct peer_record {
     session_id session{};  // of the newest datagram over this link ...
     std::uint64_t counter = 0;
 };
-
-// What a plugin says is shown on terminals.
-std::string without_controls(std::string text) {
-    std::replace_if(
-        text.begin(), text.end(), [](unsigned char c) { return c < 0x20 || c == 0x7f; }, ' ');
-    return text;
-}
 
 bytes with_time(time_point at) {
     bytes out;

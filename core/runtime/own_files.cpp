@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <climits>
 #include <cstring>
 #include <ctime>
 #include <filesystem>
@@ -16,6 +17,33 @@
 #include "guard/writers.hpp"
 
 namespace mainstay::runtime {
+
+namespace {
+
+// Follows only the symbolic links of root and of this user. Another user's link could lead to any directory.
+result<unique_fd> open_directory(int from, const std::filesystem::path& path, int links_left) {
+    unique_fd at(::openat(from, path.is_absolute() ? "/" : ".", O_PATH | O_CLOEXEC));
+    for (const auto& name : path.relative_path()) {
+        if (name.empty()) continue;
+        unique_fd next(::openat(at.get(), name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
+        struct stat info {};
+        if (!next || ::fstat(next.get(), &info) != 0) return fail(std::strerror(errno));
+        if (S_ISLNK(info.st_mode)) {
+            if (info.st_uid != 0 && info.st_uid != ::geteuid())
+                return fail(name.string() + " is a symbolic link of another user");
+            std::array<char, PATH_MAX + 1> target{};
+            if (links_left == 0 || ::readlinkat(next.get(), "", target.data(), PATH_MAX) < 0)
+                return fail(std::strerror(ELOOP));
+            auto behind = open_directory(at.get(), target.data(), links_left - 1);
+            if (!behind) return behind;
+            next = std::move(*behind);
+        }
+        at = std::move(next);
+    }
+    return at;
+}
+
+}  // namespace
 
 named_text read_text(const std::string& path) {
     std::error_code ignored;
@@ -52,14 +80,25 @@ std::string against_own_file(const std::string& path) {
 
 result<void> write_private_file(const std::string& path, std::string_view text) {
     (void)::mkdir(std::filesystem::path(path).parent_path().c_str(), 0755);
-    auto fresh = path + ".XXXXXX";
+    return replace_file(path, text, 0600);
+}
+
+result<void> replace_file(const std::string& path, std::string_view text, unsigned mode) {
+    constexpr int links_max = 8;
+    const std::filesystem::path given(path);
+    auto directory = open_directory(AT_FDCWD, given.parent_path(), links_max);
+    if (!directory) return fail(path + " can't be written: " + directory.error().message);
+    auto target = "/proc/self/fd/" + std::to_string(directory->get()) + '/' + given.filename().string();
+    auto fresh = target + ".XXXXXX";
     unique_fd file(::mkostemp(fresh.data(), O_CLOEXEC));
     while (file && !text.empty()) {
         auto written = ::write(file.get(), text.data(), text.size());
         if (written <= 0) break;
         text.remove_prefix(static_cast<std::size_t>(written));
     }
-    if (file && text.empty() && ::fsync(file.get()) == 0 && ::rename(fresh.c_str(), path.c_str()) == 0) return {};
+    if (file && text.empty() && ::fchmod(file.get(), mode) == 0 && ::fsync(file.get()) == 0 &&
+        ::rename(fresh.c_str(), target.c_str()) == 0)
+        return {};
     auto why = fail(path + " can't be written: " + std::strerror(errno));
     if (file) (void)::unlink(fresh.c_str());
     return why;

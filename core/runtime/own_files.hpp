@@ -21,7 +21,10 @@ using guard::unique_fd;
 // For a file that no command has named: returns an error text if a user other than root may change it; else empty.
 [[nodiscard]] std::string against_own_file(const std::string& path);
 
-// Writes atomically; the file is on the disk when this returns. Only root may read it, because it may hold passwords.
+// Makes a new file and gives it the name, so that nobody who has the former one open reads it. It follows no link of
+// another user. The file is on the disk when this returns.
+[[nodiscard]] result<void> replace_file(const std::string& path, std::string_view text, unsigned mode);
+// The same for a file that only root may read, because it may hold passwords. It makes the directory too.
 [[nodiscard]] result<void> write_private_file(const std::string& path, std::string_view text);
 
 // change_file() puts this fraction of a second into a file's time. That distinguishes its files from those that a

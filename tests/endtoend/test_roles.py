@@ -15,6 +15,8 @@ user_host node1
 user_role full_admin
 """
 OF_PACKAGE = f"pev_db_password {PASSWORD}\nuser_name bin\nuser_host node1\nuser_role package_admin\n"
+DB = "package_name db\nnode_name node1\npev_password s3cr3t-of-db\nexternal_script /etc/mainstay/db.sh\n"
+DB_SCRIPT = '#!/bin/sh\ntest "$1" != start || { echo "no login with $PEV_PASSWORD"; exit 1; }\n'
 
 
 class Roles(MainstayCase):
@@ -40,10 +42,14 @@ class Roles(MainstayCase):
     def test_roles(self):
         self.assertIn("only root", self.exits(6, "daemon", "status"))
         self.assertFalse(self.has_user_socket("node1"))
+        self.lab.write("node1", "/etc/mainstay/db.sh", DB_SCRIPT)
+        self.lab.run("node1", "chmod", "755", "/etc/mainstay/db.sh")
+        self.lab.write("node1", "/etc/mainstay/packages/db.conf", DB)
         self.apply(POLICIES, OF_PACKAGE)
         self.lab.wait("node2 has the policies", lambda: self.has_user_socket("node2"))
         self.check_what_each_may_do()
         self.check_secrets()
+        self.check_what_a_package_admin_may_not()
         self.check_watchers()
         self.check_safety()
 
@@ -71,14 +77,24 @@ class Roles(MainstayCase):
         self.assertRegex(json.loads(shown)["text"], r"pev_db_password +\(hidden\)")
         self.assertNotIn(PASSWORD, shown)
         self.assertNotIn("id", json.loads(shown))
-        self.lab.hactl("node1", "package", "pin", "web", "node1", "--reason", f"it is {PASSWORD}")
-        self.assertIn("it is (hidden)", self.exits(0, "daemon", "history"))
-        # An answer that hid a guess would confirm it. JSON can spell the guess in another way.
-        guess = f'{{"id":"\\u{ord(PASSWORD[0]):04x}{PASSWORD[1:]}","method":"x"}}\n'
-        ask = ("import socket, sys; s = socket.socket(socket.AF_UNIX); s.connect('/run/mainstay/users.sock'); "
-               "s.sendall(sys.argv[1].encode()); print(s.makefile().readline())")
-        answer = self.lab.run("node1", *self.command("daemon")[:-1], "/usr/bin/python3", "-c", ask, guess)
-        self.assertEqual(json.loads(answer.stdout)["id"], PASSWORD)
+        # An answer that hid a guess would confirm it.
+        self.exits(0, "bin", "package", "pin", "web", "node1", "--reason", "it is s3cr3t-of-db")
+        self.assertIn("it is s3cr3t-of-db", self.exits(0, "daemon", "history"))
+        self.exits(0, "bin", "package", "unpin", "web")
+        self.lab.wait("the failed start is shown", lambda: "no login with (hidden)" in self.exits(0, "daemon", "history"))
+        self.assertNotIn("with s3cr3t", self.lab.hactl("node1", "history").stdout)  # so no later daemon can show it
+
+    def check_what_a_package_admin_may_not(self):
+        for turned in ("\u009b", "\u202e"):
+            self.assertIn("one line", self.exits(2, "bin", "package", "pin", "web", "node1", "--reason", turned))
+        self.assertIn("root only", self.exits(6, "bin", "package", "unpin", "web", "--plan-id", "while-0"))
+        self.exits(0, "bin", "package", "disable", "web")
+        self.exits(0, "bin", "package", "maintenance", "on", "web")
+        self.assertIn("root only", self.exits(6, "bin", "package", "start", "web", "--without", "external_pre_script"))
+        self.apply(POLICIES, OF_PACKAGE.replace("user_name bin", "user_name lp"))
+        self.exits(6, "bin", "package", "maintenance", "off", "web")
+        self.exits(0, "lp", "package", "maintenance", "off", "web")
+        self.exits(0, "lp", "package", "enable", "web")
 
     def check_watchers(self):
         """One more than a user may have. The others watch until the role is taken away."""

@@ -31,25 +31,16 @@ reply<named_text> text_of_file(const std::string& path) {
     return file;
 }
 
-// Prints the text if `path` is empty. The file is written in place, because it may be /dev/stdout.
+// Prints the text if `path` is empty.
 outcome deliver(const call& c, const result<std::string>& text, const std::string& path, mode_t mode) {
     if (!text) return refusal(text.error().message);
-    if (path.empty()) return c.to.out(*text), outcome();
-    // It may hold passwords, so it follows no link, and does not keep the mode of a former file.
-    bool is_device = path.starts_with("/dev/std") || path == "/dev/null";
-    const runtime::unique_fd file(
-        ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | (is_device ? 0 : O_NOFOLLOW), mode));
-    if (file.get() < 0) return refusal("Unable to write " + path + ": " + std::strerror(errno));
+    if (path.empty() || path == "/dev/stdout") return c.to.out(*text), outcome();
+    if (path == "/dev/null") return {};
     struct stat info {};
-    if (::fstat(file.get(), &info) == 0 && S_ISREG(info.st_mode) && !is_device &&
-        (info.st_uid != ::geteuid() || ::fchmod(file.get(), mode) != 0))
-        return refusal("Unable to write " + path + ": it belongs to another user");
-    for (std::string_view left = *text; !left.empty();) {
-        auto written = ::write(file.get(), left.data(), left.size());
-        if (written < 0) return refusal("Unable to write " + path + ": " + std::strerror(errno));
-        left.remove_prefix(static_cast<std::size_t>(written));
-    }
-    return {};
+    if (::lstat(path.c_str(), &info) == 0 && !S_ISREG(info.st_mode))
+        return refusal("Unable to write " + path + ": it is no regular file");
+    auto written = runtime::replace_file(path, *text, mode);
+    return written ? outcome() : refusal(written.error().message);
 }
 
 std::string output_file(const call& c) { return c.line.words.empty() ? "" : c.line.words.front(); }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/controls.hpp"
 #include "base/limits.hpp"
 #include "model/access.hpp"
 #include "runtime/admin/handlers.hpp"
@@ -16,8 +17,7 @@ namespace {
 bool is_short_line(const json& value) {
     if (!value.is_string()) return true;
     const auto& text = value.get_ref<const std::string&>();
-    return text.size() <= limits::user_text_bytes &&
-           std::none_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < ' '; });
+    return text.size() <= limits::user_text_bytes && without_controls(text) == text;
 }
 
 // The entry has no word of the user's own.
@@ -60,6 +60,9 @@ bool admit_user(admin_request& r, const admin_method* row) {
         r.error(denied, wrong);
         return false;
     }
+    // The id of a plan is a hash of the configuration. A start in part chooses which scripts root runs.
+    for (const char* name : {"plan_id", "to", "without"})
+        if (r.has(name)) return needs_root(r, asked.action + " with `" + name + "`");
     auto is_plain = [](const json& value) {
         return value.is_array() ? std::all_of(value.begin(), value.end(), is_short_line) : is_short_line(value);
     };

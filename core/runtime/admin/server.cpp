@@ -112,7 +112,7 @@ public:
         if (!watching_ || lagging_) return;
         auto line = admin_methods::event_line(item, *watching_);
         if (!line) return;
-        if (!caller_.is_root()) line = caller_.users->cleaned(std::move(*line), {});
+        if (!caller_.is_root()) hide_plan_ids(*line);
         if (unsent_ + line->size() > unsent_bytes_max) return lag();
         send(std::move(*line), item.index.value);
     }
@@ -192,13 +192,12 @@ private:
         if (line.empty()) return;
         std::weak_ptr<connection> weak = shared_from_this();
         // Whoever still holds `asked` has not answered yet.
-        auto filter = methods_.handle(
-            line, caller_, [weak, asked = asked_, said = caller_.is_root() ? std::string() : line](std::string answer) {
-                auto self = weak.lock();
-                if (!self || !self->open_) return;
-                self->send(self->caller_.is_root() ? std::move(answer)
-                                                   : self->caller_.users->cleaned(std::move(answer), said));
-            });
+        auto filter = methods_.handle(line, caller_, [weak, asked = asked_](std::string answer) {
+            auto self = weak.lock();
+            if (!self || !self->open_) return;
+            if (!self->caller_.is_root()) hide_plan_ids(answer);
+            self->send(std::move(answer));
+        });
         if (filter) watching_ = filter;
     }
 
@@ -267,7 +266,7 @@ struct admin_server::body {
           methods(backend),
           node(backend),
           path(std::move(where)),
-          users(loop, backend),
+          users(loop),
           user_acceptor(loop),
           user_path(path.substr(0, path.rfind('/') + 1) + "users.sock"),
           names(loop) {}
@@ -361,7 +360,6 @@ struct admin_server::body {
             ::unlink(user_path.c_str());
             return;
         }
-        users.follow_configuration();
         if (!user_acceptor.is_open() && listen_at(user_acceptor, user_path, 0666) && !accepts_user) accept_user();
     }
 

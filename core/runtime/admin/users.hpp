@@ -5,8 +5,6 @@
 #include <memory>
 #include <string>
 
-#include "runtime/admin/backend.hpp"
-
 namespace boost::asio {
 class io_context;
 }
@@ -15,7 +13,7 @@ namespace mainstay::runtime {
 
 class admin_users {
 public:
-    admin_users(boost::asio::io_context& loop, const admin_backend& backend);
+    explicit admin_users(boost::asio::io_context& loop);
     ~admin_users();
 
     // Runs `work` on the loop, after that of other users. A pause follows, so users get a fifth of the loop at most.
@@ -26,13 +24,12 @@ public:
     [[nodiscard]] bool may_change(const std::string& user);
     [[nodiscard]] bool may_tell_refusal();
 
-    void follow_configuration();
-    // Hides passwords that a script has printed, and ids of plans, in a line for the user who has sent `request`.
-    [[nodiscard]] std::string cleaned(std::string line, const std::string& request) const;
-
 private:
     struct body;
     std::unique_ptr<body> body_;
 };
+
+// The id of a plan, 412-9f3a77c01b2e-51d2, has a hash of the configuration. Guessed passwords could be tried on it.
+void hide_plan_ids(std::string& line);
 
 }  // namespace mainstay::runtime

@@ -1,0 +1,34 @@
+// Files that root writes into places that other users can prepare.
+#include "runtime/own_files.hpp"
+
+#include <unistd.h>
+
+#include <catch2/catch.hpp>
+#include <filesystem>
+#include <fstream>
+
+#include "temp_dir.hpp"
+
+TEST_CASE("whoever holds the former file open does not read the new one") {
+    mainstay::temp_dir dir;
+    auto path = dir.path + "/web.conf";
+    std::ofstream(path) << "template";
+    std::ifstream held(path);
+    REQUIRE(mainstay::runtime::replace_file(path, "password", 0600));
+    std::string word;
+    held >> word;
+    CHECK(word == "template");
+    CHECK(mainstay::runtime::read_text(path).text == "password");
+}
+
+TEST_CASE("a file is written through a link of root, and not through one of another user") {
+    mainstay::temp_dir dir;
+    std::filesystem::create_directories(dir.path + "/real/below");
+    std::filesystem::create_directory_symlink("real", dir.path + "/link");
+    REQUIRE(mainstay::runtime::replace_file(dir.path + "/link/below/a", "text", 0600));
+    CHECK(std::filesystem::exists(dir.path + "/real/below/a"));
+    if (::lchown((dir.path + "/link").c_str(), 65534, 65534) != 0) return;  // only root can give a link away
+    auto written = mainstay::runtime::replace_file(dir.path + "/link/below/b", "text", 0600);
+    REQUIRE_FALSE(written);
+    CHECK_THAT(written.error().message, Catch::Contains("link is a symbolic link of another user"));
+}
