@@ -527,11 +527,6 @@ void packages::mark_generations_over(const view& now) {
     for (auto& [name, item] : runners_) ended_[name] = std::max(ended_[name], item.generation());
 }
 
-bool packages::has_parts(const std::string& name) const {
-    auto found = runners_.find(name);
-    return found != runners_.end() && found->second.phase() != runner_phase::over;
-}
-
 void packages::halt_all(turn& now) {
     busy_ = true;
     mark_generations_over(now);

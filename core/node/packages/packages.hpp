@@ -59,8 +59,6 @@ public:
     [[nodiscard]] bool is_over(const std::string& name, generation number) const;
     void probe_addresses(turn& now, const cluster::fence_request& request);
     void mark_generations_over(const view& now);
-    // Its parts are not all ended yet.
-    [[nodiscard]] bool has_parts(const std::string& name) const;
     void halt_all(turn& now);
     // cmrunserv, cmhaltserv, cmmodnet (SG 4.5).
     void script_asks(turn& now, const admin_call& call, script_call asked);

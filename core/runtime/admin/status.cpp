@@ -410,7 +410,8 @@ private:
         json packages = json::array();
         for (const auto& config : state_.config.packages) {
             auto entry = state_.packages.find(cluster::instance_name(config, state_.node_name(id)));
-            if (entry != state_.packages.end() && entry->second.active() && entry->second.owner == id)
+            if (entry != state_.packages.end() && entry->second.active() && entry->second.owner == id &&
+                end_seen_here(entry->second, entry->first) != "halted")
                 packages.push_back(config.name);
         }
         out["load"] = {{"used", packages.size()}, {"capacity", nullptr}};
@@ -519,9 +520,28 @@ private:
                found->second.generation() == item.generation && found->second.phase() == node::runner_phase::running;
     }
 
-    [[nodiscard]] bool is_over_here(const cluster::package_state& item, const std::string& instance) const {
-        return item.active() && item.owner == core_.self() && item.owner_boot == core_.boot() &&
-               core_.here().is_over(instance, item.generation);
+    // Without a quorum the log does not learn that a package ends on this node. Returns halting, halted or failed; or
+    // nothing if the log's word holds.
+    [[nodiscard]] std::string end_seen_here(const cluster::package_state& item, const std::string& instance) const {
+        if (!item.active() || item.owner != core_.self() || item.owner_boot.machine != core_.boot().machine) return {};
+        bool over = core_.here().is_over(instance, item.generation);
+        if (!over && is_fresh()) return {};
+        auto found = core_.here().runners().find(instance);
+        if (found == core_.here().runners().end() || found->second.generation() != item.generation)
+            return over ? "halted" : "";
+        auto phase = found->second.phase();
+        if (phase == node::runner_phase::over) {
+            auto left = core_.active_packages();
+            return std::count(left.begin(), left.end(), instance) > 0 ? "failed" : "halted";
+        }
+        return over || phase == node::runner_phase::halting || phase == node::runner_phase::undoing ? "halting" : "";
+    }
+
+    [[nodiscard]] std::string end_text(const std::string& end, const std::string& instance) const {
+        auto text = end == "failed" ? "the halt of " + instance + " has failed here"
+                                    : instance + (end == "halted" ? " was halted here" : " is being halted here");
+        return text + (core_.lease().is_lost() ? ": without a quorum its lease has ended"
+                                               : "; the cluster's log does not know that yet");
     }
 
     // What ran there may run or not, and waits for a proof; or it ran here before this machine booted.
@@ -553,6 +573,7 @@ private:
                  policy::next_nodes& nodes) const {
         const auto& item = state_.packages.at(instance);
         json out{{"name", instance}};
+        auto end = end_seen_here(item, instance);
         auto wanted = item.switching || item.wish.to_run();
         switch (item.phase) {
             case package_phase::down:
@@ -564,12 +585,11 @@ private:
             default:
                 out["state"] = state_.is_detached(item.owner) && item.phase == package_phase::running ? "detached"
                                : runs_here(item, instance)                                            ? "running"
-                               : is_over_here(item, instance)
-                                   ? (core_.here().has_parts(instance) ? "halting" : "halted")
-                               : is_out_of_reach(item)                     ? "lost"
-                               : !is_fresh() && item.owner != core_.self() ? "unknown"
-                               : item.failing                              ? "failing"
-                                                                           : to_string(item.phase);
+                               : !end.empty()                                                         ? end.c_str()
+                               : is_out_of_reach(item)                                                ? "lost"
+                               : !is_fresh() && item.owner != core_.self()                            ? "unknown"
+                               : item.failing                                                         ? "failing"
+                                              : to_string(item.phase);
                 break;
         }
         out["type"] = std::string(to_string(config.type));
@@ -607,11 +627,11 @@ private:
         out["halt_took_us"] = item.halt_took ? json(item.halt_took->count()) : json(nullptr);
         out["generation"] = item.generation.value;
         out["proof"] = to_string(item.proof);
-        out["reason"] = is_over_here(item, instance)
-                            ? instance + " was halted here: without a quorum its lease has ended"
-                            : policy::headline(state_, plan, instance, !is_fresh());
+        out["reason"] = end.empty() || item.phase == package_phase::halt_failed
+                            ? policy::headline(state_, plan, instance, !is_fresh())
+                            : end_text(end, instance);
         out["services"] = json::array();
-        auto step_state = item.phase == package_phase::running ? "running" : "halted";
+        auto step_state = item.phase == package_phase::running && end.empty() ? "running" : "halted";
         for (const auto& service : config.services) {
             auto count = item.restarts.find(service.name);
             bool ended = item.maintained && item.maintained->services_down.contains(service.name);

@@ -29,6 +29,28 @@ namespace {
 class fake_backend : public runtime::admin_backend {
 public:
     explicit fake_backend(bool formed = true) : core_(start(formed), {time_point{duration{1'000'000}}, wall_time{1}}) {}
+    // A daemon of n1 that finds this log and this record, and hears nobody.
+    void restart(const cluster_lab& past, const node::local_record& record = {}) {
+        auto info = start(true);
+        info.boot = {1, 2};
+        info.log.log.resize(1);
+        info.log.log.insert(info.log.log.end(), past.log.begin(), past.log.end());
+        info.log.commit = log_index{info.log.log.size()};
+        info.local = stored_form(record);
+        core_ = node::node(info, {time_point{duration{1'000'000}}, wall_time{1}});
+        step(node::guard_hello{{}, node::lease_without_end});  // the lease ends now
+    }
+    void step(const node::input& item) { core_.step(item, {time_point{duration{1'000'000}}, wall_time{1}}); }
+    // Lets each script end with this code, and leave no process.
+    void end_scripts(std::int32_t code) {
+        for (auto list = core_.take_outputs(); !list.empty(); list = core_.take_outputs())
+            for (const auto& item : list) {
+                if (const auto* run = std::get_if<node::run_process>(&item))
+                    step(node::process_exited{run->request, code, false, {}});
+                if (const auto* clear = std::get_if<node::clear_package>(&item))
+                    step(node::package_cleared{clear->request, {}, {}});
+            }
+    }
 
     [[nodiscard]] const node::node& core() const override { return core_; }
     [[nodiscard]] std::vector<runtime::link_status> links() const override { return {}; }
@@ -600,4 +622,31 @@ TEST_CASE("history: newest last, with a limit and a place to go on from") {
     CHECK(item.call("history", {{"before", 2}})["result"]["entries"].size() == 1);
     CHECK(item.call("history", {{"package", "web"}})["result"]["entries"].empty());
     CHECK(item.call("history", {{"limit", -5}})["result"]["entries"].size() == 1);
+}
+
+TEST_CASE("without a quorum the status says what this node has seen of its own package, not what the log says") {
+    cluster_lab past(configuration_text("on_quorum_loss halt") + "  service_name probe\n    service_cmd /bin/true\n");
+    past.run("db", n1);
+    admin_lab lab;
+    client item(lab);
+    auto told = [&item] {
+        auto status = item.call("status")["result"];
+        const auto& db = status["packages"][1];
+        return db["state"].get<std::string>() + ", probe " + db["services"][0]["state"].get<std::string>() +
+               ", n1 has " + status["nodes"][0]["packages"].dump() + ": " + db["reason"].get<std::string>();
+    };
+    SECTION("the former daemon has halted it") {
+        lab.backend.restart(past);
+        CHECK_THAT(told(), Catch::StartsWith("halted, probe halted, n1 has []: db was halted here"));
+    }
+    SECTION("this daemon halts it") {
+        node::local_record record;
+        record.packages["db"] = {past.package("db").generation, 1, node::runner_phase::running, {}, {}};
+        lab.backend.restart(past, record);
+        CHECK_THAT(told(), Catch::StartsWith(R"(halting, probe halted, n1 has ["db"]: db is being halted here)"));
+        bool fails = GENERATE(false, true);
+        lab.backend.end_scripts(fails ? 1 : 0);
+        CHECK_THAT(told(), Catch::StartsWith(fails ? R"(failed, probe halted, n1 has ["db"]: the halt of db has failed)"
+                                                   : "halted, probe halted, n1 has []: db was halted here"));
+    }
 }
