@@ -5,6 +5,7 @@
 #include "cluster/apply.hpp"
 #include "cluster/unfit_node.hpp"
 #include "model/address.hpp"
+#include "model/parts.hpp"
 #include "model/syntax/print.hpp"
 #include "model/timing.hpp"
 #include "policy/decide.hpp"
@@ -52,6 +53,7 @@ public:
     std::vector<fault> run() {
         nodes();
         links();
+        subnets();
         switches();
         devices();
         arbitrators();
@@ -95,12 +97,28 @@ private:
         for (const auto& link : all) {
             if (is_down(link)) continue;
             // The whole network may fail, and with it the way to a device or an arbitrator in it.
-            for (const auto& text : state_.config.cluster.subnets)
-                if (auto subnet = parse_subnet(text); subnet && has_address_in(link, *subnet))
-                    without_.network = subnet;
-            add(fault::kind::link, link.name, why_not_without(link.name, all));
+            std::string unserved;
+            for (const auto& text : state_.config.cluster.subnets) {
+                auto subnet = parse_subnet(text);
+                if (!subnet || !has_address_in(link, *subnet)) continue;
+                without_.network = subnet;
+                of_links_.insert(text);
+                if (unserved.empty()) unserved = why_unserved(text);
+            }
+            auto why = why_not_without(link.name, all);
+            add(fault::kind::link, link.name, why.empty() ? unserved : why);
             without_ = {};
         }
+    }
+
+    // The networks that packages need, unless a heartbeat link stands for them already.
+    void subnets() {
+        std::set<std::string> all(state_.config.cluster.subnets.begin(), state_.config.cluster.subnets.end());
+        for (const auto& package : state_.config.packages)
+            for (const auto& address : package.addresses) all.insert(address.subnet);
+        for (const auto& text : all)
+            if (auto why = of_links_.contains(text) ? "" : why_unserved(text); !why.empty())
+                add(fault::kind::subnet, text, why);
     }
 
     void switches() {
@@ -171,6 +189,25 @@ private:
     }
 
     // ---- what has to hold ----
+
+    // Names an active package that no node could serve without this whole subnet.
+    [[nodiscard]] std::string why_unserved(const std::string& text) const {
+        auto subnet = parse_subnet(text);
+        for (const auto& [name, item] : state_.packages) {
+            const auto* config = item.active() && subnet ? state_.find_package(name) : nullptr;
+            if (config == nullptr) continue;
+            std::vector<std::string> addresses;
+            for (const auto& one : config->addresses) addresses.push_back(one.address);
+            for (const auto& one : config->resources) addresses.push_back(address_of(one));
+            for (const auto& one : addresses)
+                if (auto address = parse_address(one); address && mainstay::contains(*subnet, *address))
+                    return std::string("clients could not reach ").append(name).append(" at ") += one;
+            for (const auto& one : config->monitored_subnets)
+                if (one.subnet == text)
+                    return std::string(name).append(" monitors ").append(text) += " and would be halted";
+        }
+        return {};
+    }
 
     [[nodiscard]] bool feeds_something(const std::string& source) const {
         auto fed = [&source](const auto& item) { return item.power_source == source; };
@@ -465,6 +502,7 @@ private:
     const cluster::state& state_;
     const standing& now_;
     missing without_;
+    std::set<std::string> of_links_;  // the subnets that heartbeat links stand for
     std::vector<fault> out_;
 };
 
@@ -476,6 +514,8 @@ const char* to_string(fault::kind what) {
             return "node";
         case fault::kind::link:
             return "link";
+        case fault::kind::subnet:
+            return "subnet";
         case fault::kind::network_switch:
             return "switch";
         case fault::kind::stonith:

@@ -31,7 +31,7 @@ struct standing {
 };
 
 struct fault {
-    enum class kind { node, link, network_switch, stonith, arbitrator, power };
+    enum class kind { node, link, subnet, network_switch, stonith, arbitrator, power };
     kind what = kind::node;
     std::string name;
     std::string why;  // why the cluster does not survive the fault; empty = it survives

@@ -345,3 +345,23 @@ TEST_CASE("a device in the only network can't break the tie when that network fa
     CHECK_THAT(two_nodes("10.99.0.9"), Catch::Contains("eth0 ok"));
     CHECK_THAT(two_nodes("10.77.0.9"), Catch::Contains("eth0: the only one that joins the nodes"));
 }
+
+TEST_CASE("the clients' network is one of the faults, and is counted once") {
+    auto told = [](const std::string& package) {
+        auto all = text(two_strips);
+        all.insert(all.find("node_name n2"), "  network_interface eth2\n    stationary_ip 10.79.0.1/24\n");
+        situation s(all + package);
+        return s.told();
+    };
+    CHECK_THAT(told("  ip_subnet 10.77.0.0/24\n    ip_address 10.77.0.100\n"),
+               Catch::Contains("eth0: clients could not reach web at 10.77.0.100\neth1 ok\nstrip ok\n"));
+    const std::string apart = "eth0 ok\neth1 ok\n10.79.0.0/24: clients could not reach web at 10.79.0.100\nstrip ok\n";
+    CHECK_THAT(told("  ip_subnet 10.79.0.0/24\n    ip_address 10.79.0.100\n"), Catch::Contains(apart));
+    CHECK_THAT(told("  resource_name ip\n    resource_plugin relocatable-ip\n    resource_param address 10.79.0.100\n"),
+               Catch::Contains(apart));
+    CHECK_THAT(told("  monitored_subnet 10.78.0.0/24\n"),
+               Catch::Contains("eth0 ok\neth1: web monitors 10.78.0.0/24 and would be halted\n"));
+    // Nobody is served by a package that does not run.
+    CHECK_THAT(told("package_name idle\n  ip_subnet 10.79.0.0/24\n    ip_address 10.79.0.100\n"),
+               Catch::Contains("eth0 ok\neth1 ok\nstrip ok\n"));
+}
