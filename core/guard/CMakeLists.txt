@@ -20,6 +20,7 @@ mainstay_library(guard
   process_tree.cpp
   record.cpp
   reset.cpp
+  reset_note.cpp
   script_start.cpp
   service.cpp
   service_manager.cpp

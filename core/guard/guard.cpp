@@ -20,6 +20,7 @@
 #include "guard/brand.hpp"
 #include "guard/directories.hpp"
 #include "guard/record.hpp"
+#include "guard/reset_note.hpp"
 #include "guard/times.hpp"
 
 namespace mainstay::guard {
@@ -543,6 +544,7 @@ void guard::end_node(const std::string& reason) {
     ending_ = reason;
     log("this node ends: " + reason);
     (void)kill_packages();
+    leave_reset_note(options_.state_dir, reason);
     reset_again_us_ = now_us_;
 }
 

@@ -21,6 +21,8 @@ constexpr std::array kinds{
     event_kind{"node_silent", severity::warning,
                "a detached node is not heard: its service is stopped there, or the machine is off"},
     event_kind{"node_back", severity::info, "a lost node is heard again and did not restart"},
+    event_kind{"self_reset", severity::warning,
+               "a node is back after it has reset itself; the event says when and why"},
     event_kind{"no_leader", severity::alarm,
                "a node has heard no leader for 30 s; each node notifies for itself, and the history can't record it"},
     event_kind{"leader_changed", severity::info, "another node leads the cluster, or the same node was elected again"},

@@ -24,6 +24,7 @@
 
 #include "base/text.hpp"
 #include "guard/reset.hpp"
+#include "guard/reset_note.hpp"
 #include "guard/script_start.hpp"
 #include "runtime/admin/server.hpp"
 #include "runtime/beside.hpp"
@@ -152,6 +153,7 @@ private:
         start_subnets();
         start_surveys();
         start_node();
+        tell_of_reset(*kernel);
         auto admin = admin_server::open(loop_, admin_socket(), *this);
         if (!admin) return tl::make_unexpected(admin.error());
         admin_ = std::move(*admin);
@@ -228,6 +230,7 @@ private:
     // D9: without its guard nobody ends in time what runs here; the node fails on purpose.
     void fail_node(const std::string& why) const {
         if (!has_bound_packages()) return;
+        guard::leave_reset_note(options_.state_dir, why);
         guard::node_resetter resetter({options_.reset_command, options_.allow_reboot});
         auto done = resetter.reset(why, boot_now().time_since_epoch().count());
         log_line("error", done ? *done : done.error().message);
@@ -473,6 +476,20 @@ private:
         arm();
     }
 
+    // The note stays until the log has it, because this daemon may end before it finds a leader.
+    void tell_of_reset(const std::string& kernel) {
+        auto note = guard::read_reset_note(options_.state_dir);
+        if (!note) return;
+        // If the machine has not booted since, the reset has failed.
+        if (kernel.starts_with(note->kernel) || !node_->state().formed())
+            return guard::forget_reset_note(options_.state_dir);
+        std::tm parts{};
+        char at[32];
+        std::string when(at, std::strftime(at, sizeof at, "%F %T UTC", ::gmtime_r(&note->when, &parts)));
+        feed(node::plugin_event{
+            .event = "self_reset", .severity = "warning", .details = {{"at", when}, {"said", note->reason}}});
+    }
+
     // Nothing else tells a node that is in no cluster yet where the others are.
     void read_own_file(bool alone) {
         own_file_seen_ = stamp_of_initial(options_.config_dir);
@@ -616,6 +633,7 @@ private:
     }
     void act(const node::happened& item) {
         log_line(item.severity, "log " + std::to_string(item.index.value) + ": " + item.text);
+        if (item.event == "self_reset" && item.node == options_.node) guard::forget_reset_note(options_.state_dir);
         if (admin_) admin_->happened(item);
     }
     void act(const node::links_wanted& item) {

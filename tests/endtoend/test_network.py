@@ -1,4 +1,5 @@
 """Cut links: the minority stops and is proven dead before anything starts elsewhere; one link of two is no failure."""
+import re
 import unittest
 
 from cluster import program
@@ -122,6 +123,10 @@ class Network(NetworkCase):
         self.lab.split()
         after = self.prober.wait_move(before)
         self.assertGreater(after[1], before[1])
+        self.lab.wait("the history says why", lambda: re.search(
+            r"node node1 began to reset itself at \d.* UTC: .*lease ended", self.lab.hactl("node2", "history").stdout))
+        self.lab.wait("the note is gone",
+                      lambda: "last-reset" not in self.lab.run("node1", "ls", "/var/lib/mainstay").stdout)
         self.check_safety()
 
     def test_a_node_that_cannot_reset_itself_stops_its_services(self):

@@ -198,6 +198,10 @@ void describe(story& told, const cluster_event& body) {
         return told.say(body.event, body.severity,
                         "half of the voters were not heard, and " + told.node(body.node) + " could not switch off " +
                             detail_of(body, "target") + ": " + detail_of(body, "said"));
+    if (body.event == "self_reset")
+        return told.say(body.event, body.severity,
+                        "node " + told.node(body.node) + " began to reset itself at " + detail_of(body, "at") + ": " +
+                            detail_of(body, "said"));
     if (body.event == "tie_fence_late")
         return told.say(body.event, body.severity,
                         told.node(body.node) + " has switched " + detail_of(body, "target") + " off by " +

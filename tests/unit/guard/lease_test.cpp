@@ -106,3 +106,12 @@ TEST_CASE("a guard that has to end before the packages are halted resets the nod
     ::kill(g.pid(), SIGQUIT);
     CHECK(reset.called->read_line() == "the service ends, and its packages were not halted");
 }
+
+TEST_CASE("a disk that hangs does not hold a reset back") {
+    reset_script reset;
+    REQUIRE(::mkfifo((reset.directory + "/last-reset").c_str(), 0600) == 0);  // nobody reads it, so open() waits
+    real_guard g({"--reset-command", reset.path(), "--state-dir", reset.directory});
+    g.connect();
+    g.send(reset_node{"service probe failed fast"});
+    CHECK(reset.called->read_line() == "mainstayd asked: service probe failed fast");
+}

@@ -68,9 +68,9 @@ void real_guard::start() {
 }
 
 std::vector<std::string> real_guard::command_line() const {
-    std::vector<std::string> words{MAINSTAY_GUARD, "--foreground", "--daemon",  MAINSTAY_FAKE_DAEMON,
-                                   "--run-dir",    directory_,     "--log-dir", directory_,
-                                   "--node",       "testnode"};
+    std::vector<std::string> words{MAINSTAY_GUARD, "--foreground", "--daemon",    MAINSTAY_FAKE_DAEMON,
+                                   "--run-dir",    directory_,     "--log-dir",   directory_,
+                                   "--node",       "testnode",     "--state-dir", directory_};
     words.insert(words.end(), options_.begin(), options_.end());
     return words;
 }
