@@ -52,7 +52,11 @@ void forget_what_it_did(state& state, const configuration& former) {
         if (std::any_of(devices.begin(), devices.end(),
                         [&device](const auto& item) { return same_values(item, device); }))
             continue;
-        state.off_times = {};
+        // A node that comes or goes does not change how fast the others are switched off.
+        for (const auto& node : former.cluster.nodes)
+            if (device.covers(node.name) && state.nodes.contains(state.find_node(node.name)) &&
+                !switches_as_before(devices, device, node.name))
+                state.off_times = {};
         state.alarms.erase(wrong_device_alarm(device.name, ""));
         std::erase_if(state.alarms, [](const auto& item) { return item.first.starts_with(lived_on_event); });
         for (auto& [target, fence] : state.fences)

@@ -237,6 +237,28 @@ TEST_CASE("how long switching off takes is told by a node that ran until then, n
     CHECK(lab.state.off_times.longest == duration{1'000'000});
 }
 
+TEST_CASE("the time of switching off outlasts a change of the nodes, and not a change of the device") {
+    auto text = [](const std::string& outlet, const std::string& more) {
+        auto out = configuration_text("", more);
+        return out.insert(out.find("event_name"), "  stonith_node_param n1 outlet " + outlet + "\n" +
+                                                      (more.empty() ? "" : "  stonith_node_param n4 outlet 4\n"));
+    };
+    const std::string fourth =
+        "node_name n4\n  network_interface eth0\n    heartbeat_ip 10.77.0.4/24\n"
+        "stonith_name own\n  stonith_plugin stonith-exec\n  stonith_node n4\n";
+    cluster_lab lab(text("1", ""));
+    lab.state.off_times.longest = duration{700'000};
+    auto time_with = [&lab](const std::string& wanted) {
+        auto outcome = lab.say(cluster::configure{wanted, {}});
+        INFO(outcome.refusal);
+        REQUIRE(outcome.accepted);
+        return lab.state.off_times.longest.count();
+    };
+    CHECK(time_with(text("1", fourth)) == 700'000);
+    CHECK(time_with(text("1", "")) == 700'000);
+    CHECK(time_with(text("2", "")) == 0);
+}
+
 // Invariant 4; a node that ran the former one would take the first starts of the new one for old.
 TEST_CASE("the generations of a package that is taken out and put in again go on") {
     cluster_lab lab;
