@@ -95,6 +95,38 @@ problems taken_from_older(const admin_request& r, const std::vector<named_text>&
     return found;
 }
 
+// Returns the newest alarm about this device, or null. What an absent node has said of it is too old.
+const cluster::alarm* alarm_about(const cluster::state& now, const stonith_device& device) {
+    std::vector<std::string> subjects{cluster::wrong_device_alarm(device.name, "")};
+    for (const auto& [id, node] : now.nodes) {
+        subjects.push_back(cluster::wrong_device_alarm(device.name, node.name));
+        if (device.covers(node.name)) subjects.push_back(subject_of(cluster::alarm_kind::fence_failed, node.name));
+        if (node.status != cluster::node_status::up) continue;
+        subjects.push_back(cluster::device_alarm(device.name, node.name));
+        for (const auto& [other, target] : now.nodes)
+            subjects.push_back(cluster::device_alarm(device.name, node.name, target.name));
+    }
+    const cluster::alarm* newest = nullptr;
+    for (const auto& subject : subjects) {
+        auto found = now.alarms.find(subject);
+        if (found != now.alarms.end() && (newest == nullptr || newest->since < found->second.since))
+            newest = &found->second;
+    }
+    return newest;
+}
+
+// A new or changed device is tried. For the others, the cluster's alarms tell what is known.
+problems failing_devices(const cluster::state& now, const configuration& wanted) {
+    problems found;
+    const auto& known = now.config.cluster.stonith;
+    for (const auto& device : wanted.cluster.stonith) {
+        bool same = std::any_of(known.begin(), known.end(), [&](const auto& one) { return same_values(one, device); });
+        if (const auto* alarm = same ? alarm_about(now, device) : nullptr)
+            checking::add_warning(found, device.where, "stonith_name", "an alarm stands: " + alarm->text);
+    }
+    return found;
+}
+
 std::string first_changes(const json& changes) {
     constexpr std::size_t shown = 5;
     std::string out;
@@ -160,6 +192,7 @@ void compare_with_present(const shared_candidate& c) {
     if (now->formed()) c->judged_by = cluster::configuration_id(*now);
     if (c->apply && !c->since.empty() && c->since != c->judged_by)
         return r.error(refused, "somebody else has applied another configuration meanwhile: try again");
+    add_problems(c->checked, c->files, failing_devices(*now, c->checked.config));
     auto work = [now, wanted = c->checked.config, good = c->checked.ok(), meant = r.names_in("remove"),
                  standing = standing_of(r.core(), r.backend().links(), boot_now()),
                  from = outset_of(r.core(), r.backend().links(), boot_now(), wall_now()),

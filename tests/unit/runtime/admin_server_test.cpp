@@ -650,3 +650,27 @@ TEST_CASE("without a quorum the status says what this node has seen of its own p
                                                    : "halted, probe halted, n1 has []: db was halted here"));
     }
 }
+
+TEST_CASE("check names a fencing device that is known to fail, unless the files change it") {
+    std::string text = "cluster_name lab\n";
+    for (const char* name : {"n1", "n2", "n3"})
+        text += std::string("node_name ") + name + "\n  network_interface eth0\n    heartbeat_ip 10.77.0." + name[1] +
+                "/24\n";
+    text += "stonith_name strip\n  stonith_plugin stonith-exec\n  stonith_param command /bin/true\n";
+    cluster_lab past(text);
+    admin_lab lab;
+    client item(lab);
+    auto told = [&](const std::string& wanted) {
+        lab.backend.restart(past);
+        return item.call("cluster.check", {{"files", {{{"name", "cluster.conf"}, {"text", wanted}}}}})["result"];
+    };
+    const auto fails = Catch::Contains("fencing device strip does not work from n2 for n1: no answer");
+    CHECK_THAT(told(text).dump(), !fails);
+    past.say(cluster::cluster_event{
+        n2, "strip", cluster::device_event, "alarm", {{"target", "n2 for n1"}, {"said", "no answer"}}});
+    CHECK_THAT(told(text).dump(), fails);
+    CHECK(told(text)["ok"] == true);
+    CHECK_THAT(told(text.substr(0, text.rfind("true")) + "echo\n").dump(), !fails);
+    past.lose(n2);  // what it has said is too old now
+    CHECK_THAT(told(text).dump(), !fails);
+}
