@@ -125,8 +125,9 @@ private:
         for (const auto& param : item.params) {
             if (param.name != "unit") continue;
             auto path = std::string(unit_prefix) + full_unit_name(param.value);
-            if (seen_.insert(path).second)
-                out_.push_back({path, package_->name, "resource_param", param.where, nodes_});
+            if (!seen_.insert(path).second) continue;
+            out_.push_back({path, package_->name, "resource_param", param.where, nodes_});
+            out_.back().alone = package_->run_script.empty() && external_scripts_of(*package_).empty();
         }
     }
 
@@ -230,11 +231,15 @@ void judge_unit(const named_program& item, const program_looks& looks, problems&
         if (seen.script && !seen.at_boot && item.is_new) active.push_back(node);
     }
     auto unit = item.path.substr(unit_prefix.size());
-    // Only a warning: a script of the package may bring the unit.
-    if (!missing.empty())
-        checking::add_warning(
-            found, item.where, item.keyword,
-            unit + " is missing or masked on " + listed(missing) + ", or its program is; install or unmask it there");
+    if (!missing.empty()) {
+        auto text =
+            unit + " is missing or masked on " + listed(missing) + ", or its program is; install or unmask it there";
+        if (item.alone && missing.size() == item.nodes.size()) {
+            checking::add_error(found, item.where, item.keyword, std::move(text));
+        } else {
+            checking::add_warning(found, item.where, item.keyword, std::move(text));
+        }
+    }
     if (!active.empty())
         checking::add_error(found, item.where, item.keyword,
                             unit + " runs already on " + listed(active) +

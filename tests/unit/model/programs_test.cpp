@@ -300,3 +300,28 @@ TEST_CASE("two packages can't have the same init script: the halt of one would s
     for (const auto& item : found) UNSCOPED_INFO(to_text(item));
     CHECK(told);
 }
+
+namespace {
+
+std::string with_unit(const std::string& name, const std::string& more = "") {
+    return "package_name " + name + "\n" + more +
+           "resource_name r\n  resource_plugin systemd-unit\n  resource_param unit " + name + "\n";
+}
+
+}  // namespace
+
+TEST_CASE("a unit that no node of its package has is an error, unless a script could bring it") {
+    auto told = [](lab all, const texts& lacking) {
+        for (auto& [node, look] : all.looks) look.seen["unit:web.service"] = {.what = kind::good};
+        for (const auto& node : lacking) all.looks[node].seen["unit:web.service"] = wrong(kind::missing);
+        return all.judged().back();
+    };
+    lab bare(with_unit("web", "node_name n1\nnode_name n2\n"));
+    const std::string missing = ": resource_param: web.service is missing";
+    CHECK_THAT(told(bare, {"n1", "n2"}), Catch::Contains("error" + missing));
+    CHECK_THAT(told(bare, {"n2"}), Catch::Contains("warning" + missing));
+    CHECK_THAT(told(lab(with_unit("web", "external_pre_script /s/pre\n")), {"n1", "n2", "n3"}),
+               Catch::Contains("warning" + missing));
+    spare_unchanged(bare.programs, bare.config, bare.config);
+    CHECK_THAT(told(bare, {"n1", "n2"}), Catch::Contains("warning" + missing));
+}
