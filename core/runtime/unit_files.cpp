@@ -13,6 +13,8 @@ namespace mainstay::runtime {
 
 namespace {
 
+constexpr std::size_t unit_names_max = 1024;  // bytes, in the answer about one unit
+
 // The first one that has a unit wins. `systemctl enable` writes to the first.
 constexpr std::array<std::string_view, 7> unit_folders{
     "/etc/systemd/system", "/run/systemd/system",     "/run/systemd/generator",     "/usr/local/lib/systemd/system",
@@ -69,11 +71,10 @@ std::vector<std::string> named_by(const std::string& unit, const std::set<std::s
 
 // The real name of the unit, then those of the units that systemd starts with it; with a blank after each.
 std::string started_with(const std::string& unit) {
-    constexpr std::size_t text_max = 1024;
     std::string text;
     std::set<std::string> seen;
     std::vector<std::string> units{unit};
-    for (std::size_t i = 0; i < units.size() && text.size() < text_max; ++i) {
+    for (std::size_t i = 0; i < units.size() && text.size() < unit_names_max; ++i) {
         auto name = real_name(units[i]);
         if (!seen.insert(name).second || name == "sysinit.target") continue;
         text += name + ' ';
@@ -140,6 +141,10 @@ program_seen look_at_unit(const std::string& unit) {
         out.script = out.script || std::filesystem::is_symlink("/run/systemd/units/invocation:" + name, none);
     }
     out.at_boot = !out.writer.empty();
+    // A former build takes these words for the names of units that no package has.
+    for (const char* key : {"PartOf", "Conflicts"})
+        for (const auto& other : named_by(own, {key}))
+            if (out.digest.size() < unit_names_max) out.digest.append(key).append("=").append(real_name(other)) += ' ';
     return out;
 }
 

@@ -89,6 +89,18 @@ class OneChange(MainstayCase):
             self.hactl("node1", "edit", "--yes", variables=[f"EDITOR=sed -i '{edit}'"])
             self.lab.wait(f"alarm: {alarm}", lambda: ("watchdog" in str(self.lab.status("node1")["alarms"])) == alarm)
 
+    def units_that_end_each_other(self):
+        for name, line in (("one", "PartOf=two.service"), ("two", "Conflicts=one.service")):
+            self.lab.write("node1", f"/var/{name}.conf", f"package_name {name}\nnode_name node1\nresource_name r\n"
+                           f"resource_plugin systemd-unit\nresource_param unit {name}\n")
+            self.lab.run("node1", "sh", "-c", "mkdir -p /run/systemd/system; cat >/run/systemd/system/$0.service", name,
+                         text=f"[Unit]\n{line}\n")
+        done = self.lab.hactl("node1", "cluster", "check", "/etc/mainstay/cluster.conf", "/var/one.conf",
+                              "/var/two.conf", check=False)
+        self.lab.run("node1", "rm", "-r", "/run/systemd/system")
+        self.assertIn("one.service has PartOf=two.service", done.stdout + done.stderr)
+        self.assertIn("two.service has Conflicts=one.service", done.stdout + done.stderr)
+
     def report(self):
         self.lab.write("node3", "/var/log/mainstay/own.log", "old\n" * 20000 + f"last words s3cr3t {self.lab.key()}")
         self.hactl("node1", "report", "/var/report")
@@ -135,6 +147,7 @@ class OneChange(MainstayCase):
     def test_a_day_of_changes(self):
         self.add_and_change()
         self.refused_edits()
+        self.units_that_end_each_other()
         self.apply_takes_nothing_back()
         self.an_add_is_finished_by_the_next()
         self.report()

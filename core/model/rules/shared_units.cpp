@@ -14,7 +14,7 @@ namespace {
 
 struct unit_names {
     std::set<std::string> own;
-    std::set<std::string> all;  // with those that it starts
+    std::set<std::string> all;  // with those that it starts, and its lines PartOf=UNIT and Conflicts=UNIT
 };
 
 unit_names names_of_unit(const named_program& unit, const program_looks& looks) {
@@ -45,6 +45,33 @@ bool always_runs_beside(const configuration& config, const std::string& package,
     return has(other);
 }
 
+// The two packages never run on one node at the same time.
+bool never_meet(const configuration& config, const named_program& one, const named_program& other) {
+    auto keeps_away = [&config](const std::string& from, const std::string& to) {
+        const auto& list = find_package(config, from)->dependencies;
+        return std::any_of(list.begin(), list.end(), [&to](const auto& need) {
+            return need.package == to && (!need.up || need.location == dependency_config::place::different_node);
+        });
+    };
+    return keeps_away(one.package, other.package) || keeps_away(other.package, one.package) ||
+           std::find_first_of(one.nodes.begin(), one.nodes.end(), other.nodes.begin(), other.nodes.end()) ==
+               one.nodes.end();
+}
+
+// `tie` is a line of the unit of `item` that names the unit of `owner`. Nothing runs twice by it, so it is a warning.
+void judge_tie(const configuration& config, const named_program& item, const std::string& tie,
+               const named_program& owner, problems& found) {
+    bool part = tie.starts_with("PartOf=");
+    if (item.package == owner.package || never_meet(config, item, owner)) return;
+    if (part && always_runs_beside(config, item.package, owner.package)) return;
+    checking::add_warning(
+        found, item.where, item.keyword,
+        fmt::format("{0} has {1}, so {2} of package {3} on the same node fails package {4}: give {4} a dependency with "
+                    "dependency_condition {3} = {5}, or take that line out of the unit",
+                    item.path.substr(unit_prefix.size()), tie, part ? "a halt" : "a start", owner.package, item.package,
+                    part ? "UP" : "DOWN"));
+}
+
 }  // namespace
 
 void judge_shared_units(const configuration& config, const std::vector<named_program>& programs,
@@ -58,8 +85,13 @@ void judge_shared_units(const configuration& config, const std::vector<named_pro
     }
     for (const auto& [item, names] : units)
         for (const auto& name : names.all) {
-            const auto* owner = owners[name];
+            auto equals = name.find('=');
+            const auto* owner = owners[equals == std::string::npos ? name : name.substr(equals + 1)];
             if (owner == nullptr || owner->path == item->path) continue;
+            if (equals != std::string::npos) {
+                judge_tie(config, *item, name, *owner, found);
+                continue;
+            }
             bool alias = names.own.contains(name);
             if (!alias && always_runs_beside(config, item->package, owner->package)) continue;
             auto own = item->path.substr(unit_prefix.size());

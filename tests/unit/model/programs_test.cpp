@@ -325,3 +325,22 @@ TEST_CASE("a unit that no node of its package has is an error, unless a script c
     spare_unchanged(bare.programs, bare.config, bare.config);
     CHECK_THAT(told(bare, {"n1", "n2"}), Catch::Contains("warning" + missing));
 }
+
+TEST_CASE("a unit that would end with the unit of another package is named") {
+    auto told = [](const std::string& tie, const std::string& web, const std::string& db = "") {
+        lab all(with_unit("web", web) + with_unit("db", db));
+        for (auto& [node, look] : all.looks) {
+            look.seen["unit:web.service"] = good("web.service " + tie + "=db.service ", false);
+            look.seen["unit:db.service"] = good("db.service Conflicts=shutdown.target ", false);
+        }
+        auto said = all.judged();
+        return said.empty() ? "" : said.front();
+    };
+    const std::string needs = "dependency_name d\n  dependency_condition db = UP\n";
+    CHECK_THAT(told("PartOf", ""), Catch::Contains("warning: resource_param: web.service has PartOf=db.service"));
+    CHECK(told("PartOf", needs).empty());
+    CHECK_THAT(told("Conflicts", needs), Catch::Contains("web.service has Conflicts=db.service"));
+    CHECK(told("Conflicts", "dependency_name d\n  dependency_condition db = DOWN\n").empty());
+    CHECK(told("Conflicts", "", "dependency_name d\n  dependency_condition web = DOWN\n").empty());
+    CHECK(told("Conflicts", "node_name n1\n", "node_name n2\n").empty());
+}
