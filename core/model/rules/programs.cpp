@@ -8,6 +8,7 @@
 #include "base/limits.hpp"
 #include "base/unit_name.hpp"
 #include "model/mount_path.hpp"
+#include "model/node_changes.hpp"
 #include "model/parts.hpp"
 #include "model/rules/check.hpp"
 #include "model/rules/shared_units.hpp"
@@ -354,6 +355,14 @@ std::string value_of(const plugin_instance& from, const std::string& node, const
     return param.default_value;
 }
 
+// The removal of a node changes all that names it, but asks nothing new of the nodes that stay.
+configuration with_nodes_that_stay(const configuration& in_force, const cluster_config& wanted) {
+    auto out = in_force;
+    for (const auto& node : in_force.cluster.nodes)
+        if (node_named(wanted, node.name) == nullptr) out = without_node(out, node.name).value_or(out);
+    return out;
+}
+
 }  // namespace
 
 std::string init_script_of(const plugin_instance& item, source_position& where) {
@@ -418,19 +427,20 @@ std::vector<named_program> addresses_of(const cluster_config& cluster) {
 }
 
 void spare_unchanged(std::vector<named_program>& programs, const configuration& in_force, const configuration& wanted) {
+    const auto kept = with_nodes_that_stay(in_force, wanted.cluster);
     std::set<std::pair<std::string, std::string>> addresses;
     for (const auto& item : addresses_of(in_force.cluster)) addresses.emplace(item.nodes.front(), item.path);
     std::map<std::string, std::string> printed;
-    for (const auto& package : in_force.packages) printed[package.name] = print_package(package);
+    for (const auto& package : kept.packages) printed[package.name] = print_package(package);
     std::set<std::string> unchanged;
     for (const auto& package : wanted.packages) {
         auto known = printed.find(package.name);
         if (known != printed.end() && known->second == print_package(package)) unchanged.insert(package.name);
     }
-    const auto& before = in_force.cluster.arbitrators;
+    const auto& before = kept.cluster.arbitrators;
     const auto& after = wanted.cluster.arbitrators;
     bool same_arbitrators = std::equal(before.begin(), before.end(), after.begin(), after.end(), same_values);
-    bool same_cluster = print_cluster(in_force.cluster) == print_cluster(wanted.cluster);
+    bool same_cluster = print_cluster(kept.cluster) == print_cluster(wanted.cluster);
     std::set<std::string> known;
     for (const auto& item : programs_of(in_force)) known.insert(item.path);
     std::set<std::string> failover;

@@ -344,3 +344,13 @@ TEST_CASE("a unit that would end with the unit of another package is named") {
     CHECK(told("Conflicts", "", "dependency_name d\n  dependency_condition web = DOWN\n").empty());
     CHECK(told("Conflicts", "node_name n1\n", "node_name n2\n").empty());
 }
+
+TEST_CASE("a fault that a package has already does not hold up the removal of one of its nodes") {
+    auto in_force = parsed(with_unit("web", "node_name n1\nnode_name n2\nnode_name n3\n"));
+    lab all(with_unit("web", "node_name n1\nnode_name n2\n"));
+    all.config.cluster.nodes.pop_back();
+    for (auto& [node, look] : all.looks)
+        look.seen["unit:web.service"] = {.what = kind::good, .at_boot = true, .writer = "web.service"};
+    spare_unchanged(all.programs, in_force, all.config);
+    CHECK_THAT(all.judged().at(0), Catch::Contains("warning: resource_param: web.service starts at boot"));
+}
