@@ -70,6 +70,16 @@ result<void> write_first_file(const context& c, const std::string& path, new_fil
     return made.add(path, first_file(node));
 }
 
+// The plugin names ipmi.key, but a new one is removed again. So the message names where the password came from.
+std::string about_own_bmc(const context& c, std::string wrong, bool had_password) {
+    const std::string key = "/etc/mainstay/ipmi.key";
+    const auto& file = c.given.bmc_password_file;
+    if (auto at = wrong.find(key); at != std::string::npos && !had_password)
+        wrong.replace(at, key.size(), file.empty() ? "the password that you typed" : file);
+    if (wrong.find("password") != std::string::npos) return wrong;
+    return wrong + ". (A machine that shares a port with its BMC can't reach it, but other nodes can.)";
+}
+
 // Nothing of it stays if the configuration has an error.
 reply<void> write_first_files(const context& c) {
     auto path = c.around.config_dir + "/cluster.conf";
@@ -77,6 +87,7 @@ reply<void> write_first_files(const context& c) {
     if (is_there(c.given.state_dir + "/mainstay.db") && !is_there(path))
         return refusal("this machine has the store of a cluster in " + c.given.state_dir + ". " + how_to_leave(c));
     new_files made;
+    bool had_password = is_there(c.around.config_dir + "/ipmi.key");
     if (!is_there(path))
         if (auto written = write_first_file(c, path, made); !written) return refusal(written.error().message);
     auto checked = check_without_daemon(c, read_files(c, {}));
@@ -84,10 +95,7 @@ reply<void> write_first_files(const context& c) {
         return tl::make_unexpected(call_error{exit_code::refused, "no cluster was made, and nothing was changed",
                                               checked.dump(-1, ' ', false, json::error_handler_t::replace)});
     if (auto wrong = against_fencing(checked); !wrong.empty() && !c.given.force)
-        return refusal(!c.given.fence.empty() ? wrong
-                                              : wrong +
-                                                    ". ipmi.key stands for the password that you gave. (A machine that "
-                                                    "shares a port with its BMC can't reach it, but other nodes can.)");
+        return refusal(c.given.fence.empty() ? about_own_bmc(c, wrong, had_password) : wrong);
     if (auto key = made.add(c.around.config_dir + "/key", secret::new_key_text()); !key)
         return refusal(key.error().message);
     (void)::mkdir((c.around.config_dir + "/packages").c_str(), 0755);

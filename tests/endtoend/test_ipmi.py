@@ -3,7 +3,7 @@ import subprocess
 import unittest
 
 from mainstay_case import MainstayCase
-from cluster import PROGRAMS, ROOT, Cluster, echo_package
+from cluster import PROGRAMS, ROOT, Cluster, echo_package, program
 from lab import HERE, wait
 
 
@@ -37,7 +37,23 @@ class TwoNodesWithBmcs(MainstayCase):
             if alarm:  # The alarm of a fence that has failed goes with the repair, too.
                 self.lab.hactl("node2", "node", "fence", "node1", check=False)
 
+    def init_says_what_it_has_found(self):
+        """On the client machine, which is in no cluster."""
+        lab, place = self.lab, "/var/init"
+        script = (f"mkdir -p {place}/bin {place}/lib/mainstay; cd {place}; ln -s {lab.plugins} lib/mainstay/plugins; "
+                  f"cp {program('hactl')} {program('mainstay-plugin-host')} bin; echo wrong >password; "
+                  "ip link add virbr0 up type bridge; ip link add guest up master virbr0 type veth peer name inner; "
+                  "ip address add 192.168.122.1/24 dev virbr0; "
+                  "bin/hactl cluster init other --yes --bmc 10.77.0.11 --bmc-user admin "
+                  f"--bmc-password-file {place}/password 2>&1; ip link delete virbr0; rm -r {place}")
+        said = lab.run(lab.CLIENT, "sh", "-c", script).stdout
+        self.assertIn("network      eth0", said)
+        self.assertNotIn("virbr0", said)
+        self.assertIn(f"refuses the password of admin. Correct {place}/password.", said)
+        self.assertNotIn("ipmi.key", said)
+
     def test_a_hung_node_loses_its_power_before_its_package_moves(self):
+        self.init_says_what_it_has_found()
         self.a_check_asks_the_devices_again()
         boots = self.lab.nodes()["node1"]["boots"]
         self.lab.freeze("node1")
