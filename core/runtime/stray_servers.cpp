@@ -10,19 +10,22 @@ namespace {
 constexpr int seen_enough = 2;
 constexpr duration stray_patience{30'000'000};
 
-// "nginx" for /etc/init.d/nginx and for nginx.service. Empty for other plugins: their status may change something, or
-// say the same on every node.
+// "nginx" for /etc/init.d/nginx and for nginx.service. One script may serve several servers, so its arguments are a
+// part of the name. Empty for other plugins: their status may change something, or say the same on every node.
 std::string server_of(const plugin_instance& resource, const std::string& node) {
     if (resource.plugin != "init-script" && resource.plugin != "systemd-unit") return {};
     std::string name;
-    auto take = [&name](const auto& params) {
-        for (const auto& item : params)
+    std::string arguments;
+    auto take = [&](const auto& params) {
+        for (const auto& item : params) {
             if (item.name == "script" || item.name == "unit") name = item.value;
+            if (item.name == "arguments") arguments = item.value;
+        }
     };
     take(resource.params);
     if (auto own = resource.node_params.find(node); own != resource.node_params.end()) take(own->second);
     if (name.ends_with(".service")) name.erase(name.rfind('.'));
-    return name.substr(name.rfind('/') + 1);
+    return name.substr(name.rfind('/') + 1) + (arguments.empty() ? "" : ' ' + arguments);
 }
 
 bool may_run_on(const package_config& package, const std::string& node) {

@@ -80,6 +80,9 @@ private:
         out.heard = out.status == "up" || state == "halted" || is_set(member(told, "detached"), "in_cluster");
         out.halted_alone = state == "halted" && text_of(told, "reason") != "the cluster is halted";
         if (!out.heard) return out;
+        for (const auto& item : member(told, "arbitrators"))
+            if (auto found = text_of(item, "state"); found != "unknown")
+                out.arbitrators[text_of(item, "name")] = found == "ok" ? "up" : "down";
         for (const auto& subnet : config_.cluster.subnets) {
             const auto* interface = interface_on(config, subnet);
             if (interface == nullptr) continue;

@@ -24,6 +24,7 @@ struct node_view {
     bool halted_alone = false;  // a start of the cluster would not start it
     statuses interfaces;
     statuses subnets;
+    statuses arbitrators;
 };
 
 // A package on one node of its list.

@@ -22,8 +22,11 @@ public:
 
     // Scripts hand these lines to `eval`, so a value with blanks has quotes.
     void set(std::string_view attribute, std::string_view value) const {
-        const char* quote = value.find_first_of(" \t") == std::string_view::npos ? "" : "\"";
-        if (!value.empty()) out_ += fmt::format("{}{}={}{}{}\n", prefix_, attribute, quote, value, quote);
+        if (value.find_first_of(" \t") != std::string_view::npos) return set_quoted(attribute, value);
+        if (!value.empty()) out_ += fmt::format("{}{}={}\n", prefix_, attribute, value);
+    }
+    void set_quoted(std::string_view attribute, std::string_view value) const {
+        out_ += fmt::format("{}{}=\"{}\"\n", prefix_, attribute, value);
     }
     // An attribute that `-s config` leaves out.
     void now(std::string_view attribute, std::string_view value) const {
@@ -194,16 +197,20 @@ void add_parts(const object_lines& to, const package_view& package) {
     const auto& config = package.config;
     for (const auto& item : config.volume_groups) to.named("vg", item.name);
     for (const auto& item : config.filesystems) {
-        auto mounted = to.below("fs_name", item.name);
+        auto mounted = to.below("filesystem", item.name);
         mounted.set("fs_name", item.name);
         mounted.set("fs_directory", item.directory);
-        mounted.set("fs_type", item.type);
+        mounted.set_quoted("fs_type", item.type);
+        mounted.set_quoted("fs_mount_opt", item.mount_options);
+        mounted.set_quoted("fs_umount_opt", item.umount_options);
+        mounted.set_quoted("fs_fsck_opt", item.fsck_options);
     }
     for (const auto& item : config.addresses)
         to.below("ip_subnet", subnet_name(item.subnet))
             .below("ip_address", item.address)
             .set("ip_address", item.address);
     for (const auto& path : config.external_pre_scripts) to.set("external_pre_script", path);
+    for (const auto& path : config.external_storage_scripts) to.set("external_storage_script", path);
     for (const auto& path : config.external_scripts) to.set("external_script", path);
     for (const auto& item : config.resources)
         add_status_by_node(to.named("resource", item.name), package, &place_view::resources, item.name);

@@ -71,10 +71,27 @@ private:
         }
     }
 
+    // A disk stands for the lock LUN, and any other arbitrator for the quorum server.
+    void add_arbitrator(const plugin_instance& item, const node_view& node) {
+        auto name = item.name;
+        auto take_name = [&name](const auto& params) {
+            for (const auto& each : params)
+                if (each.name == "host" || each.name == "device") name = each.value.substr(0, each.value.find(' '));
+        };
+        take_name(item.params);
+        if (auto own = item.node_params.find(node.config.name); own != item.node_params.end()) take_name(own->second);
+        auto status = status_in(node.arbitrators, item.name);
+        if (item.plugin == "arbitrator-disk")
+            return add(4, "Cluster_Lock_LUN", {{"DEVICE", 22}, {"STATUS", 13, changing}}, {{name, status}});
+        add(4, "Quorum_Server_Status", {{"NAME", 22}, {"STATUS", 13, changing}, {"STATE", 13, changing}},
+            {{name, status, status == "up" ? "running" : "unknown"}});
+    }
+
     void add_node(const node_view& node) {
         add(2, "", {{"NODE", 15}, {"STATUS", 13, changing}, {"STATE", 13, changing}},
             {{node.config.name, node.status, node.state}});
         if (!shown_.verbose) return;
+        for (const auto& item : view_.config.arbitrators) add_arbitrator(item, node);
         table_rows rows;
         for (const auto& item : node.config.interfaces)
             rows.push_back({"PRIMARY", status_in(node.interfaces, item.name), item.name});

@@ -282,10 +282,14 @@ void check_mount_type(const filesystem_config& item, problems& found) {
                                                      "vfat", "exfat", "ntfs",    "jfs",    "f2fs",    "glusterfs",
                                                      "ceph", "zfs",   "overlay", "lustre", "iso9660", "reiserfs"};
     if (item.type.empty() || std::find(types.begin(), types.end(), item.type) != types.end()) return;
-    auto near = nearest_word(item.type, types);
-    if (!near.empty())
-        add_warning(found, position(item.lines, "fs_type", item.where), "fs_type",
-                    item.type + " is no usual file system type; did you mean " + near + "?");
+    auto where = position(item.lines, "fs_type", item.where);
+    if (item.type == "vxfs") {
+        add_warning(found, where, "fs_type",
+                    "Linux mounts vxfs only with the driver of Veritas. If the volume has another type now, name that, "
+                    "and take the options of VxFS out of fs_mount_opt");
+    } else if (auto near = nearest_word(item.type, types); !near.empty()) {
+        add_warning(found, where, "fs_type", item.type + " is no usual file system type; did you mean " + near + "?");
+    }
 }
 
 }  // namespace

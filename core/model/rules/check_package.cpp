@@ -182,7 +182,7 @@ void check_service(const package_config& package, const service_config& service,
     }
     check_probes(service, found);
     if (service.by_script()) return check_scripted(package, service, found);
-    if (service.command.front() != '/') {
+    if (service.command.front() != '/' && !service.command.starts_with("$SGSBIN/")) {
         add_warning(found, position(service.lines, "service_cmd", service.where), "service_cmd",
                     "the command does not start with an absolute path, and services get no PATH of yours");
     }

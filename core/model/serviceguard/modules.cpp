@@ -58,10 +58,13 @@ void place_script(translated_line& line, chapter_lines before, chapter_lines aft
         read_as(line, keyword, line.from.rest, std::string("the script of the toolkit starts ") + when);
     };
     bool mounts_later = runs_module(after, "sg/filesystem");
-    if (runs_module(before, "sg/service") || (mounts_later && runs_module(before, "sg/volume_group"))) {
+    if (mounts_later && (runs_module(before, "sg/volume_group") || runs_module(before, "sg/service"))) {
         refuse(line,
                "no script can run at this place of a start; move the line before volume_group.sh, or between "
                "filesystem.sh and service.sh");
+    } else if (runs_module(before, "sg/service")) {  // as the last line of SGeSAP's sequence does
+        become("external_script", "just before the services, and stops after them: no script runs later than they do");
+        line.reported = true;
     } else if (mounts_later || runs_module(after, "sg/volume_group")) {
         become("external_pre_script", "before the storage");
     } else if (runs_module(after, "sg/package_ip")) {

@@ -1,4 +1,5 @@
-// The lines of a Serviceguard package file that need more than a row: variables in paths, and EMS.
+// The lines of a Serviceguard package file that need more than a row: variables in paths, EMS, and what only
+// HP-UX has.
 #include <cctype>
 
 #include "model/serviceguard/chapter.hpp"
@@ -87,6 +88,30 @@ void refuse_ems_resource(translated_line& head, chapter_lines following) {
            advice);
 }
 
+// The service would end at each start, and with service_fail_fast_enabled it would take its node along.
+void refuse_volume_monitor(translated_line& line) {
+    auto program = value_of(line);
+    program.erase(std::min(program.size(), program.find_first_of(" \t")));
+    program.erase(0, program.rfind('/') + 1);
+    if (program != "cmresserviced" && program != "cmvolmond") return;
+    refuse(
+        line, "Serviceguard's volume monitor " + program + " is not there. Let a check read the volume instead",
+        {"service_cmd /bin/sleep infinity", "service_check_cmd /bin/dd if=VOLUME of=/dev/null count=1 iflag=direct"});
+}
+
+void judge_file_system_line(translated_line& line) {
+    const auto& keyword = line.from.keyword;
+    auto value = value_of(line);
+    if ((keyword == "fs_server" || keyword == "fs_type") && line.from.rest == "\"\"") pass_over(line, "it is empty");
+    if (keyword == "fs_type" && value == "hfs")
+        refuse(line, "Linux can't mount the hfs of HP-UX; name the type that the volume has now", {"fs_type ext4"});
+    if (keyword != "fs_mount_opt") return;
+    auto options = line.from.rest;
+    for (const std::string before : {" ", ",", "-o"})
+        replace_word(options, before + "llock", before + "local_lock=all");
+    if (options != line.from.rest) read_as(line, keyword, options, "llock of HP-UX is local_lock=all on Linux");
+}
+
 }  // namespace
 
 std::string generic_name_of(std::string_view ems_resource) {
@@ -106,10 +131,8 @@ void translate_package(chapter_lines lines) {
         if (keyword == "halt_script") drop_script_argument(line, "stop");
         if (keyword == "resource_name" && value_of(line).starts_with('/'))
             refuse_ems_resource(line, lines.subspan(i + 1));
-        if ((keyword == "fs_server" || keyword == "fs_type") && line.from.rest == "\"\"")
-            pass_over(line, "it is empty");
-        if (keyword == "fs_type" && value_of(line) == "hfs")
-            refuse(line, "Linux can't mount the hfs of HP-UX; name the type that the volume has now", {"fs_type ext4"});
+        if (keyword == "service_cmd") refuse_volume_monitor(line);
+        if (keyword.starts_with("fs_")) judge_file_system_line(line);
     }
     translate_modules(lines);
     resolve_variables(lines);

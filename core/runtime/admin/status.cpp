@@ -402,6 +402,8 @@ private:
                 out["subnets"].push_back({{"subnet", subnet}, {"up", view.up}, {"since", view.since.us}});
         out["stonith"] = json::array();
         for (const auto& device : state_.config.cluster.stonith) add_device(out["stonith"], device, name, id);
+        for (const auto& each : state_.config.cluster.arbitrators)
+            out["arbitrators"].push_back({{"name", each.name}, {"state", arbitrator_state(each.name, name, id)}});
         out["fencing"] = nullptr;
         auto fence = state_.fences.find(id);
         if (item.status == node_status::lost && is_fresh() && state_.being_fenced(id))
@@ -453,6 +455,14 @@ private:
         for (const auto& link : effective_links(cluster))
             if (link.name == name) return timing_of(cluster, link).counts;
         return true;
+    }
+
+    // Each node asks by itself, and raises an alarm when it gets no answer.
+    [[nodiscard]] const char* arbitrator_state(const std::string& name, const std::string& node, node_id id) const {
+        if (!is_fresh() || !present(id)) return "unknown";
+        if (state_.alarms.contains(cluster::arbitrator_alarm(name, node))) return "failed";
+        auto own = core_.arbiters().find(name);
+        return own != core_.arbiters().end() && own->second.answered != time_point::min() ? "ok" : "unknown";
     }
 
     void add_device(json& list, const stonith_device& device, const std::string& name, node_id id) const {

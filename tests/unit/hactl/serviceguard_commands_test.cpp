@@ -1,6 +1,7 @@
 // cmviewcl and the other commands of Serviceguard's administrators, without a daemon.
 #include <algorithm>
 #include <catch2/catch.hpp>
+#include <list>
 #include <nlohmann/json.hpp>
 #include <sstream>
 
@@ -11,6 +12,7 @@
 #include "model/rules/check.hpp"
 #include "model/syntax/print.hpp"
 #include "runtime/own_files.hpp"
+#include "scripted_server.hpp"
 
 namespace serviceguard_commands {
 
@@ -180,6 +182,24 @@ TEST_CASE("cm: an option that is not honoured is refused in words, before anybod
     CHECK(alone.err == "cmviewcl: nobody is there\n");
 }
 
+// The making of a new cluster ends with its halt.
+TEST_CASE("cm: cmapplyconf does not take a cluster for new because its configuration can't be read") {
+    using script = std::vector<hactl::testing::exchange>;
+    std::list<hactl::testing::scripted_server> servers;
+    std::string err;
+    hactl::surroundings around;
+    around.to.out = around.to.err = [&err](std::string_view text) { err += text; };
+    around.state_dir = around.config_dir = "/nonexistent";
+    int calls = 0;
+    around.connect = [&](const std::string&) -> tl::expected<hactl::connection, hactl::call_error> {
+        if (++calls == 1) return tl::make_unexpected(hactl::call_error{hactl::exit_code::unreachable, "busy", {}});
+        return servers.emplace_back(script{{"status", {"{\"id\":@ID,\"result\":{\"formed\":true}}\n"}}}).connect();
+    };
+    CHECK(run_command("cmapplyconf", {"-C", MAINSTAY_SOURCE_DIR "/examples/two-node/cluster.conf"}, around) == 1);
+    CHECK_THAT(err, Contains("Nothing was changed: the configuration in force could not be read"));
+    CHECK(calls == 2);
+}
+
 TEST_CASE("cm: the reference and the manual page have the usage line of each command") {
     auto page = runtime::read_text(MAINSTAY_SOURCE_DIR "/docs/reference/serviceguard-commands.md").text;
     auto manual = runtime::read_text(MAINSTAY_SOURCE_DIR "/cmake/man/cmviewcl.8").text;
@@ -226,6 +246,29 @@ TEST_CASE("cm: the verbose table shows interfaces, services, conditions and swit
           "\n\nNODE STATUS STATE\nn2 up running\n\nNetwork_Parameters:\nINTERFACE STATUS NAME\nPRIMARY up eth0\n");
     CHECK(squeezed(shown("-l cluster")) == "\n\nCLUSTER STATUS\nlab up\n");
     CHECK(squeezed(shown("-s config -p old")) == "\n\nPACKAGE\nold\n");
+}
+
+TEST_CASE("cm: an arbitrator is shown as the quorum server or the lock LUN, as each node finds it") {
+    auto status = usual_status();
+    status["nodes"][0]["arbitrators"] = json::parse(R"([{"name":"tie","state":"ok"}])");
+    status["nodes"][1]["arbitrators"] = json::parse(R"([{"name":"tie","state":"failed"}])");
+    auto table = [&status](const std::string& plugin, const std::string& node) {
+        auto view = view_of(config_of(two_nodes + "arbitrator_name tie\narbitrator_plugin " + plugin), status, {});
+        return squeezed(view_table(view, *selected(view, typed("-v -l node -n " + node))));
+    };
+    const std::string server = "arbitrator-server\narbitrator_param host \"witness 10.78.0.9\"\n";
+    CHECK_THAT(table(server, "n1"), Contains("\nQuorum_Server_Status:\nNAME STATUS STATE\nwitness up running\n"));
+    CHECK_THAT(table(server, "n2"), Contains("\nwitness down unknown\n"));
+    CHECK_THAT(table("arbitrator-disk\narbitrator_param device /dev/a\narbitrator_node_param n2 device /dev/b\n", "n2"),
+               Contains("\nCluster_Lock_LUN:\nDEVICE STATUS\n/dev/b down\n"));
+}
+
+TEST_CASE("cm: a file system has the lines that scripts mount it by") {
+    auto config = config_of(two_nodes + "package_name db\nfs_name /dev/sdb\nfs_directory /srv\nfs_type xfs\n");
+    auto view = view_of(config, usual_status(), {});
+    CHECK_THAT(view_lines(view, *selected(view, typed("-v -p db"))),
+               Contains("\nfilesystem:/dev/sdb|fs_directory=/srv\nfilesystem:/dev/sdb|fs_type=\"xfs\"\n"
+                        "filesystem:/dev/sdb|fs_mount_opt=\"\"\n"));
 }
 
 TEST_CASE("cm: lines have a prefix for all that the command line does not name") {

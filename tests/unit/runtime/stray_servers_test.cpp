@@ -64,3 +64,12 @@ TEST_CASE("servers that may rightly run here are not asked, nor are other plugin
     CHECK(lab.look({"same"}) == 0);
     CHECK(lab.look() == 2);
 }
+
+TEST_CASE("one script with other arguments is another server") {
+    stray_lab lab;
+    lab.add("shop", "init-script", "script", "/etc/init.d/nginx");
+    lab.config.packages.back().resources.back().params.push_back({"arguments", "shop.conf", {}});
+    CHECK(lab.look({"shop"}) == 1);
+    CHECK(lab.look({"web"}) == 1);
+    CHECK(lab.look({"web", "shop"}) == 0);
+}
