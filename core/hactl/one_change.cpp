@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <thread>
 
@@ -29,8 +30,9 @@ std::vector<named_text> texts_to_apply(const context& c, const one_change& chang
     std::vector<named_text> out;
     for (const auto& item : all) {
         auto before = out.size();
-        std::size_t lines_above = 0;  // keeps the line numbers of a file with several packages
+        std::map<std::string, std::size_t> above;  // keeps the line numbers of a file with several packages
         for (const auto& own : change.given) {
+            auto& lines_above = above[own.file];
             if (own.name == item.name) out.push_back({own.file, std::string(lines_above, '\n') + own.text});
             lines_above += static_cast<std::size_t>(std::count(own.text.begin(), own.text.end(), '\n'));
         }

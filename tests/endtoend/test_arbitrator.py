@@ -1,6 +1,7 @@
 """Two nodes and a third party that decides between them: a mainstay-arbitrator, or a shared disk."""
 import json
 import os
+import re
 import subprocess
 import unittest
 
@@ -38,6 +39,8 @@ class Tie(MainstayCase):
 
     def survive(self):
         self.lab.wait("the voter set names the arbitrator", self.taken_up)
+        self.lab.wait("cmviewcl shows it up for both nodes", lambda: len(re.findall(
+            r"STATUS.*\n +(?:10.77.0.200|/\S+) +up ", self.lab.run("node2", program("cmviewcl"), "-v").stdout)) == 2)
         floor = self.known()["floor"]
         before = self.prober.answered_by()
         self.lab.power_off("node1")

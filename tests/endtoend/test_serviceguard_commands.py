@@ -30,6 +30,8 @@ class ServiceguardCommands(MainstayCase):
         files = f"-C {FOLDER}/cluster.conf -P {FOLDER}/packages/web.conf"
         self.assertIn("10.77.0.0", self.cm("cmquerycl -n node1"))
         self.assertIn("no errors found", self.cm(f"cmcheckconf {files}"))
+        self.lab.write("node1", f"{FOLDER}/bad", "package_name bad\nauto_run perhaps\n")
+        self.assertIn("bad:2: error: auto_run", self.cm(f"cmcheckconf {files} -P {FOLDER}/bad", code=1))
         self.assertIn("Completed the cluster creation", self.cm(f"cmapplyconf {files}"))
         self.shows("status=down", "package:web|status=down", "node:node2|state=halted", "node:node3|state=halted")
         self.cm("cmruncl")
@@ -54,6 +56,9 @@ class ServiceguardCommands(MainstayCase):
         self.cm(f"cmgetconf -p web {FOLDER}/got-web")
         self.cm(f"cmapplyconf -C {FOLDER}/got -P {FOLDER}/got-web")
         self.assertEqual(self.lab.hactl("node1", "cluster", "get").stdout, before)
+        self.lab.run("node1", "ln", "-s", f"{FOLDER}/got", f"{FOLDER}/link")
+        self.assertIn("Unable to write", self.cm(f"cmgetconf -p web {FOLDER}/link", code=1))
+        self.assertIn("CLUSTER_NAME", self.lab.run("node1", "cat", f"{FOLDER}/got").stdout)
 
     def remove_package(self):
         self.cm("cmdeleteconf -f -p job", code=1)

@@ -12,6 +12,7 @@ from mainstay_case import MainstayCase
 FOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "serviceguard")
 FENCING = f"stonith_name power\n  stonith_plugin stonith-exec\n  stonith_param command {PROGRAMS}/power %n %a\n"
 MONITOR = "#!/usr/bin/sh\nfunction halt\n{\n    echo the wrong shell has run this\n}\nexec sleep $1\n"
+SPARE = "package_name spare\nauto_run no\nservice_name idle\nservice_cmd /bin/sleep 1005\n"
 CONTROL = "/etc/cmcluster/ledger/control.sh"
 
 
@@ -22,8 +23,8 @@ def text_of(name):
 
 class OwnFiles(MainstayCase):
     def make(self):
-        return Cluster(text=text_of("cluster.ascii") + FENCING,
-                       packages={name: text_of(f"{name}.conf") for name in ("ledger", "files", "db")})
+        packages = {name: text_of(f"{name}.conf") for name in ("ledger", "files", "db")}
+        return Cluster(text=text_of("cluster.ascii") + FENCING, packages={**packages, "spare": SPARE})
 
     def put(self, node, path, text):
         self.lab.run(node, "sh", "-c", 'mkdir -p "${0%/*}" && printf %s "$1" > "$0" && chmod 755 "$0"', path, text)
@@ -39,7 +40,8 @@ class OwnFiles(MainstayCase):
             self.put(node, "/etc/cmcluster/ledger/monitor.sh", MONITOR)
             self.put(node, "/etc/cmcluster/scripts/tkit/nfs/tkit_module.sh", "#!/bin/sh\n" + toolkit)  # of Red Hat
             self.put(node, "/etc/cmcluster/scripts/ecmt/oracle/tkit_module.sh", toolkit)
-            self.put(node, "/etc/cmcluster/scripts/sgesap/sapinstance.sh", "#!/sbin/sh\n" + toolkit)
+            for name in ("sapinstance", "last"):
+                self.put(node, f"/etc/cmcluster/scripts/sgesap/{name}.sh", "#!/sbin/sh\n" + toolkit)
         self.lab.form()
 
     def log(self, node, package):
@@ -53,6 +55,9 @@ class OwnFiles(MainstayCase):
         for package in ("ledger", "files", "db"):
             self.lab.wait_running(package, "node1")
         self.started_as_on_serviceguard()
+        self.only_the_toolkit_gets_the_attributes()
+        self.lab.wait("the background command of the control script has worked",
+                      lambda: self.lab.package("spare")["disabled_on"] == ["node1"])
         self.services_die()
         self.lab.power_off("node2")
         for package in ("ledger", "files"):
@@ -60,6 +65,7 @@ class OwnFiles(MainstayCase):
         self.halted_by_command()
         self.a_failed_start_says_why()
         self.a_veritas_group_is_refused_by_its_line()
+        self.without_mksh_a_halt_fails()
 
     def started_as_on_serviceguard(self):
         self.assertTrue(self.mounted("node1"))
@@ -70,12 +76,17 @@ class OwnFiles(MainstayCase):
         self.assertIn("start : address absent, mounted", self.log("node1", "files"))
         self.assertIn("start has 2 exports [-o ro it's:/var/export/b] [] [] [/etc/cmcluster/files]",
                       self.log("node1", "files"))
-        self.assertEqual(self.log("node1", "db").count("start : address present"), 2)
+        self.assertEqual(self.log("node1", "db").count("start : address present"), 3)
         self.assertIn("[ora_pmon_C11 ora_smon_C11] [ASCS40]", self.log("node1", "db"))
         self.assertNotIn("log_level 5", self.log("node1", "db"))
         for node in self.lab.names:  # the files mean what is in force, so nobody has rewritten them
             with open(self.lab.path(node, "/etc/mainstay/cluster.conf")) as f:
                 self.assertEqual(f.read(), self.lab.text)
+
+    def only_the_toolkit_gets_the_attributes(self):
+        for argument, gets in (("1002", True), ("1004", False)):
+            with open(f"/proc/{self.lab.wait_process('node1', 'sleep', argument)}/environ") as f:
+                self.assertEqual("*:/var/export" in f.read(), gets)
 
     def services_die(self):
         for package, argument in (("ledger", "1001"), ("files", "1002")):
@@ -105,6 +116,12 @@ class OwnFiles(MainstayCase):
         self.put("node1", CONTROL, text_of("control.sh").replace('#VXVM_DG[0]=""', "VXVM_DG[0]=dg01"))
         run = self.lab.hactl("node1", "cluster", "check", check=False)
         self.assertIn("control.sh has line 6 that can't work on node1: Veritas", run.stderr)
+
+    def without_mksh_a_halt_fails(self):
+        self.lab.run("node1", "mount", "--bind", "/dev/null", "/bin/mksh")
+        self.assertEqual(self.lab.hactl("node1", "package", "halt", "db", check=False).returncode, 1)
+        self.assertIn("Install the package mksh", self.log("node1", "db"))
+        self.assertEqual([self.lab.package("db")[key] for key in ("state", "node")], ["failed", "node1"])
 
 
 class HpuxCommands(unittest.TestCase):

@@ -47,7 +47,10 @@ std::string lines_that_say_why(const std::string& text) {
     if (first == lines.end()) return last_line(text);
     std::vector<std::string> chosen;
     // A control script only names its step. The program that failed has said why in the line before.
-    if (first != lines.begin() && first->starts_with("ERROR:  Function")) chosen.push_back(first[-1]);
+    auto is_of_a_program = [](const std::string& line) { return line.substr(0, line.find(' ')).ends_with(':'); };
+    if (first != lines.begin() && first->starts_with("ERROR:  ") &&
+        (first->starts_with("ERROR:  Function") || is_of_a_program(first[-1])))
+        chosen.push_back(first[-1]);
     std::copy_if(first, lines.end(), std::back_inserter(chosen), is_complaint);
     chosen.resize(std::min(chosen.size(), lines_max));
     if (chosen.size() < lines_max && chosen.back() != lines.back() && last_line(text).ends_with(lines.back()))

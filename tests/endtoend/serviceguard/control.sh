@@ -10,6 +10,8 @@ SERVICE_NAME[0]=ledger_monitor; SERVICE_CMD[0]="/etc/cmcluster/ledger/monitor.sh
 function customer_defined_run_cmds
 {
     print "run commands of $PACKAGE on $NODE"
+    # This node is to take no second package. The command goes on only when the start is over.
+    (until cmviewcl -f line -p ledger | grep -qx state=running; do sleep 0.2; done; cmmodpkg -d -n $NODE spare) &
     [[ ! -e /etc/cmcluster/ledger/broken ]] || cat /var/ledger/settings
 }
 
