@@ -1,4 +1,5 @@
 // Starting: the order, every way a step can fail, and services that die.
+#include "node/packages/exit_text.hpp"
 #include "runner_lab.hpp"
 
 using namespace mainstay;
@@ -320,4 +321,10 @@ TEST_CASE("an address that another station has is waited for: each node would fi
         CHECK(lab.asked().empty());  // the address was never added
         CHECK(lab.item.phase() == runner_phase::over);
     }
+}
+
+TEST_CASE("a control script that only names its step is quoted with what the failed command said") {
+    CHECK(lines_that_say_why("adding it\ncmmodnet: no subnet of the cluster\n\tERROR:  No address\n") ==
+          "cmmodnet: no subnet of the cluster | ERROR:  No address");
+    CHECK(lines_that_say_why("adding it\n\tERROR:  No address\n") == "ERROR:  No address");
 }
