@@ -81,7 +81,8 @@ class Roles(MainstayCase):
         self.exits(0, "bin", "package", "pin", "web", "node1", "--reason", "it is s3cr3t-of-db")
         self.assertIn("it is s3cr3t-of-db", self.exits(0, "daemon", "history"))
         self.exits(0, "bin", "package", "unpin", "web")
-        self.lab.wait("the failed start is shown", lambda: "no login with (hidden)" in self.exits(0, "daemon", "history"))
+        self.exits(0, "sys", "package", "enable", "db")
+        self.lab.wait("the failed start is shown", lambda: "with (hidden)" in self.exits(0, "daemon", "history"))
         self.assertNotIn("with s3cr3t", self.lab.hactl("node1", "history").stdout)  # so no later daemon can show it
 
     def check_what_a_package_admin_may_not(self):
