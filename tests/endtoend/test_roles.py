@@ -87,7 +87,7 @@ class Roles(MainstayCase):
 
     def check_what_a_package_admin_may_not(self):
         for turned in ("\u009b", "\u202e"):
-            self.assertIn("one line", self.exits(2, "bin", "package", "pin", "web", "node1", "--reason", turned))
+            self.assertIn("one line", self.exits(1, "bin", "package", "pin", "web", "node1", "--reason", turned))
         self.assertIn("root only", self.exits(6, "bin", "package", "unpin", "web", "--plan-id", "while-0"))
         self.exits(0, "bin", "package", "disable", "web")
         self.exits(0, "bin", "package", "maintenance", "on", "web")

@@ -102,8 +102,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         bool answered = false;
         methods.handle(request, caller, [&](std::string line) {
             if (!caller.is_root()) runtime::hide_plan_ids(line);
-            fuzz::must(line.find('
-') == std::string::npos && nlohmann::ordered_json::accept(line));
+            fuzz::must(line.find('\n') == std::string::npos && nlohmann::ordered_json::accept(line));
             answered = true;
         });
         // A user's long question is answered from another thread.
