@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/limits.hpp"
+
 namespace mainstay::node {
 
 namespace {
@@ -16,6 +18,15 @@ constexpr duration fence_reserve{2'000'000};
 // Until a fence of a running machine has shown how long that takes, this time is allowed for it. With less two healthy
 // nodes that lose each other would both be shot.
 constexpr duration switch_reserve{10'000'000};
+
+// All nodes begin their rounds after the same events. In a large cluster they take turns, or a device would get dozens
+// of logins at once.
+duration turn_of(const cluster_config& cluster, const std::string& self) {
+    constexpr duration each{250'000};
+    if (cluster.nodes.size() <= limits::all_hear_all) return {};
+    auto is_self = [&self](const auto& item) { return item.name == self; };
+    return each * (std::find_if(cluster.nodes.begin(), cluster.nodes.end(), is_self) - cluster.nodes.begin());
+}
 
 // 0 = none.
 std::uint64_t newest_fence_by(const cluster::state& state, const std::string& device) {
@@ -67,6 +78,7 @@ void device_probes::tick(const cluster::state& state, const std::string& self, b
         if (std::exchange(seen.fence, fence) < fence && seen.works == false) seen.next = std::min(seen.next, now);
         for (auto& [node, again] : seen.doubted)
             if (again <= now) ask(node), again = never;
+        if (seen.next == time_point::min()) seen.next = now + turn_of(cluster, self);
         bool begins = seen.open.empty() && seen.left.empty() && now >= seen.next;
         if (begins) begin_round(seen, device, cluster, self);
         // Ask about one node after the other, so that a slow device has its whole time for each.

@@ -144,3 +144,12 @@ TEST_CASE("a device that fails for one node is known to work for the others") {
     CHECK(look.failing.at("n3") == "status of n3: no route");
     CHECK(look.fails_for_all() == both);
 }
+
+TEST_CASE("the nodes of a large cluster begin to ask a device one after the other") {
+    devices_lab lab;
+    auto& nodes = lab.state.config.cluster.nodes;
+    for (int number = 3; number <= 10; ++number) nodes.emplace(nodes.begin())->name = "n" + std::to_string(number);
+    CHECK(lab.asked(at(1'000)).empty());
+    CHECK(lab.asked(at(2'900)).empty());
+    CHECK(lab.asked(at(3'000)).size() == 1);  // eight nodes come before n1
+}
