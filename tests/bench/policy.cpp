@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "base/assert.hpp"
 #include "cluster/apply.hpp"
 #include "policy/decide.hpp"
 
@@ -143,6 +144,7 @@ private:
         consensus::boot_entry item;
         item.node = node;
         item.boot = {1, 1};
+        item.feature_level = own_feature_level;
         item.store = store_id{node.value};
         cluster::apply(state_, index_, {term{1, node_id{1}}, item});
     }
@@ -168,6 +170,7 @@ void measure(const shape& item, bool json, bool first) {
     auto node_lost = lost.after(lab);
     auto node_dead = fenced.after(lost);
     auto moved = fenced.decisions();
+    MAINSTAY_ASSERT(started > 0 && moved > 0);  // else the figures are those of a cluster that can do nothing
     auto one = lab.with_failed("p1").after(lab);
     before = heap();
     policy::planner kept;
