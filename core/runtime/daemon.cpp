@@ -32,6 +32,7 @@
 #include "runtime/configuration_files.hpp"
 #include "runtime/file_follower.hpp"
 #include "runtime/links.hpp"
+#include "runtime/plugin/user_door.hpp"
 #include "runtime/plugin_hosts.hpp"
 #include "runtime/printed_secrets.hpp"
 #include "runtime/processes.hpp"
@@ -154,15 +155,26 @@ private:
         start_surveys();
         start_node();
         tell_of_reset(*kernel);
-        auto admin = admin_server::open(loop_, admin_socket(), *this);
-        if (!admin) return tl::make_unexpected(admin.error());
-        admin_ = std::move(*admin);
+        if (auto listens = open_admin_socket(); !listens) return listens;
         watch_signals();
         look_after_parts();  // last: its first question tells the guard that this daemon is ready
         return {};
     }
 
     [[nodiscard]] std::string admin_socket() const { return options_.run_dir + "/admin.sock"; }
+
+    result<void> open_admin_socket() {
+        auto admin = admin_server::open(loop_, admin_socket(), *this);
+        if (!admin) return tl::make_unexpected(admin.error());
+        admin_ = std::move(*admin);
+        admin_->start_doors_with([this] {
+            door_ = new_host_request();
+            guard_->run_host(door_, plugin::user_door_name, {options_.plugin_host, "--fd", "3", "--users"},
+                             options_.log_dir + "/plugin-describe.log");
+            flush_guard();
+        });
+        return {};
+    }
 
     void start_guard() {
         processes::events calls;
@@ -177,10 +189,12 @@ private:
             if (!validations_->ended(item)) feed(std::move(item));
         };
         calls.host_started = [this](request_id id, guard::unique_fd socket) {
+            if (id == door_ && admin_) return admin_->door_started(std::move(socket));
             if (!questions_->is_of(id)) return hosts_->host_started(id, std::move(socket));
             questions_->host_started(id, std::move(socket));
         };
         calls.host_ended = [this](request_id id, const std::string& why) {
+            if (id == door_ && admin_) return admin_->door_started({});
             questions_->is_of(id) ? questions_->host_ended(id) : hosts_->host_ended(id, why);
         };
         calls.call_ended = [this](request_id call) { hosts_->call_ended(call); };
@@ -299,9 +313,7 @@ private:
         if (::access(admin_socket().c_str(), F_OK) == 0 || errno != ENOENT) return;
         (void)::mkdir(options_.run_dir.c_str(), 0755);
         admin_.reset();
-        auto fresh = admin_server::open(loop_, admin_socket(), *this);
-        if (!fresh) return log_line("error", fresh.error().message);
-        admin_ = std::move(*fresh);
+        if (auto opened = open_admin_socket(); !opened) return log_line("error", opened.error().message);
         log_line("warning", admin_socket() + " was gone, and is there again");
     }
 
@@ -689,6 +701,7 @@ private:
     node::strays_seen strays_told_{.complete = false};
     stray_servers stray_servers_;
     printed_secrets secrets_;
+    request_id door_;                                  // the newest process for users.sock
     static constexpr std::uint64_t strays_every = 10;  // 5 s
     beside beside_{loop_};
     file_follower files_{loop_, options_, log_line};

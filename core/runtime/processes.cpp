@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "runtime/plugin/user_door.hpp"
+
 namespace mainstay::runtime {
 
 processes::processes(int guard_fd, events calls) : client_(guard::unique_fd(guard_fd)), events_(std::move(calls)) {
@@ -15,7 +17,9 @@ void processes::readable() {
             hello_ = *hello;
             for (const auto& living : hello->living) {
                 if (!living.label.starts_with("plugin:")) continue;
-                former_hosts_.insert(living.request);
+                // The door for users starts nothing, and a user may keep it from ending.
+                if (living.label != std::string("plugin:") + plugin::user_door_name)
+                    former_hosts_.insert(living.request);
                 kill_host(living.request);
             }
             pass_hello_on();

@@ -60,6 +60,7 @@ bool make_pipes(pipes& made) {
     std::array<int, 2> pair{};
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair.data()) != 0) return false;
     made.input = {unique_fd(pair[0]), unique_fd(pair[1])};
+    ::shutdown(pair[0], SHUT_RD);  // else the program could send a descriptor whose close never returns
     if (::pipe2(pair.data(), O_CLOEXEC) != 0) return false;
     made.output = {unique_fd(pair[0]), unique_fd(pair[1])};
     if (::pipe2(pair.data(), O_CLOEXEC) != 0) return false;

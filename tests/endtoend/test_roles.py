@@ -1,5 +1,7 @@
 """Access roles with real users: what each may do and see, and that a change of the policies counts at once."""
 import json
+import os
+import signal
 import subprocess
 
 from cluster import Cluster, echo_package, program
@@ -17,6 +19,22 @@ user_role full_admin
 OF_PACKAGE = f"pev_db_password {PASSWORD}\nuser_name bin\nuser_host node1\nuser_role package_admin\n"
 DB = "package_name db\nnode_name node1\npev_password s3cr3t-of-db\nexternal_script /etc/mainstay/db.sh\n"
 DB_SCRIPT = '#!/bin/sh\ntest "$1" != start || { echo "no login with $PEV_PASSWORD"; exit 1; }\n'
+LINGER = """
+import contextlib, signal, socket, struct
+server = socket.create_server(("127.0.0.1", 0))
+full = socket.create_connection(server.getsockname())
+with contextlib.suppress(BlockingIOError):
+    while full.send(bytes(65536), socket.MSG_DONTWAIT):
+        pass
+full.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 600))
+for _ in range(30):  # a queue, so that the last connection is read after our own close
+    door = socket.socket(socket.AF_UNIX)
+    door.connect("/run/mainstay/users.sock")
+socket.send_fds(door, [b"x"], [full.fileno()])
+full.close()
+print("sent", flush=True)
+signal.pause()
+"""
 
 
 class Roles(MainstayCase):
@@ -39,6 +57,10 @@ class Roles(MainstayCase):
     def has_user_socket(self, node):
         return self.lab.run(node, "test", "-e", "/run/mainstay/users.sock", check=False).returncode == 0
 
+    def wait_for_door(self, node):
+        self.lab.wait(f"{node} lets users in",
+                      lambda: self.lab.run(node, *self.command("daemon", "status"), check=False).returncode == 0)
+
     def test_roles(self):
         self.assertIn("only root", self.exits(6, "daemon", "status"))
         self.assertFalse(self.has_user_socket("node1"))
@@ -46,10 +68,12 @@ class Roles(MainstayCase):
         self.lab.run("node1", "chmod", "755", "/etc/mainstay/db.sh")
         self.lab.write("node1", "/etc/mainstay/packages/db.conf", DB)
         self.apply(POLICIES, OF_PACKAGE)
-        self.lab.wait("node2 has the policies", lambda: self.has_user_socket("node2"))
+        self.wait_for_door("node1")
+        self.wait_for_door("node2")
         self.check_what_each_may_do()
         self.check_secrets()
         self.check_what_a_package_admin_may_not()
+        self.check_descriptors_of_users()
         self.check_watchers()
         self.check_safety()
 
@@ -96,6 +120,20 @@ class Roles(MainstayCase):
         self.exits(6, "bin", "package", "maintenance", "off", "web")
         self.exits(0, "lp", "package", "maintenance", "off", "web")
         self.exits(0, "lp", "package", "enable", "web")
+
+    def check_descriptors_of_users(self):
+        """Whoever closes the last copy of a lingering socket waits. Once that was the daemon, and its node was fenced."""
+        for user in ("nobody", "daemon"):
+            sender = self.lab.spawn("node1", *self.command(user)[:-1], "/usr/bin/python3", "-c", LINGER,
+                                    stdout=subprocess.PIPE, text=True)
+            self.addCleanup(self.lab.end, sender)
+            self.assertEqual(sender.stdout.readline(), "sent\n")
+            self.exits(0, "sys", "status")
+        doors = [pid for pid, words in self.lab.processes("node1", "mainstay-plugin-host") if "--users" in words]
+        self.assertEqual(len(doors), 1)
+        os.kill(doors[0], signal.SIGKILL)
+        self.wait_for_door("node1")
+        self.assertNotIn("node_lost", self.kinds("node2"))
 
     def check_watchers(self):
         """One more than a user may have. The others watch until the role is taken away."""

@@ -27,6 +27,7 @@
 #include "runtime/admin/request.hpp"
 #include "runtime/admin/users.hpp"
 #include "runtime/beside.hpp"
+#include "runtime/plugin/user_door.hpp"
 
 namespace mainstay::runtime {
 
@@ -64,14 +65,13 @@ void turn_away(local::socket socket, std::int64_t code, const std::string& why) 
     (void)::send(socket.native_handle(), line.data(), line.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
-result<void> listen_at(local::acceptor& acceptor, const std::string& path, mode_t mode) {
+result<void> listen_at(local::acceptor& acceptor, const std::string& path) {
     ::unlink(path.c_str());
     boost::system::error_code error;
     acceptor.open(local(), error);
     auto mask = ::umask(0177);
     if (!error) acceptor.bind(local::endpoint(path), error);
     ::umask(mask);
-    if (!error && ::chmod(path.c_str(), mode) != 0) error.assign(errno, boost::system::system_category());
     if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);
     if (!error) return {};
     boost::system::error_code ignored;
@@ -267,7 +267,8 @@ struct admin_server::body {
           node(backend),
           path(std::move(where)),
           users(loop),
-          user_acceptor(loop),
+          door(loop),
+          door_pause(loop),
           user_path(path.substr(0, path.rfind('/') + 1) + "users.sock"),
           names(loop) {}
     ~body() {
@@ -313,24 +314,52 @@ struct admin_server::body {
         fresh->start();
     }
 
+    // The socket is opened to users only when this process has no part in it any more.
+    void door_started(guard::unique_fd socket) {
+        boost::system::error_code error;
+        if (!wants_door || door.is_open()) return;
+        local::acceptor listener(door.get_executor());
+        bool given = socket && listen_at(listener, user_path) &&
+                     plugin::send_note(socket.get(), {0, guard::unique_fd(listener.release(error))});
+        if (given) door.assign(local(), socket.release(), error);
+        if (!given || error || ::chmod(user_path.c_str(), 0666) != 0) return replace_door();
+        accept_user();
+    }
+
+    void close_door() {
+        boost::system::error_code ignored;
+        door.close(ignored);
+        life = std::make_shared<bool>();
+        ::unlink(user_path.c_str());
+    }
+
+    void replace_door() {
+        close_door();
+        door_pause.expires_after(std::chrono::seconds(1));
+        door_pause.async_wait([this, alive = std::weak_ptr(life)](const boost::system::error_code& error) {
+            if (!error && !alive.expired()) start_door();
+        });
+    }
+
     // Users come in one by one. While the name of one is looked up, the others wait in the kernel's queue.
     void accept_user() {
-        accepts_user = user_acceptor.is_open();
-        if (!accepts_user) return;
-        user_acceptor.async_accept(
-            [this, alive = std::weak_ptr(life)](const boost::system::error_code& error, local::socket socket) {
+        (void)plugin::send_note(door.native_handle(), {});
+        door.async_wait(
+            local::socket::wait_read, [this, alive = std::weak_ptr(life)](const boost::system::error_code&) {
                 if (alive.expired()) return;
-                auto uid = error ? std::nullopt : uid_of(socket);
-                if (!uid) return users.in_turn([this] { accept_user(); });
-                newcomer = std::move(socket);
+                auto note = plugin::receive_note(door.native_handle());
+                if (!note) return replace_door();
                 auto name = std::make_shared<std::string>();
-                names.run([name, id = *uid] { *name = user_name(id); },
-                          [this, name] {
-                              users.in_turn([this, name] {
-                                  admit_user(std::move(*newcomer), *name);
-                                  accept_user();
-                              });
-                          });
+                auto socket = std::make_shared<guard::unique_fd>(std::move(note->attached));
+                auto go_on = [this, alive, name, socket] {
+                    if (alive.expired()) return;
+                    local::socket user(door.get_executor());
+                    boost::system::error_code error;
+                    if (*socket) user.assign(local(), socket->release(), error);
+                    if (user.is_open()) admit_user(std::move(user), *name);
+                    accept_user();
+                };
+                names.run([name, id = note->uid] { *name = user_name(id); }, [this, go_on] { users.in_turn(go_on); });
             });
     }
 
@@ -354,13 +383,9 @@ struct admin_server::body {
     void follow_configuration() {
         for (const auto& item : std::set(user_connections))
             if (auto wrong = against_looking(item->user()); !wrong.empty()) item->dismiss(wrong);
-        if (!has_access_policies(node.core().state().config)) {
-            boost::system::error_code ignored;
-            user_acceptor.close(ignored);
-            ::unlink(user_path.c_str());
-            return;
-        }
-        if (!user_acceptor.is_open() && listen_at(user_acceptor, user_path, 0666) && !accepts_user) accept_user();
+        bool had_door = std::exchange(wants_door, start_door && has_access_policies(node.core().state().config));
+        if (!wants_door) close_door();
+        if (wants_door && !had_door) start_door();
     }
 
     // Who leaks connections must not lock out administrators, nor scripts that say what they need.
@@ -381,13 +406,14 @@ struct admin_server::body {
 
     // Other users have their own socket, so that no flood of theirs stands in root's way.
     admin_users users;
-    local::acceptor user_acceptor;
+    std::function<void()> start_door;
+    bool wants_door = false;
+    local::socket door;
+    asio::steady_timer door_pause;
     std::string user_path;
     std::set<std::shared_ptr<connection>> user_connections;
     beside names;
-    std::optional<local::socket> newcomer;  // whose name is being looked up
-    bool accepts_user = false;
-    std::shared_ptr<bool> life = std::make_shared<bool>();  // a handler may be due already when this body ends
+    std::shared_ptr<bool> life = std::make_shared<bool>();  // a handler may be due already when its door is closed
 };
 
 admin_server::admin_server(std::unique_ptr<body> made) : body_(std::move(made)) {}
@@ -396,11 +422,17 @@ admin_server::~admin_server() = default;
 result<std::unique_ptr<admin_server>> admin_server::open(asio::io_context& loop, const std::string& path,
                                                          admin_backend& backend) {
     auto made = std::make_unique<body>(loop, backend, path);
-    if (auto listens = listen_at(made->acceptor, path, 0600); !listens) return tl::make_unexpected(listens.error());
+    if (auto listens = listen_at(made->acceptor, path); !listens) return tl::make_unexpected(listens.error());
     made->accept();
-    made->follow_configuration();
     return std::unique_ptr<admin_server>(new admin_server(std::move(made)));
 }
+
+void admin_server::start_doors_with(std::function<void()> start) {
+    body_->start_door = std::move(start);
+    body_->follow_configuration();
+}
+
+void admin_server::door_started(guard::unique_fd socket) { body_->door_started(std::move(socket)); }
 
 void admin_server::follow_configuration() { body_->follow_configuration(); }
 

@@ -3,11 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
 
 #include "base/result.hpp"
+#include "guard/unique_fd.hpp"
 #include "runtime/admin/backend.hpp"
 
 namespace boost::asio {
@@ -22,6 +24,10 @@ public:
     [[nodiscard]] static result<std::unique_ptr<admin_server>> open(boost::asio::io_context& loop,
                                                                     const std::string& path, admin_backend& backend);
     ~admin_server();
+    // Users are let in only through a process of their own (plugin/user_door.hpp). `start` asks for one, and its socket
+    // or the lack of one is the answer.
+    void start_doors_with(std::function<void()> start);
+    void door_started(guard::unique_fd socket);
     // An applied entry, for everyone who watches.
     void happened(const node::happened& item);
     // users.sock is there only while an access policy is. Users who have lost their role are disconnected.

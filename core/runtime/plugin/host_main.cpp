@@ -1,7 +1,7 @@
 // mainstay-plugin-host: one process per plugin instance, started by the guard with the daemon's
 // socket as a file descriptor. It ends when the socket closes; a crash or a hang of the plugin
 // costs this process only. With --describe it tells what the plugins of a directory are, with --try
-// whether plugins are content with their parameters, and ends.
+// whether plugins are content with their parameters, and ends. With --users it keeps users.sock.
 #include <fmt/core.h>
 #include <unistd.h>
 
@@ -19,6 +19,7 @@
 #include "runtime/plugin/describe.hpp"
 #include "runtime/plugin/host.hpp"
 #include "runtime/plugin/trial.hpp"
+#include "runtime/plugin/user_door.hpp"
 
 namespace {
 
@@ -69,27 +70,28 @@ int main(int argc, char** argv) {
     const std::span<char*> args(argv, static_cast<std::size_t>(argc));
     std::optional<std::int64_t> socket;
     std::optional<std::string> directory;
-    bool tries = false;
+    std::string_view mode;
     for (std::size_t i = 1; i < args.size(); ++i) {
         const std::string_view word(args[i]);
         if (word == "--describe" && i + 1 < args.size()) {
             directory = args[++i];
             continue;
         }
-        if (word == "--try") {
-            tries = true;
+        if (word == "--try" || word == "--users") {
+            mode = word;
             continue;
         }
         socket = word == "--fd" && i + 1 < args.size() ? mainstay::sdk::parse_integer(args[++i]) : std::nullopt;
         if (!socket || *socket < 0 || *socket > 65535) {
-            fmt::print(
-                stderr,
-                "usage: mainstay-plugin-host [--fd NUMBER] [--describe DIRECTORY | --try]\nStarted by mainstay-guard, "
-                "not by hand.\n");
+            fmt::print(stderr,
+                       "usage: mainstay-plugin-host [--fd NUMBER] [--describe DIRECTORY | --try | --users]\nStarted by "
+                       "mainstay-guard, "
+                       "not by hand.\n");
             return 2;
         }
     }
-    if (tries) return try_out(static_cast<int>(socket.value_or(0)));
+    if (mode == "--users") return mainstay::plugin::keep_user_door(static_cast<int>(socket.value_or(3)));
+    if (mode == "--try") return try_out(static_cast<int>(socket.value_or(0)));
     if (directory) return describe(*directory, static_cast<int>(socket.value_or(1)));
     outlive_sigterm();
     return mainstay::plugin::serve(static_cast<int>(socket.value_or(3)));
