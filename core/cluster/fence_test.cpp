@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "cluster/alarms.hpp"
+
 namespace mainstay::cluster {
 
 node_id fence_test_of(const state& now, node_id executor) {
@@ -14,6 +16,10 @@ node_id fence_test_of(const state& now, node_id executor) {
         if (is_test && request.executor == executor && request.executor_boot == life->second.boot) return target;
     }
     return {};
+}
+
+bool ran_on(const state& now, node_id target) {
+    return now.alarms.contains(subject_of(alarm_kind::lived_on, now.node_name(target)));
 }
 
 std::string failed_fence_test_text(const state& now, node_id executor, node_id target) {

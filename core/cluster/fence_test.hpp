@@ -11,6 +11,9 @@ namespace mainstay::cluster {
 // The node that the present life of `executor` is to switch off in a fence test; or none.
 [[nodiscard]] node_id fence_test_of(const state& now, node_id executor);
 
+// The node has said that it still ran after its last fence.
+[[nodiscard]] bool ran_on(const state& now, node_id target);
+
 [[nodiscard]] std::string failed_fence_test_text(const state& now, node_id executor, node_id target);
 
 // `executor` is lost, or has booted: its test has failed, and the devices are not trusted until the next one.

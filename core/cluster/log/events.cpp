@@ -193,7 +193,10 @@ void describe(story& told, const cluster_event& body) {
     }
     if (body.event == power_on_event || body.event == power_on_failed_event)
         return told.say(body.event, body.severity, power_text(body));
-    if (body.event == lived_on_event) return told.say(body.event, body.severity, lived_on_text(body));
+    if (body.event == lived_on_event) {
+        told.node(body.node);
+        return told.say(body.event, body.severity, lived_on_text(body));
+    }
     if (body.event == tie_fence_failed_event)
         return told.say(body.event, body.severity,
                         "half of the voters were not heard, and " + told.node(body.node) + " could not switch off " +
@@ -222,6 +225,7 @@ void describe(story& told, const cluster_event& body) {
                         "node " + told.node(body.node) + " gives the cluster's key to " + detail_of(body, "to"));
     if (body.event == "key_changed") {
         auto without = detail_of(body, "without");
+        told.out.details = body.details;
         return told.say(
             body.event, body.severity,
             "the cluster has a new key, " + detail_of(body, "key") + (without.empty() ? "" : "; without " + without));

@@ -93,9 +93,11 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
     outcome.leads = body.boot == node.boot && !outcome.watchdog_changed;
     // The others have not reached this life yet.
     if (current.former_links && body.boot > node.boot) current.former_links->reached_by.clear();
-    // The node was switched off, was silent, and has booted. So the device that did it works.
+    // The node was switched off, was silent, and has booted. So the device that did it works. But a node that ran on
+    // has reset itself.
     auto fence = current.fences.find(body.node);
-    if (new_machine && node.status == node_status::fenced && fence != current.fences.end())
+    if (new_machine && node.status == node_status::fenced && !ran_on(current, body.node) &&
+        fence != current.fences.end())
         for (const auto& device : current.config.cluster.stonith)
             if (names_device(fence->second.result, device.name))
                 for (const auto& about : {node.name, std::string()})

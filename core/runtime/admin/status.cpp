@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "cluster/fence_test.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
@@ -282,7 +283,7 @@ private:
         // A device that has been changed since is not named any more.
         const auto& result = fence->second.result;
         return !result.device.empty() && result.outcome == cluster::fence_outcome::off_confirmed &&
-               node->second.boot.machine > fence->second.request.boot.machine;
+               node->second.boot.machine > fence->second.request.boot.machine && !cluster::ran_on(state_, id);
     }
 
     // A test of one node says nothing about the address or the outlet of another.
