@@ -2,8 +2,12 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <iterator>
+#include <map>
+#include <sstream>
 #include <utility>
 
 namespace mainstay::runtime {
@@ -45,6 +49,13 @@ void key_change::heard(const key_news& item) {
         log_("error", "others use the cluster's new key, and so does this node until it restarts: " +
                           kept.error().message + "; copy " + file_ + " from another node");
     }
+}
+
+void key_change::written_down(const node::string_pairs& details) {
+    std::map<std::string, std::string> said(details.begin(), details.end());
+    std::replace(said["without"].begin(), said["without"].end(), ',', ' ');
+    std::istringstream names(said["without"]);
+    links_.shut_out(said["key"], {std::istream_iterator<std::string>(names), {}});
 }
 
 void key_change::spread(const key_spread_end& item) {

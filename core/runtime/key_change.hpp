@@ -25,6 +25,8 @@ public:
 
     // Gives a new key to these nodes. All other nodes are no longer heard afterwards.
     void begin(const std::vector<std::string>& nodes, done_handler done);
+    // The log says that the key has changed, and without which nodes.
+    void written_down(const node::string_pairs& details);
     void heard(const key_news& item);
 
 private:

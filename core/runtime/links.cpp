@@ -270,6 +270,10 @@ void links::use_next_key() {
     ask([](worker& me) { me.use_next_key(boot_now()); });
 }
 
+void links::shut_out(std::string key, std::set<std::string> nodes) {
+    ask([key = std::move(key), nodes = std::move(nodes)](worker& me) { me.sealing.shut_out(key, nodes); });
+}
+
 std::vector<link_status> links::status() const {
     std::lock_guard lock(shared_->mutex);
     return shared_->status;

@@ -8,6 +8,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <variant>
@@ -82,6 +83,7 @@ public:
     void accept_key(const seal_key& next);
     void key_taken(const std::string& from, const seal_key& item);
     void use_next_key();
+    void shut_out(std::string key, std::set<std::string> nodes);
     [[nodiscard]] std::vector<link_status> status() const;
     [[nodiscard]] std::uint64_t refused_frames() const;
 

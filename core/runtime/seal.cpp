@@ -215,6 +215,7 @@ std::optional<seals::greeted> seals::hear(std::string_view datagram, time_point 
         return std::nullopt;
     }
     greeted out{item->sender, {}, with != &keys_.key};
+    if (!out.by_next && shut_out_.contains(item->sender)) return out;
     if (*session == own_.id || (coming_ && *session == coming_->id)) return out;
     auto add = [&out](std::optional<bytes> answer) {
         if (answer) out.answers.push_back(std::move(*answer));
@@ -322,6 +323,7 @@ void seals::use_next(const session& own, time_point now) {
     keys_ = {*keys_.next, {}};
     coming_ = own;
     challenged_.clear();
+    shut_out_.clear();
     goes_over_ = now + both_sessions;
     forgets_ = now + former_key;
 }
@@ -332,6 +334,15 @@ bool seals::goes_over(time_point now) {
     own_ = *coming_;
     coming_.reset();
     return true;
+}
+
+void seals::shut_out(const std::string& key, const std::set<std::string>& nodes) {
+    const auto& newest = keys_.next ? *keys_.next : keys_.key;
+    if (secret::name_of(newest) != key) return;
+    if (keys_.next) shut_out_ = nodes;
+    std::erase_if(known_, [&](const auto& item) {
+        return nodes.contains(item.second.sender) && item.second.introduced_by != newest;
+    });
 }
 
 bool seals::forgets(time_point now) {

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -113,6 +114,8 @@ public:
     void use_next(const session& own, time_point now);
     // Returns true once, when the new session takes over.
     [[nodiscard]] bool goes_over(time_point now);
+    // These nodes have not got the key of that name. They count no more at once, and not only with `forgets`.
+    void shut_out(const std::string& key, const std::set<std::string>& nodes);
     // Returns true once, when the sessions that only the former key had introduced are forgotten.
     [[nodiscard]] bool forgets(time_point now);
 
@@ -156,6 +159,7 @@ private:
     std::map<session_id, window> known_;
     std::map<session_id, challenge> challenged_;
     std::map<bytes, challenge> answered_;  // challenges of others, by their random bytes
+    std::set<std::string> shut_out_;       // while this node still uses the former key
     std::uint64_t failures_ = 0;
 };
 

@@ -430,3 +430,19 @@ TEST_CASE("a node that has only the former key can offer no key") {
     line.n1.sealing.use_next(session_of(20), now);
     CHECK_FALSE(line.n1.sealing.open_from(line.n2.sealing.session_now(), *offer));
 }
+
+TEST_CASE("a node that is left out of a new key counts no more at once, also where the former key is still in use") {
+    pair_of line;
+    line.meet();
+    line.n1.sealing.accept(key_of(2));
+    line.n1.sealing.shut_out(secret::name_of(key_of(7)), {"n2"});  // an entry about an earlier change
+    CHECK(line.n1.open(line.n2.say("a")));
+    line.n1.sealing.shut_out(secret::name_of(key_of(2)), {"n2"});
+    CHECK_FALSE(line.n1.open(line.n2.say("b")));
+    node_at restarted{"n2", 11};
+    greets(restarted, line.n1, restarted.sealing.hello().front());
+    CHECK_FALSE(line.n1.open(restarted.say("c")));
+    node_at with_the_key{"n2", 12, {key_of(2), {}}};
+    greets(with_the_key, line.n1, with_the_key.sealing.hello().front());
+    CHECK(line.n1.open(with_the_key.say("d")));
+}
