@@ -70,7 +70,7 @@ std::vector<std::string> switching_texts(const json& package, std::int64_t now_u
 }
 
 std::string each_error_once(std::string text, const json& status) {
-    constexpr std::string_view above = "see the package's lines above";
+    constexpr std::string_view above = "the error that is shown above";
     for (const auto& package : member(status, "packages"))
         for (const auto& item : member(package, "disabled_by")) {
             auto reason = text_of(item, "reason");

@@ -141,7 +141,7 @@ problems judge_trials(const std::vector<new_instance>& instances, const std::vec
             found.push_back({runs ? problem::level::error : problem::level::warning,
                              where,
                              keyword,
-                             trials[i].taken + (runs ? ": package " + package + " runs, and would lose its own for it"
+                             trials[i].taken + (runs ? ": package " + package + " runs, and this change would fail it"
                                                      : ": package " + package + " can't start as long as it is"),
                              {},
                              {}});

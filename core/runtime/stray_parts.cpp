@@ -11,6 +11,7 @@
 
 #include "model/mount_path.hpp"
 #include "model/rules/programs.hpp"
+#include "model/serviceguard/translate.hpp"
 #include "runtime/host_addresses.hpp"
 #include "runtime/program_files.hpp"
 
@@ -49,7 +50,9 @@ bool has_scripts(const configuration& config, const std::string& package) {
 bool is_behind_a_link(std::filesystem::path path) {
     std::error_code none;
     for (; path.has_relative_path(); path = path.parent_path())
-        if (std::filesystem::is_symlink(path, none) && path != "/bin" && path != "/sbin") return true;
+        if (std::filesystem::is_symlink(path, none) && path != "/bin" && path != "/sbin" &&
+            path != serviceguard::conf_directory)
+            return true;
     return false;
 }
 

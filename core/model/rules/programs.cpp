@@ -83,8 +83,10 @@ private:
                 if (out_.size() == before) return;
                 out_.back().data = out_.back().code = !executable;
                 out_.back().alone = bare && needed;
-                out_.back().needed = needed && no_scripts && package.resources.empty() &&
-                                     package.dependencies.empty() && std::string_view(keyword) != "service_check_cmd";
+                // No script brings a file in $SGCONF: every node has its own copy of those.
+                bool is_local = (no_scripts && package.resources.empty() && package.dependencies.empty()) ||
+                                lies_below(path, std::string(serviceguard::conf_directory));
+                out_.back().needed = needed && is_local && std::string_view(keyword) != "service_check_cmd";
             };
             auto files = files_run_by(text);
             file(files.program, true, true);

@@ -20,3 +20,16 @@ TEST_CASE("an address that the machine has is no package's, unless it is at work
     config.packages.front().addresses.push_back({"192.0.2.77", "192.0.2.0/24", {}});
     CHECK(stray_parts(config, {}, host_addresses()).empty());
 }
+
+TEST_CASE("a service's program in $SGCONF is missed although the package has a script") {
+    configuration config;
+    auto& package = config.packages.emplace_back();
+    package.name = "web";
+    package.nodes = {"n1"};
+    package.run_script = "/bin/true";
+    auto& service = package.services.emplace_back();
+    service.command = "/nowhere/mon.sh";  // the script may mount it
+    CHECK(runtime::missing_programs(config, "n1").empty());
+    service.command = "/etc/cmcluster/nowhere/mon.sh";
+    CHECK_THAT(runtime::missing_programs(config, "n1")["web"], Catch::Contains("mon.sh is missing on n1"));
+}
