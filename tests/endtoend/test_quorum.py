@@ -115,6 +115,24 @@ class TwoNodesCut(QuorumCase):
         self.check_safety()
 
 
+class TwoNodesWithoutProof(MainstayCase):
+    nodes = 2
+
+    def make(self):
+        shop = "package_name shop\nnode_name node1\nservice_name shop\n  service_cmd /bin/sleep 3600\n"
+        shop += "dependency_name web\n  dependency_condition web = UP\n"
+        return Cluster(nodes=2, packages={"web": echo_package(nodes=("node1", "node2")), "shop": shop})
+
+    def test_a_failed_package_that_waits_for_its_dependents_is_not_shown_as_running(self):
+        self.lab.wait_running("shop", "node1")
+        self.lab.fault("node2", "fail")
+        self.lab.fault("node1", "fail")
+        self.lab.cut("node2")
+        self.lab.wait("node1 has no quorum", lambda: not self.lab.status("node1")["quorum"]["have"])
+        self.assertEqual(self.lab.kill("node1", "echo_service"), 1)
+        self.lab.wait("web is shown as failing", lambda: self.lab.package("web", "node1")["state"] == "failing")
+
+
 class TwoNodesColdStart(QuorumCase):
     nodes = 2
 

@@ -82,6 +82,7 @@ public:
     [[nodiscard]] const part_list& parts() const { return now_.parts; }
     [[nodiscard]] const std::vector<part_kind>& taken_only() const { return only_; }
     [[nodiscard]] std::vector<living_process> living() const { return services_.living(now_); }
+    [[nodiscard]] bool has_failed() const { return now_.failed; }
     [[nodiscard]] bool is_behind() const { return now_.behind; }
     [[nodiscard]] bool is_changing() const { return !under_way_.empty() || record_ != record_stage::stored; }
     [[nodiscard]] bool repairs() const;

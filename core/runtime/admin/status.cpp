@@ -531,8 +531,8 @@ private:
                found->second.generation() == item.generation && found->second.phase() == node::runner_phase::running;
     }
 
-    // Without a quorum the log does not learn that a package ends on this node. Returns halting, halted or failed; or
-    // nothing if the log's word holds.
+    // Without a quorum the log does not learn that a package ends on this node. Returns failing, halting, halted
+    // or failed; or nothing if the log's word holds.
     [[nodiscard]] std::string end_seen_here(const cluster::package_state& item, const std::string& instance) const {
         if (!item.active() || item.owner != core_.self() || item.owner_boot.machine != core_.boot().machine) return {};
         bool over = core_.here().is_over(instance, item.generation);
@@ -545,10 +545,12 @@ private:
             auto left = core_.active_packages();
             return std::count(left.begin(), left.end(), instance) > 0 ? "failed" : "halted";
         }
-        return over || phase == node::runner_phase::halting || phase == node::runner_phase::undoing ? "halting" : "";
+        if (over || phase == node::runner_phase::halting || phase == node::runner_phase::undoing) return "halting";
+        return found->second.has_failed() ? "failing" : "";
     }
 
     [[nodiscard]] std::string end_text(const std::string& end, const std::string& instance) const {
+        if (end == "failing") return instance + " has failed here; the cluster's log does not know that yet";
         auto text = end == "failed" ? "the halt of " + instance + " has failed here"
                                     : instance + (end == "halted" ? " was halted here" : " is being halted here");
         return text + (core_.lease().is_lost() ? ": without a quorum its lease has ended"
