@@ -74,6 +74,8 @@ inline constexpr std::size_t said_bytes = 1024;
 inline constexpr std::size_t request_bytes = 2U << 20U;
 // The number of values in one request. Parsing a value costs more than its bytes suggest.
 inline constexpr std::size_t request_values = 20'000;
+// Objects and lists inside each other. The time to parse a request grows with its depth times its size.
+inline constexpr std::size_t request_depth = 12;
 inline constexpr std::size_t connections = 200;  // to the administration socket
 
 // ---- users other than root ----
@@ -83,6 +85,9 @@ inline constexpr std::size_t user_connections = 32;
 inline constexpr std::size_t connections_per_user = 8;
 // They send no files.
 inline constexpr std::size_t user_request_bytes = 16U << 10U;
+inline constexpr std::size_t user_request_values = 1000;
+// Past entries that `watch` sends at once.
+inline constexpr std::size_t user_past_entries = 1000;
 // One parameter, such as a reason. It may end up in the history.
 inline constexpr std::size_t user_text_bytes = 200;
 // The changes of one user. Each is written to every disk, and pushes an older entry out of the history.

@@ -584,6 +584,11 @@ void guard::step_shutdown() {
         shutdown_kill_us_ = never_us;
         return end_node("the service ends, and its packages were not halted");
     }
+    std::erase_if(processes_, [this](const auto& item) {
+        if (!is_user_door(item.second->what().label)) return false;
+        item.second->kill_now(now_us_);
+        return true;
+    });
     bool only_detached = detached_ && std::all_of(processes_.begin(), processes_.end(), [](const auto& item) {
                              return !item.second->what().package.empty();
                          });

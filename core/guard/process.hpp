@@ -20,6 +20,9 @@ namespace mainstay::guard {
 
 // True for an external script that only checks a configuration. It belongs to no running package.
 [[nodiscard]] inline bool is_validation(const start_process& what) { return what.label.rfind("validate:", 0) == 0; }
+// True for the process that holds users.sock. It starts nothing, and a user can keep it from ending: nobody waits for
+// it.
+[[nodiscard]] inline bool is_user_door(const std::string& label) { return label == "plugin:users.sock"; }
 
 class process {
 public:

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "runtime/plugin/user_door.hpp"
+#include "guard/process.hpp"
 
 namespace mainstay::runtime {
 
@@ -17,9 +17,7 @@ void processes::readable() {
             hello_ = *hello;
             for (const auto& living : hello->living) {
                 if (!living.label.starts_with("plugin:")) continue;
-                // The door for users starts nothing, and a user may keep it from ending.
-                if (living.label != std::string("plugin:") + plugin::user_door_name)
-                    former_hosts_.insert(living.request);
+                if (!guard::is_user_door(living.label)) former_hosts_.insert(living.request);
                 kill_host(living.request);
             }
             pass_hello_on();

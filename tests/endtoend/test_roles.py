@@ -3,6 +3,7 @@ import json
 import os
 import signal
 import subprocess
+import sys
 
 from cluster import Cluster, echo_package, program
 from mainstay_case import MainstayCase
@@ -19,6 +20,15 @@ user_role full_admin
 OF_PACKAGE = f"pev_db_password {PASSWORD}\nuser_name bin\nuser_host node1\nuser_role package_admin\n"
 DB = "package_name db\nnode_name node1\npev_password s3cr3t-of-db\nexternal_script /etc/mainstay/db.sh\n"
 DB_SCRIPT = '#!/bin/sh\ntest "$1" != start || { echo "no login with $PEV_PASSWORD"; exit 1; }\n'
+# A user can make the door wait in the kernel, where no signal ends it. A debugger has the same effect, and is harmless.
+HOLD = """
+import ctypes, signal, sys
+SEIZE, STOP_AT_EXIT = 0x4206, 0x40
+assert ctypes.CDLL(None).ptrace(SEIZE, int(sys.argv[1]), None, ctypes.c_void_p(STOP_AT_EXIT)) == 0
+print("held", flush=True)
+signal.alarm(120)
+signal.pause()
+"""
 LINGER = """
 import contextlib, signal, socket, struct
 server = socket.create_server(("127.0.0.1", 0))
@@ -74,6 +84,7 @@ class Roles(MainstayCase):
         self.check_secrets()
         self.check_what_a_package_admin_may_not()
         self.check_descriptors_of_users()
+        self.check_stop_with_a_door_that_hangs()
         self.check_watchers()
         self.check_safety()
 
@@ -122,18 +133,31 @@ class Roles(MainstayCase):
         self.exits(0, "lp", "package", "enable", "web")
 
     def check_descriptors_of_users(self):
-        """Whoever closes the last copy of a lingering socket waits. Once that was the daemon, and its node was fenced."""
+        """Whoever closes the last copy of a lingering socket waits. If the daemon did, its node would be fenced."""
         for user in ("nobody", "daemon"):
             sender = self.lab.spawn("node1", *self.command(user)[:-1], "/usr/bin/python3", "-c", LINGER,
                                     stdout=subprocess.PIPE, text=True)
             self.addCleanup(self.lab.end, sender)
             self.assertEqual(sender.stdout.readline(), "sent\n")
             self.exits(0, "sys", "status")
-        doors = [pid for pid, words in self.lab.processes("node1", "mainstay-plugin-host") if "--users" in words]
-        self.assertEqual(len(doors), 1)
-        os.kill(doors[0], signal.SIGKILL)
+        os.kill(self.door_of("node1"), signal.SIGKILL)
         self.wait_for_door("node1")
         self.assertNotIn("node_lost", self.kinds("node2"))
+
+    def door_of(self, node):
+        (door,) = [pid for pid, words in self.lab.processes(node, "mainstay-plugin-host") if "--users" in words]
+        return door
+
+    def check_stop_with_a_door_that_hangs(self):
+        self.wait_for_door("node3")
+        holder = subprocess.Popen([sys.executable, "-c", HOLD, str(self.door_of("node3"))], stdout=subprocess.PIPE,
+                                  start_new_session=True)
+        self.addCleanup(self.lab.end, holder)
+        self.assertEqual(holder.stdout.readline(), b"held\n")
+        ((guard, _),) = self.lab.processes("node3", "mainstay-guard")
+        os.kill(guard, signal.SIGTERM)
+        self.lab.wait("the service has stopped", lambda: not self.lab.processes("node3", "mainstay-guard"))
+        self.lab.end(holder)
 
     def check_watchers(self):
         """One more than a user may have. The others watch until the role is taken away."""

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/limits.hpp"
 #include "cluster/plan_id.hpp"
 #include "model/problem.hpp"
 #include "model/syntax/print.hpp"
@@ -97,9 +98,13 @@ void cluster_get(admin_request& r) {
 }
 
 void watch(admin_request& r) {
+    auto since = r.number("since", -1);
+    auto behind = since < 0 ? 0 : static_cast<std::int64_t>(r.state().applied.value) - since;
+    if (!r.caller().is_root() && behind > static_cast<std::int64_t>(limits::user_past_entries))
+        return r.error(bad_params, "since is more than " + std::to_string(limits::user_past_entries) +
+                                       " entries back; read those with the method history");
     r.watches = watch_filter{r.text("package"), r.text("node")};
     r.answer({{"index", r.state().applied.value}});
-    auto since = r.number("since", -1);
     if (since < 0) return;
     for (const auto& item : r.core().history())
         if (static_cast<std::int64_t>(item.index.value) > since)

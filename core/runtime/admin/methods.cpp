@@ -15,16 +15,24 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
-// The parser makes an object of each value, so they are counted first. The count may be too high.
-std::size_t values_at_most(const std::string& line) {
-    std::size_t count = 0;
+// The parser makes an object of each value, and copies what is nested. So both are counted first; the count of values
+// may be too high. Returns the limit that the line breaks, or nothing.
+std::string against_parsing(const std::string& line, std::size_t values_max) {
+    std::size_t values = 0;
+    std::size_t depth = 0;
     bool quoted = false;
     for (std::size_t i = 0; i < line.size(); ++i) {
         if (line[i] == '"') quoted = !quoted;
         if (quoted && line[i] == '\\') ++i;
-        if (!quoted && (line[i] == ',' || line[i] == '[' || line[i] == '{')) ++count;
+        if (quoted) continue;
+        bool opens = line[i] == '[' || line[i] == '{';
+        if ((opens || line[i] == ',') && ++values > values_max)
+            return "a request may have at most " + std::to_string(values_max) + " values";
+        if (opens && ++depth > limits::request_depth)
+            return "a request may nest at most " + std::to_string(limits::request_depth) + " deep";
+        if ((line[i] == ']' || line[i] == '}') && depth > 0) --depth;
     }
-    return count;
+    return {};
 }
 
 // Packages, resources and scripts have their own words for a verb that they don't know.
@@ -51,9 +59,8 @@ std::optional<watch_filter> admin_methods::handle(const std::string& line, const
         send(error_text(id, static_cast<std::int64_t>(code), why, nullptr));
         return std::nullopt;
     };
-    if (line.size() > limits::request_values && values_at_most(line) > limits::request_values)
-        return refuse(admin_error::no_request,
-                      "a request may have at most " + std::to_string(limits::request_values) + " values");
+    auto values_max = caller.is_root() ? limits::request_values : limits::user_request_values;
+    if (auto wrong = against_parsing(line, values_max); !wrong.empty()) return refuse(admin_error::no_request, wrong);
     auto message = json::parse(line, nullptr, false);
     if (message.is_discarded())
         return refuse(admin_error::no_json, "that is no JSON; one request per line was expected");
@@ -62,7 +69,6 @@ std::optional<watch_filter> admin_methods::handle(const std::string& line, const
         id = message["id"];
     if (!whole || id.is_null())
         return refuse(admin_error::no_request, "a JSON-RPC 2.0 request with method and id was expected");
-    // They are moved, because a copy of what nests a million deep would be as deep on the stack.
     json params;
     if (message.contains("params")) params = std::move(message["params"]);
     if (params.is_null()) params = json::object();
@@ -83,7 +89,7 @@ std::optional<watch_filter> admin_methods::handle(const std::string& line, const
 
 std::optional<std::string> admin_methods::event_line(const node::happened& item, const watch_filter& filter) {
     if (!is_about(item, filter.package, filter.node)) return std::nullopt;
-    return dump({{"jsonrpc", "2.0"}, {"method", "event"}, {"params", json::parse(entry_json(item))}});
+    return R"({"jsonrpc":"2.0","method":"event","params":)" + entry_json(item) + '}';
 }
 
 std::string admin_methods::lagged_line(std::uint64_t since) {

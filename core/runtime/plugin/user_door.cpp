@@ -1,8 +1,12 @@
 #include "runtime/plugin/user_door.hpp"
 
+#include <linux/capability.h>
 #include <poll.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/time.h>
+#include <unistd.h>
 
 #include <array>
 #include <cerrno>
@@ -83,6 +87,13 @@ bool let_in(int listener, int daemon, std::list<door_connection>& all) {
     return send_note(daemon, {peer.uid, guard::unique_fd(pair[1])});
 }
 
+// It stays root, so that no other user can signal or trace it.
+bool give_up_capabilities() {
+    __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
+    std::array<__user_cap_data_struct, 2> none{};
+    return ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && ::syscall(SYS_capset, &header, none.data()) == 0;
+}
+
 // A signal ends the wait for a socket that lingers. So one user holds the others up only for a moment.
 void interrupt_waits(bool on) {
     const timeval period{0, on ? 20'000 : 0};
@@ -118,6 +129,7 @@ std::optional<door_note> receive_note(int socket) {
 }
 
 int keep_user_door(int socket) {
+    if (!give_up_capabilities()) return 1;
     std::signal(SIGALRM, [](int) {});
     guard::unique_fd listener;
     std::list<door_connection> all;

@@ -491,12 +491,13 @@ TEST_CASE("who asks much and reads little waits, and gets every answer") {
     }
 }
 
-TEST_CASE("a line that nests deeper than any stack is refused") {
+TEST_CASE("a line that nests deeply is refused before it is parsed") {
     admin_lab lab;
     client item(lab);
     constexpr std::size_t too_deep = 300'000;
     CHECK(code_of(item.ask(std::string(too_deep, '[') + std::string(too_deep, ']'))) == -32600);
-    constexpr std::size_t depth = limits::request_values - 10;
+    CHECK(code_of(item.ask(R"({"id":1,"method":"status","x":[[[[[[[[[[[[]]]]]]]]]]]]})")) == -32600);
+    constexpr std::size_t depth = limits::request_depth - 2;
     auto nested = std::string(depth, '[') + std::string(depth, ']');
     CHECK(code_of(item.ask(nested)) == -32600);
     CHECK(code_of(item.ask(R"({"id":1,"method":"no.such","params":)" + nested + "}")) == -32602);
