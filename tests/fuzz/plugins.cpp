@@ -31,9 +31,15 @@ void serial_frames(std::string_view text) {
     }
     const auto good = "+" + std::string(text.substr(0, 100));
     reader.feed(octets(heartbeat_serial::make_frame(octets(good))), 0);
+    // The fuzzer can forge the checksum of a frame that begins in the noise. Then that frame may come out instead.
     std::string last;
-    while (auto frame = reader.next(100, 10)) last = *frame;
-    must(last == good);
+    bool forged = false;
+    while (auto frame = reader.next(100, 10)) {
+        last = *frame;
+        forged = forged || (last != good && text.find(heartbeat_serial::make_frame(octets(last)).substr(0, 8)) !=
+                                                std::string_view::npos);
+    }
+    must(last == good || forged);
 }
 
 // A call gets exactly one answer, whatever the host sends.
