@@ -29,6 +29,14 @@ std::uint64_t number_of(std::string_view word, unsigned bits) {
     return sum % ((std::uint64_t{1} << bits) - 1) + 1;
 }
 
+// The highest numbers are those of the slots. No other word gets one of them.
+std::uint64_t process_number(std::string_view word) {
+    constexpr auto first_slot = (std::uint64_t{1} << process_bits) - brand_slots;
+    if (auto slot = slot_of(word)) return first_slot + *slot;
+    auto number = number_of(word, process_bits);
+    return number < first_slot ? number : number - brand_slots;
+}
+
 std::string_view next_word(std::string_view& rest) {
     auto word = rest.substr(0, rest.find('/'));
     rest.remove_prefix(word.size() < rest.size() ? word.size() + 1 : word.size());
@@ -77,10 +85,20 @@ void keep_brand() {
 
 }  // namespace
 
+std::string with_slot(const std::string& mark, std::uint64_t slot) { return mark + '#' + std::to_string(slot); }
+
+std::optional<std::uint64_t> slot_of(std::string_view mark) {
+    auto sign = mark.rfind('#');
+    if (sign == std::string_view::npos) return std::nullopt;
+    std::uint64_t slot = brand_slots;
+    std::from_chars(mark.data() + sign + 1, mark.data() + mark.size(), slot);
+    return slot < brand_slots ? std::optional(slot) : std::nullopt;
+}
+
 std::uint64_t brand_of(std::string_view mark) {
     auto guard = number_of(next_word(mark), guard_bits);
     auto package = number_of(next_word(mark), package_bits);
-    auto process = number_of(next_word(mark), process_bits);
+    auto process = process_number(next_word(mark));
     if (guard == 0 || (package == 0 && process != 0)) return 0;
     return guard << (package_bits + process_bits) | package << process_bits | process;
 }

@@ -6,9 +6,18 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include <string>
 #include <string_view>
 
 namespace mainstay::guard {
+
+// A brand is too short for a whole mark, so two marks may have the same one. When a service or a check ends, all
+// processes with its brand are killed. So its mark ends in a slot that no other living process has, and the brand holds
+// that slot as it is.
+inline constexpr std::uint64_t brand_slots = 8192;
+[[nodiscard]] std::string with_slot(const std::string& mark, std::uint64_t slot);
+[[nodiscard]] std::optional<std::uint64_t> slot_of(std::string_view mark);
 
 // Returns the brand for a mark GUARD/PACKAGE/PROCESS. Parts left out at the end match anything: GUARD/PACKAGE/ matches
 // all processes of a package, GUARD/ those of all packages. Returns 0 for a mark that belongs to no package.

@@ -75,7 +75,7 @@ void guard::take_over_kept(kept& all) {
     log("took over " + std::to_string(processes_.size()) + " processes of detached packages");
 }
 
-// While packages are detached none of their processes begins.
+// A change that was under way goes on after a detach, so processes still begin and end.
 void guard::keep_record() {
     guard_record record{identity_, detached_, {}};
     for (const auto& [request, process] : processes_)

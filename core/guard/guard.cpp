@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include <algorithm>
+#include <bitset>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -313,9 +314,17 @@ void guard::handle(const got_exit& message) { unacknowledged_.erase(message.requ
 std::string guard::mark_of(const start_process& message) const {
     const auto& serves = message.serves;
     auto slash = serves.find('/');
-    if (slash == std::string::npos) return process_mark(identity_, message.package, message.request.value);
-    return part_mark(identity_, serves.substr(0, slash), serves.substr(slash + 1)) +
-           std::to_string(message.request.value);
+    auto request = message.request.value;
+    if (slash != std::string::npos)
+        return part_mark(identity_, serves.substr(0, slash), serves.substr(slash + 1)) + std::to_string(request);
+    auto mark = process_mark(identity_, message.package, request);
+    if (!message.ends_whole) return mark;
+    static_assert(processes_max < brand_slots);
+    std::bitset<brand_slots> taken;
+    for (const auto& item : processes_)
+        if (auto slot = slot_of(item.second->mark())) taken.set(*slot);
+    while (taken.test(request % brand_slots)) ++request;
+    return with_slot(mark, request % brand_slots);
 }
 
 void guard::handle(const start_process& message) { begin(message, now_us_ + room_patience_us); }
@@ -340,6 +349,7 @@ void guard::begin(const start_process& message, std::int64_t give_up_us) {
     if (!is_validation(message)) request.brand = brand_of(mark);
     request.open_files = open_files_;
     request.environment.emplace_back("MAINSTAY_PROCESS", mark);
+    if (message.label.starts_with("plugin:")) request.environment.emplace_back("MAINSTAY_RUN_DIR", options_.run_dir);
     if (!is_validation(message)) request.group = groups_.join(message.package);
     // A plugin host outlives a halt, so it stays outside. The programs that it runs join the group.
     if (auto group = groups_.join(served_package(message)); !group.empty())
@@ -355,6 +365,7 @@ void guard::begin(const start_process& message, std::int64_t give_up_us) {
         message.log_file.empty() ? options_.log_dir + '/' + file_name(message.label) + ".log" : message.log_file;
     processes_[message.request] =
         std::make_unique<process>(message, std::move(*child), std::move(mark), log_of(path), table_, now_us_);
+    if (detached_ && !message.package.empty()) keep_record();
 }
 
 void guard::handle(const kill_process& message) {
@@ -420,7 +431,9 @@ void guard::step_processes() {
         if (news == process::news::exited) finish(process);
         bool over = news == process::news::start_failed || news == process::news::exited;
         if (over) process.collect();
+        bool recorded = detached_ && !process.what().package.empty();
         entry = over ? processes_.erase(entry) : std::next(entry);
+        if (over && recorded) keep_record();
     }
 }
 

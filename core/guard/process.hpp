@@ -50,6 +50,7 @@ public:
     void kill_now(std::int64_t now_us);
 
     [[nodiscard]] const start_process& what() const { return what_; }
+    [[nodiscard]] const std::string& mark() const { return mark_; }
     [[nodiscard]] pid_t pid() const { return child_.pid; }
     [[nodiscard]] std::string failure() const;  // after start_failed
     [[nodiscard]] exited result() const;        // after exited

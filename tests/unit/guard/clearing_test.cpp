@@ -94,6 +94,26 @@ TEST_CASE("a stranger's process with the package's mark and brand is none of the
     ::waitpid(stranger, nullptr, 0);
 }
 
+TEST_CASE("the end of a check kills no process of a service, whatever their request numbers are") {
+    constexpr std::uint64_t first = (std::uint64_t{1} << 32U) + 6;
+    auto second = GENERATE_COPY(first + 2066, first + brand_slots);  // the same hash; the same first choice of a slot
+    real_guard g;
+    g.connect();
+    line_pipe pids(g.path("pids"));
+    auto start = [&g](std::uint64_t number, const char* label, const std::string& line) {
+        start_process what{.label = label, .package = "web", .ends_whole = true};
+        what.request = request_id{number};
+        what.argv = {"/bin/sh", "-c", line};
+        g.send(what);
+        return g.expect<started>().pid;
+    };
+    auto service = start(first, "service:s", "exec env -i sh -c 'echo $$ >" + pids.path() + "; exec sleep 1000'");
+    REQUIRE(std::stol(pids.read_line()) == service);
+    start(second, "check:s", "true");
+    CHECK(g.expect<exited>().request == request_id{second});
+    CHECK(is_alive(service));
+}
+
 TEST_CASE("a group finds what hides its mark") {
     std::vector<process_info> all{{.pid = 10, .parent = 1, .name = "hidden"},
                                   {.pid = 11, .parent = 10, .name = "child"},

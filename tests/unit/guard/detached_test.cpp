@@ -162,6 +162,22 @@ TEST_CASE(
     CHECK(g.expect<exited>().request == service.request);
 }
 
+TEST_CASE("the next guard knows a service that began after the detach") {
+    real_guard g;
+    detached_service first(g);
+    auto second = g.run("exec sleep 1000", {.label = "service:new", .package = "web", .ends_whole = true});
+    ::kill(first.pid, SIGKILL);
+    CHECK(g.expect<exited>().request == first.request);
+    g.run("true");  // it has written its record
+    g.kill();
+    g.start();
+    auto hello = g.connect();
+    REQUIRE(hello.living.size() == 1);
+    CHECK(hello.living[0].request == second);
+    ::kill(hello.living[0].pid, SIGKILL);
+    CHECK(g.expect<exited>().request == second);
+}
+
 TEST_CASE("what a killed guard left and was not detached ends before the next one starts anything") {
     real_guard g;
     detached_service service(g);
