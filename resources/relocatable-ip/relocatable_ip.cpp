@@ -2,8 +2,12 @@
 // away, status looks, prepare asks the network whether somebody else has the address.
 #include <mainstay/plugin.hpp>
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
+#include <fstream>
 #include <optional>
 #include <string>
 
@@ -67,6 +71,9 @@ public:
         subnet_ = *subnet;
         if (!subnet_.contains(address_))
             throw sdk::refused("address " + params_.text("address") + " is not in subnet " + params_.text("subnet"));
+        if (const char* folder = std::getenv("MAINSTAY_RUN_DIR"))  // NOLINT(concurrency-mt-unsafe): nobody sets one
+            note_ = std::string(folder) + "/address-" + ip::to_string(address_);
+        started_ = ::access(note_.c_str(), F_OK) == 0;
         if (!params_.has("gateway")) return;
         gateway_ = ip::parse_address(params_.text("gateway"));
         if (!gateway_ || gateway_->family != address_.family)
@@ -95,6 +102,7 @@ public:
         if (auto text = announcer_.start(address_, link->index, link->hardware); !text.empty())
             host_.log(sdk::severity::warning, describe(text));
         started_ = true;
+        std::ofstream{note_}.flush();
         return {sdk::outcome::ok, describe("is on " + link->name), {{"interface", link->name}}};
     }
 
@@ -110,6 +118,7 @@ public:
                 return {sdk::outcome::unknown, describe(text)};
         }
         started_ = false;
+        ::unlink(note_.c_str());
         return {sdk::outcome::ok, {}};
     }
 
@@ -212,6 +221,7 @@ private:
         return link.loopback ? std::string{} : kernel_.remove_default(make_route(link.index));
     }
 
+    std::string note_;  // this file exists from start to stop, so that the next plugin process knows it too
     sdk::values params_;
     sdk::host host_;
     std::string interface_;

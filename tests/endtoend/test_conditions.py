@@ -152,6 +152,8 @@ class Maintenance(ConditionCase):
         self.lab.run("node1", "ip", "address", "delete", *address)
         self.assertIn("can't leave maintenance: address 10.78.0.100 is down",
                       self.said("package", "maintenance", "off", "netted"))
+        self.lab.kill("node1", "mainstayd")  # the new plugin process has not seen the start
+        self.lab.wait("a new daemon answers", lambda: self.lab.status("node1"))
         self.lab.run("node1", "ip", "address", "add", *address)
         self.lab.hactl("node3", "package", "maintenance", "off", "netted")
         # Another machine has it by itself, and says so before somebody needs the package there.
