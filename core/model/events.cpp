@@ -128,6 +128,8 @@ constexpr std::array kinds{
     event_kind{"resource_down", severity::warning, "a part of a package is gone while the package is in maintenance"},
     event_kind{"start_takes_long", severity::warning, "a start has been waiting for one of its steps for long"},
     event_kind{"halt_takes_long", severity::warning, "a halt has been waiting for one of its steps for long"},
+    event_kind{"change_takes_long", severity::warning,
+               "a running package has been waiting for long for a step of a change, or of a restart in place"},
     event_kind{"step_over", severity::info,
                "a step that took long, or a part that was stuck or unsteady, is in order now"},
     event_kind{"resource_in_doubt", severity::warning, "a part of a package does not say whether it works"},

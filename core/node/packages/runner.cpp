@@ -337,11 +337,10 @@ time_point runner::deadline() const {
     return std::min({services_.deadline(), health_.deadline(), try_again_, slow_at_, awaits ? awaited_until_ : never});
 }
 
-// A start or halt that hangs looks like any other. After a while the status says what it waits for.
+// A step that hangs looks like any other. After a while the status says what it waits for.
 void runner::tell_if_slow(time_point at) {
     constexpr duration worth_a_word{30'000'000};
-    bool starts = now_.phase == runner_phase::starting;
-    bool waits = starts || now_.is_ending();
+    bool waits = now_.phase != runner_phase::over;
     const auto* first = waits && !under_way_.empty() ? &under_way_.front() : nullptr;
     if (first != nullptr && about(first->what.kind).how == run_as::process) first = nullptr;  // it has a time limit
     if (auto request = first != nullptr ? first->request : request_id{}; request != slow_step_) {
@@ -354,7 +353,8 @@ void runner::tell_if_slow(time_point at) {
     slow_told_ = true;
     auto what =
         is_script(first->what.kind) ? now_.path_of(first->what, first->to == verb::start) : name_of(first->what);
-    now_.tell(starts ? "start_takes_long" : "halt_takes_long", "it waits for " + what, "step");
+    const char* event = now_.is_ending() ? "halt_takes_long" : first->online ? "change_takes_long" : "start_takes_long";
+    now_.tell(event, "it waits for " + what, "step");
 }
 
 // ---- after a daemon restart ----------------------------------------------------------------------

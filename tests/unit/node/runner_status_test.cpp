@@ -229,6 +229,21 @@ TEST_CASE("a resource that is gone is started again in place, once it surely has
     CHECK(lab.item.phase() == runner_phase::halting);
 }
 
+TEST_CASE("a restart in place that hangs says what it waits for") {
+    status_lab lab(repaired_once());
+    lab.up();
+    for (int i = 0; i < 2; ++i) lab.look_with("status nginx", call_outcome::not_running);
+    CHECK(lab.told().starts_with("resource_restarted"));
+    CHECK(lab.answer("stop nginx", call_outcome::ok) == words{"start nginx"});
+    lab.item.tick(lab.now, lab.out);
+    lab.now += 30'000 * ms;
+    lab.item.tick(lab.now, lab.out);
+    CHECK(lab.told() == "change_takes_long: it waits for nginx");
+    lab.answer("start nginx", call_outcome::ok);
+    lab.item.tick(lab.now, lab.out);
+    CHECK(lab.told() == "step_over: it goes on");
+}
+
 TEST_CASE("restarts of a resource count on after the daemon has") {
     status_lab lab(repaired_once());
     lab.up();
