@@ -182,11 +182,16 @@ exit_code package_add(context& c) {
     if (!c.to.json) show_changes(c, std::exchange(*applied, json::object()));
     std::string text;
     auto code = exit_code::done;
+    bool starts_service = false;
     for (const auto& package : needed_ones_first(runtime::parse_here(added).config.packages)) {
+        starts_service = starts_service || (package.auto_run && !package.services.empty());
         auto said = switch_on(c, package);
         if (!said) code = report(c, said.error());
         if (said) text += (text.empty() ? "" : "\n") + *said;
     }
+    if (code == exit_code::done && starts_service)
+        if (auto failed = failed_packages(c, *change, true); !failed.empty())
+            return refuse(c, "the change is in force" + failed);
     (*applied)["text"] = text;
     return code == exit_code::done ? show_result(c, applied) : code;
 }

@@ -59,8 +59,11 @@ void write_own_files(const context& c, const one_change& change, bool changed) {
         (void)runtime::write_private_file(followed.name, print_configuration(after));
 }
 
-// Which of the changed packages run nowhere because they have failed; or empty.
-std::string failed_packages(const context& c, const one_change& change) {
+}  // namespace
+
+std::string failed_packages(const context& c, const one_change& change, bool starts_service) {
+    // A service with a wrong command line ends at once. No event says that it will stay, so it gets a moment.
+    if (starts_service) std::this_thread::sleep_for(std::chrono::seconds(2));
     std::string out;
     auto status = ask_daemon(c, "status", json::object()).value_or(json::object());
     for (const auto& package : member(status, "packages")) {
@@ -76,8 +79,6 @@ std::string failed_packages(const context& c, const one_change& change) {
     }
     return out;
 }
-
-}  // namespace
 
 reply<one_change> begin_change(const context& c) {
     auto got = ask_daemon(c, "cluster.get", json::object());
@@ -107,10 +108,8 @@ exit_code finish_change(const context& c, const one_change& change, const std::s
     if (c.given.plan) return act(c, "cluster.apply", request_of(c, change));
     auto applied = apply_change(c, change);
     if (!applied || !is_set(*applied, "changed", true)) return show_result(c, applied);
-    // A service with a wrong command line ends at once. No event says that it will stay, so it gets a moment.
     bool starts = member(*applied, "changes").dump().find("starts service") != std::string::npos;
-    if (starts) std::this_thread::sleep_for(std::chrono::seconds(2));
-    auto failed = change.given.empty() ? std::string() : failed_packages(c, change);
+    auto failed = change.given.empty() ? std::string() : failed_packages(c, change, starts);
     if (starts && !failed.empty()) return refuse(c, done + failed);
     (*applied)["text"] = done + failed;
     return show_result(c, applied);

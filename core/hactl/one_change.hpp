@@ -30,6 +30,9 @@ struct one_change {
 // Does the same as a whole command: it honours --plan, and prints `done` at the end.
 exit_code finish_change(const context& c, const one_change& change, const std::string& done);
 
+// Says in sentences which of the given packages run nowhere because they have failed; or nothing.
+[[nodiscard]] std::string failed_packages(const context& c, const one_change& change, bool starts_service);
+
 // Keeps the order, except that each package comes after those that it needs. In commands_files.cpp.
 [[nodiscard]] std::vector<package_config> needed_ones_first(std::vector<package_config> list);
 

@@ -73,6 +73,12 @@ class OneChange(MainstayCase):
         self.assertIn("zapp runs on", self.hactl("node1", "package", "add", f"{PACKAGES}/z.conf"))
         self.assertTrue(self.lab.package("zapp")["switching"])
 
+    def a_service_that_ends_at_once_fails_the_add(self):
+        self.lab.write("node1", "/var/brief.conf", "package_name brief\nnode_name node1\nservice_name brief\n"
+                                                   "service_cmd /bin/sleep 0.1\n")
+        self.assertIn("hactl package enable brief", self.hactl("node1", "package", "add", "/var/brief.conf", code=1))
+        self.hactl("node1", "package", "remove", "brief")
+
     def a_restart_that_does_not_answer_is_not_running(self):
         self.lab.write("node1", "/var/ready", "")
         self.lab.write("node1", "/var/slow.conf", "package_name slow\nservice_name s\n"
@@ -155,6 +161,7 @@ class OneChange(MainstayCase):
         self.changes_while_a_node_is_off()
         self.nodes_come_and_go()
         self.the_alarm_of_a_watchdog_goes_with_its_line()
+        self.a_service_that_ends_at_once_fails_the_add()
         self.a_restart_that_does_not_answer_is_not_running()
         self.assertEqual(self.lab.package("web")["generation"], 1)
         self.check_safety()
