@@ -57,6 +57,7 @@ table::cell stonith_cell(const json& node, std::int64_t now) {
         if (!out.empty()) out.push_back({"  "});
         auto state = text_of(device, "state", "unknown");
         auto how = state == "failed" ? tone::bad : tone::plain;
+        if (auto from = joined(member(device, "only_from"), ","); !from.empty()) state = "fails from " + from;
         out.push_back({text_of(device, "name", "-") + ' ' + (state == "unknown" ? "untried" : state), how});
         // Devices are asked only now and then.
         constexpr std::int64_t worth_a_word_us = 60'000'000;
@@ -155,6 +156,8 @@ std::string fencing_text(const json& status, const console& to, std::int64_t now
     const auto& fencing = member(status, "fencing");
     auto state = text_of(fencing, "state");
     if (state == "none") return to.paint("FENCING NONE", tone::bad);
+    if (auto from = joined(member(fencing, "only_from"), ","); !from.empty())
+        return to.paint("fencing FAILS from " + from, tone::bad);
     if (state == "failed") return to.paint("fencing FAILED", tone::bad);
     auto at = number_of(fencing, "verified_at");
     auto nodes = member(status, "nodes").size();

@@ -2,7 +2,7 @@
 import os
 import unittest
 
-from cluster import Cluster, cluster_text, echo_package
+from cluster import PROGRAMS, Cluster, cluster_text, echo_package
 from lab import LabError, wait
 from mainstay_case import MainstayCase
 from portal import STRIP
@@ -94,6 +94,23 @@ class SerialStrip(MainstayCase):
         self.lab.wait("the strip switched it on again", lambda: self.lab.nodes()["node1"]["boots"] > boots)
         self.lab.wait_nodes({n: "running" for n in self.lab.names})
         self.check_safety()
+
+
+class DeviceFailsFromOneNode(MainstayCase):
+    def make(self):
+        power = f"{PROGRAMS}/power"
+        lab = Cluster(packages={"web": lambda lab: echo_package(shared=lab.shared)})
+        lab.text = lab.text.replace(power, f"/usr/bin/test ! -e /var/broken && {power}")
+        return lab
+
+    def test_the_status_names_that_node(self):
+        def shows(text):
+            self.lab.hactl("node1", "cluster", "check", check=False)  # all nodes ask the device again
+            return text in self.lab.hactl("node1", "status", check=False).stdout
+        self.lab.write("node2", "/var/broken", "")
+        self.lab.wait("it fails from node2", lambda: shows("fencing FAILS from node2") and shows("fails from node2"))
+        self.lab.write("node3", "/var/broken", "")
+        self.lab.wait("nobody can fence node1", lambda: shows("fencing FAILED"))
 
 
 class Ups(MainstayCase):

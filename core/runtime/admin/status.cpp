@@ -275,6 +275,33 @@ private:
         });
     }
 
+    // The nodes from which the device fails, if another node can still fence the target with it. Else nothing.
+    [[nodiscard]] std::set<std::string> fails_only_from(const stonith_device& device, const std::string& target) const {
+        std::set<std::string> failing;
+        bool works = false;
+        for (const auto& [id, item] : state_.nodes) {
+            if (item.status != node_status::up) continue;
+            bool fails = cluster::device_fails(state_, device.name, item.name, target);
+            if (fails) failing.insert(item.name);
+            works = works || (!fails && item.name != target);
+        }
+        return works && is_fresh() && !cluster::fences_in_vain(state_, device) ? failing : std::set<std::string>{};
+    }
+
+    // The same for all devices and targets.
+    [[nodiscard]] std::set<std::string> fencing_fails_only_from() const {
+        std::set<std::string> failing;
+        for (const auto& device : state_.config.cluster.stonith)
+            for (const auto& node : state_.config.cluster.nodes) {
+                if (!device.covers(node.name)) continue;
+                auto from = fails_only_from(device, node.name);
+                if (from.empty() && (fails_about(device, node.name) || cluster::fences_in_vain(state_, device)))
+                    return {};
+                failing.merge(from);
+            }
+        return failing;
+    }
+
     // The device may have switched another machine. Only the new boot of this one shows that it was hit.
     [[nodiscard]] bool has_hit(node_id id) const {
         auto fence = state_.fences.find(id);
@@ -305,6 +332,7 @@ private:
                        fence.result.outcome == cluster::fence_outcome::unknown;
             failed = failed || (bad && !seen_since(fence.confirmed));
         }
+        auto only_from = failed ? std::set<std::string>{} : fencing_fails_only_from();
         const auto& devices = state_.config.cluster.stonith;
         bool answers = !devices.empty();
         for (const auto& device : devices) {
@@ -325,6 +353,7 @@ private:
                                                       : "unverified"},
                           {"verified_at", verified.us > 0 ? json(verified.us) : json(nullptr)},
                           {"untested", never_switched()}};
+        if (!only_from.empty()) out["fencing"]["only_from"] = only_from;
     }
 
     void add_protection(json& out) const {
@@ -479,6 +508,8 @@ private:
         bool newer = seen != core_.devices().all().end() && seen->second.works &&
                      (out["checked_at"].is_null() || seen->second.when.us > out["checked_at"]);
         if (cluster::fences_in_vain(state_, device) || fails_about(device, name)) {
+            if (auto from = fails_only_from(device, name); !from.empty() && out["state"] != "failed")
+                out["only_from"] = from;
             out["state"] = "failed";
         } else if (newer) {
             bool fails = seen->second.fails_for_all() || seen->second.failing.contains(name);

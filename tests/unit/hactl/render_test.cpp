@@ -126,6 +126,14 @@ TEST_CASE("what one more fault may be stands in the first lines, as short as it 
     CHECK(render_status(status, plain).find("Protection") == std::string::npos);
 }
 
+TEST_CASE("a device that fails from one node only is shown with that node") {
+    auto status = portal();
+    status["fencing"] = {{"state", "failed"}, {"only_from", {"node2"}}};
+    status["nodes"][0]["stonith"][0] = {{"name", "bmc"}, {"state", "failed"}, {"only_from", {"node2"}}};
+    CHECK_THAT(render_status(status, plain),
+               Catch::Contains("fencing FAILS from node2") && Catch::Contains("bmc fails from node2"));
+}
+
 TEST_CASE("the test of one node's fencing does not count for the others") {
     auto status = portal();
     status["fencing"]["untested"] = {"node1", "node3"};
