@@ -239,8 +239,10 @@ problems left_out(const state& now, const configuration& wanted, const std::vect
         if (!stays_in(wanted.cluster, item.name) && !is_meant(item.name)) is_gone("node " + item.name, item.name);
     for (const auto& name : meant) {
         bool kept = find_package(wanted, name) != nullptr || stays_in(wanted.cluster, name);
-        bool known = find_package(now.config, name) != nullptr || stays_in(now.config.cluster, name);
-        if (name == "all" || (!kept && known)) continue;
+        // A package and a node may have the same name.
+        bool goes = (find_package(now.config, name) != nullptr && find_package(wanted, name) == nullptr) ||
+                    (stays_in(now.config.cluster, name) && !stays_in(wanted.cluster, name));
+        if (name == "all" || goes) continue;
         problem wrong;
         wrong.message =
             "--remove " + name + ": " +

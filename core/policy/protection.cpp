@@ -222,7 +222,7 @@ private:
         std::string names;
         for (const auto& [name, item] : state_.packages)
             if (item.active() && item.owner == node) names += (names.empty() ? "" : ", ") + name;
-        return names.empty() ? names : state_.node_name(node) + " is detached, " + names + " would not be missed";
+        return names.empty() ? names : state_.node_name(node) + " is detached, " + names + " would not fail over";
     }
 
     // True if the arbitrator is not gone and, as far as we know, answers one of the remaining voters.

@@ -190,7 +190,9 @@ void builder::time(const statement& s, bare_number bare, duration min, duration 
         bool number = parse_count(*value).has_value();
         error(s, number ? "'" + *value + "' has no unit" : "'" + *value + "' is no time", expected);
     } else if (*parsed < min || *parsed > max) {
-        error(s, "'" + *value + "' is out of range", duration_text(min) + " to " + duration_text(max));
+        bool tiny = bare != bare_number::seconds && parse_count(*value);
+        std::string read = tiny ? " (microseconds, as it has no unit)" : "";
+        error(s, "'" + *value + "'" + read + " is out of range", duration_text(min) + " to " + duration_text(max));
     } else {
         target = *parsed;
     }

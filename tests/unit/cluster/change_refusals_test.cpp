@@ -144,6 +144,9 @@ TEST_CASE("packages that are in no file are told one by one, and by name they ma
     CHECK(said({"db", "web"}).empty());
     CHECK(said({"all"}).empty());
     CHECK(said({"all", "bd"}) == "error: --remove bd: there is no such package or node\n");
+    lab.state.config.packages.back().name = "n1";  // as a node that stays
+    CHECK(said({"n1", "web"}).empty());
+    lab.state.config.packages.back().name = "db";
     // The nodes as well, by name alone.
     auto name = lab.state.config.cluster.nodes.back().name;
     parsed.config.cluster.nodes.pop_back();

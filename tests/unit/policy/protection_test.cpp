@@ -298,10 +298,10 @@ TEST_CASE("what runs on a detached node is missed by nobody, whether its service
     s.lab.report("web", cluster::report::halted);
     s.lab.run("web", n2);
     REQUIRE(s.lab.say(cluster::node_detach{"n2", "upgrade"}).accepted);
-    CHECK(s.told().find("n2: n2 is detached, web would not be missed\n") != std::string::npos);
+    CHECK(s.told().find("n2: n2 is detached, web would not fail over\n") != std::string::npos);
     s.gone(n2);
-    CHECK(s.told().find("n2: n2 is detached, web would not be missed\n") != std::string::npos);
-    CHECK(s.told().find("ups: n2 is detached, web would not be missed\n") != std::string::npos);
+    CHECK(s.told().find("n2: n2 is detached, web would not fail over\n") != std::string::npos);
+    CHECK(s.told().find("ups: n2 is detached, web would not fail over\n") != std::string::npos);
 }
 
 TEST_CASE("an arbitrator that no voter set names yet breaks no tie") {
