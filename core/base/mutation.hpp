@@ -48,6 +48,7 @@ namespace mainstay {
     X(detached_by_lease)         /* proof (3) counts for a detached node */                  \
     X(leave_without_a_word)      /* an idle node's stop is not logged */                     \
     X(replace_links_at_once)     /* D15: new heartbeat links are used without the old */     \
+    X(late_datagrams_count)      /* a datagram that was held up is a sign of life */         \
     X(voter_with_less)           /* R7: a voter that lost entries stays a voter */           \
     X(events_without_end)        /* a plugin instance posts as much as it likes */           \
     X(events_hold_up)            /* a decision waits for events that can't change it */      \

@@ -49,6 +49,7 @@ mainstay_library(node
   peers/hearing.cpp
   peers/own_links.cpp
   peers/peers.cpp
+  peers/sender_clock.cpp
   peers/transport.cpp
   peers/wire.cpp
   LINK mainstay_policy mainstay_cluster mainstay_consensus mainstay_model)

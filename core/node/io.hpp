@@ -34,8 +34,9 @@ struct datagram {
     static constexpr const char* name_ = "datagram";
     std::string link;
     bytes data;
-    std::string peer{};  // the node that sent it, by the name that is sealed with it
-    MAINSTAY_FIELDS(link, data, peer)
+    std::string peer{};          // the node that sent it, by the name that is sealed with it
+    time_point arrived = never;  // at this machine, if that was before the turn that takes it
+    MAINSTAY_FIELDS(link, data, peer, arrived)
 };
 
 struct tick {

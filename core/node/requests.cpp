@@ -110,8 +110,10 @@ void requests::send(turn& now) {
     }
     if (leader == submitted_to_ && now.at < submit_again_) return;
     submitted_to_ = leader;
+    // On a serial line quick repetitions would fill the queue, and our answers to the leader would be dropped.
+    auto least = is_narrow(now, leader) ? duration{1'000'000} : duration{50'000};
     // At a megabyte per second the message has arrived by then. An earlier copy would only delay the rest.
-    submit_again_ = now.at + std::max(now.times.heartbeat_interval, duration{50'000}) +
+    submit_again_ = now.at + std::max(now.times.heartbeat_interval, least) +
                     duration{static_cast<std::int64_t>(submissions_.weight())};
     now.wire.transmit(now, leader, mainstay::node::submit{submissions_.oldest(), now.wall});
 }

@@ -697,7 +697,7 @@ void links::worker::take(link& from, const seals::opened& item, time_point now) 
         if (item.kind == frame_kind::beat) peer.beats.count(now);
         if (!data) return control(from, item, now);
     }
-    if (data && item.first_copy) arrived.push_back({from.config.name, item.body, item.sender});
+    if (data && item.first_copy) arrived.push_back({from.config.name, item.body, item.sender, now});
 }
 
 void links::worker::control(link& from, const seals::opened& item, time_point now) {

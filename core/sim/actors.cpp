@@ -24,6 +24,8 @@ void world::transmit(machine& from, machine& to, const bytes& data) {
         return;
     }
     if (!joined(from, to)) return count("mark_no_link");
+    if (auto queue = held_back_.find(from.name); queue != held_back_.end())
+        return queue->second[to.name].push_back(data);
     int copies = 1;
     if (weather_.duplicate > 0 && dice_.chance(weather_.duplicate)) {
         ++copies;

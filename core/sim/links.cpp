@@ -40,6 +40,33 @@ void world::address(const std::string& name, const std::string& address, bool th
     ways_.clear();
 }
 
+void world::hold_back(const std::string& from, duration pace) {
+    say(at(from), "ITS DATAGRAMS ARE HELD BACK");
+    held_back_.try_emplace(from);
+    after(pace, [this, from, pace] { pass_one(from, pace); });
+}
+
+void world::pass_one(const std::string& from, duration pace) {
+    auto queues = held_back_.find(from);
+    if (queues == held_back_.end()) return;
+    for (auto& [to, queue] : queues->second) {
+        if (queue.empty()) continue;
+        auto data = std::move(queue.front());
+        queue.pop_front();
+        if (at(to).power) deliver(at(to), node::datagram{"net", std::move(data), from});
+    }
+    after(pace, [this, from, pace] { pass_one(from, pace); });
+}
+
+void world::let_through(const std::string& from) {
+    say(at(from), "its datagrams are let through");
+    auto queues = std::exchange(held_back_[from], {});
+    held_back_.erase(from);
+    for (auto& [to, queue] : queues)
+        for (auto& data : queue)
+            if (at(to).power) deliver(at(to), node::datagram{"net", std::move(data), from});
+}
+
 void world::use_links(machine& where, const std::vector<cluster_config>& configurations) {
     where.links = links_in_use(configurations, where.name);
     ways_.clear();

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -85,6 +86,9 @@ public:
     // A virtual machine that is paused or moved: nothing of it runs, and its clock does not count the time.
     void pause_guest(const std::string& name, duration how_long);
     void cut(const std::string& from, const std::string& to, bool cut);  // one way
+    // The datagrams of this node wait in a queue, and each receiver gets the oldest one at every `pace`.
+    void hold_back(const std::string& from, duration pace);
+    void let_through(const std::string& from);  // all that waits, at once
     // Kills one service on the machine, if any runs; one of `package`, if that is given.
     void kill_service(const std::string& name, const std::string& package = "");
     // Sets the exit code of every later run of this script. Without a code, the script never ends by itself.
@@ -250,6 +254,7 @@ private:
     void look_at_lease(machine& where);
     void guest_goes_on(machine& where, duration paused);
     void transmit(machine& from, machine& to, const bytes& data);
+    void pass_one(const std::string& from, duration pace);
     void process_ends(machine& where, request_id request, std::int32_t code, bool timed_out);
     void keep(machine& where, const node::store& item);  // the write has reached the disk
     void rename_store(machine& where);
@@ -287,6 +292,7 @@ private:
     std::uint64_t order_ = 0;
     duration now_{0};
     std::set<std::pair<std::string, std::string>> cuts_;
+    std::map<std::string, std::map<std::string, std::deque<bytes>>> held_back_;  // by sender and receiver
     std::map<std::pair<const machine*, const machine*>, bool> ways_;   // a cache: does a heartbeat link lead there?
     std::map<std::uint64_t, bytes> snapshots_;                         // the state after an entry, the same everywhere
     std::vector<bytes> ghost_;                                         // every entry ever committed, by index

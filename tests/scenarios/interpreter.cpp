@@ -191,6 +191,8 @@ void interpreter::command(const words& said) {
         }
         return;
     }
+    if (verb == "hold-back") return world().hold_back(name, time_of(said.at(2)));
+    if (verb == "let-through") return world().let_through(name);
     if (verb == "split") return split(said);
     if (verb == "cut" || verb == "mend-pair") {
         world().cut(name, said.at(2), verb == "cut");

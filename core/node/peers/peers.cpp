@@ -22,6 +22,11 @@ bool peers::heard(node_id from, boot_id boot, const std::string& link, time_poin
     return true;
 }
 
+sender_clock* peers::clock_of(node_id from, boot_id boot) {
+    auto found = peers_.find(from);
+    return found == peers_.end() || found->second.boot != boot ? nullptr : &found->second.clock;
+}
+
 void peers::told_lineage(node_id from, bool ours, time_point now) {
     auto found = peers_.find(from);
     if (found == peers_.end()) return;
@@ -67,10 +72,7 @@ bool peers::silent(node_id node, boot_id boot, time_point now, duration limit) c
 
 time_point peers::echoed(node_id node, node_id self, boot_id own) const {
     const auto* known = find(node);
-    if (known == nullptr) return time_point::min();
-    for (const auto& entry : known->last.heard)
-        if (entry.node == self && entry.boot == own) return entry.echo;
-    return time_point::min();
+    return known == nullptr ? time_point::min() : known->last.echo_for(self, own);
 }
 
 time_point peers::witnesses_until(node_id witness, node_id node, boot_id boot, duration limit) const {

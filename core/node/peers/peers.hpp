@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "node/peers/sender_clock.hpp"
 #include "node/peers/wire.hpp"
 
 namespace mainstay::node {
@@ -27,12 +28,13 @@ struct peer {
     time_point echo_received = time_point::min();  // our clock
     beat last;                                     // its newest beat
     time_point last_received = time_point::min();  // our clock
+    sender_clock clock;
     // A beat has come from this peer within `limit`.
     [[nodiscard]] bool has_told(time_point now, duration limit) const {
         return last_received != time_point::min() && now - last_received <= limit;
     }
     MAINSTAY_FIELDS(boot, store, kernel, feature_level, watchdog, since, heard, steady, parted, outdated, heard_direct,
-                    links, echo, echo_received, last, last_received)
+                    links, echo, echo_received, last, last_received, clock)
 };
 
 // Link name under which relayed datagrams are heard.
@@ -50,6 +52,8 @@ public:
     // Returns false for a datagram of an older life than one already heard; it counts for nothing. A silence longer
     // than `gap` counts as a gap.
     bool heard(node_id from, boot_id boot, const std::string& link, time_point now, duration gap);
+    // The clock of that life of the peer, or nullptr if that life is not the newest that was heard.
+    [[nodiscard]] sender_clock* clock_of(node_id from, boot_id boot);
     void told_lineage(node_id from, bool ours, time_point now);
     // A beat in order; false when an equal or newer one was seen (another link's copy).
     bool beat_heard(node_id from, const beat& item, time_point sent, time_point now);

@@ -54,6 +54,11 @@ bool brings_log(const wire_body& body) {
                                std::holds_alternative<consensus::store_went_back>(*said));
 }
 
+// The receiver of these takes their sender for a leader that is still there.
+bool delays_election(const wire_body& body) {
+    return std::holds_alternative<beat>(body) || (std::holds_alternative<consensus::message>(body) && brings_log(body));
+}
+
 bool is_other_node(const cluster::state& state, const std::string& name, node_id sender) {
     auto named = state.find_node(name);
     return named && named != sender && state.nodes.contains(sender);
@@ -114,23 +119,26 @@ node_id next_hop(const view& now, node_id to) {
     return to;
 }
 
-// A serial cable is the only link by which this node is heard now.
-bool is_narrow(const view& now, node_id to) {
-    const auto* known = now.heard.find(to);
-    if (known == nullptr) return false;
+bool is_serial(const view& now, const std::string& name) {
     const auto& links = now.state.config.cluster.heartbeats;
-    auto is_serial = [&links](const std::string& name) {
-        return std::any_of(links.begin(), links.end(), [&name](const auto& link) {
-            return link.name == name && link.plugin == "heartbeat-serial";
-        });
-    };
-    bool any = false;
-    for (const auto& [link, heard] : known->links) {
-        if (now.at - heard > now.times.member_timeout) continue;
-        if (!is_serial(link)) return false;
-        any = true;
-    }
-    return any;
+    return std::any_of(links.begin(), links.end(),
+                       [&name](const auto& link) { return link.name == name && link.plugin == "heartbeat-serial"; });
+}
+
+// What was under way for longer than T is no sign of life. It would keep a dead node or a deposed leader "heard".
+// Only beats say when they were sent; any other datagram is as old as the sender's newest beat.
+bool came_late(const view& now, peers& heard, const opened& item, const std::string& link, time_point arrived) {
+    const auto& message = item.message;
+    auto* clock = heard.clock_of(message.from, message.boot);
+    if (clock == nullptr || mutated(mutation::late_datagrams_count)) return false;
+    auto limit = now.times.member_timeout;
+    const auto* told = std::get_if<beat>(&message.body);
+    auto sent = told != nullptr ? clock->date(item.sent, told->echo_for(now.self.id, now.self.boot), arrived, limit)
+                                : clock->newest();
+    if (sent == time_point::min() || sent >= arrived - limit) return false;
+    // After a pause of this node everything is late, and a serial line is slow by nature.
+    if (now.at < now.clock.judge_after || is_serial(now, link)) return false;
+    return told != nullptr || (beat_to_each_other(now, now.self.id, message.from) && now.at >= now.clock.paced_since);
 }
 
 // The time that one beat takes on the slowest serial line.
@@ -158,30 +166,32 @@ std::optional<received> transport::receive(turn& now, peers& heard, const datagr
         heard.note_cluster(item.peer, around.cluster == now.state.cluster, now.at);
     if (around.cluster == now.cluster_name() && is_other_node(now.state, item.peer, around.from))
         return now.out.drop(), std::nullopt;
-    return admit(now, heard, std::move(*whole), item.link);
+    return admit(now, heard, std::move(*whole), {item.link, std::min(item.arrived, now.at)});
 }
 
-std::optional<received> transport::admit(turn& now, peers& heard, opened item, const std::string& link) {
+std::optional<received> transport::admit(turn& now, peers& heard, opened item, const arrival& came) {
     const auto& message = item.message;
     auto ours = now.cluster_name();
     bool is_piece = std::holds_alternative<fragment>(message.body);
     if (is_about_founding(message.body) || (!ours && is_question_or_answer(message.body)))
-        return received{std::move(item), link};
-    if (is_piece && !ours) return put_together(now, heard, message, link);  // of the founding entries
+        return received{std::move(item), came.link};
+    if (is_piece && !ours) return put_together(now, heard, message, came);  // of the founding entries
     bool unknown = now.state.formed() && !now.state.nodes.contains(message.from);
     bool fed = unknown && came_later(now, message.from) && brings_log(message.body);
     bool stranger = !ours || message.cluster != ours || message.from == now.self.id || !message.from ||
                     (unknown && !fed) || speaks_for_another(now.state, message);
-    if (stranger || (!fed && !heard.heard(message.from, message.boot, link, now.at, now.times.member_timeout)))
+    if (stranger) return now.out.drop(), std::nullopt;
+    bool late = came_late(now, heard, item, came.link, came.at);
+    if (late && delays_election(message.body)) return now.out.drop(), std::nullopt;
+    if (!fed && !late && !heard.heard(message.from, message.boot, came.link, now.at, now.times.member_timeout))
         return now.out.drop(), std::nullopt;
     heard.told_lineage(message.from, message.lineage == now.state.lineage(), now.at);
-    if (is_piece) return put_together(now, heard, message, link);
-    if (const auto* passed = std::get_if<relay>(&message.body)) return follow_relay(now, heard, *passed, link);
-    return received{std::move(item), link, true};
+    if (is_piece) return put_together(now, heard, message, came);
+    if (const auto* passed = std::get_if<relay>(&message.body)) return follow_relay(now, heard, *passed, came);
+    return received{std::move(item), came.link, true};
 }
 
-std::optional<received> transport::put_together(turn& now, peers& heard, const envelope& around,
-                                                const std::string& link) {
+std::optional<received> transport::put_together(turn& now, peers& heard, const envelope& around, const arrival& came) {
     auto whole = fragments_.add(around.from, around.boot, std::get<fragment>(around.body));
     if (!whole) return std::nullopt;
     auto inner = open_datagram(*whole);
@@ -189,18 +199,30 @@ std::optional<received> transport::put_together(turn& now, peers& heard, const e
     bool nested = inner && (std::holds_alternative<fragment>(inner->message.body) ||
                             std::holds_alternative<relay>(inner->message.body));
     if (!inner || nested) return now.out.drop(), std::nullopt;
-    return admit(now, heard, std::move(*inner), link);
+    return admit(now, heard, std::move(*inner), came);
 }
 
-std::optional<received> transport::follow_relay(turn& now, peers& heard, const relay& item, const std::string& link) {
+std::optional<received> transport::follow_relay(turn& now, peers& heard, const relay& item, const arrival& came) {
     if (item.to != now.self.id) {
-        if (link != relay_link && now.state.nodes.contains(item.to))
+        if (came.link != relay_link && now.state.nodes.contains(item.to))
             now.out.add(send{now.state.node_name(item.to), datagram_of(wrap(now, item))});
         return std::nullopt;
     }
     auto inner = open_datagram(item.data);
     if (!inner || std::holds_alternative<relay>(inner->message.body)) return now.out.drop(), std::nullopt;
-    return admit(now, heard, std::move(*inner), relay_link);
+    return admit(now, heard, std::move(*inner), {relay_link, came.at});
+}
+
+bool is_narrow(const view& now, node_id to) {
+    const auto* known = now.heard.find(to);
+    if (known == nullptr) return false;
+    bool any = false;
+    for (const auto& [link, heard] : known->links) {
+        if (now.at - heard > now.times.member_timeout) continue;
+        if (!is_serial(now, link)) return false;
+        any = true;
+    }
+    return any;
 }
 
 std::vector<node_id> narrow_peers(const view& now) {

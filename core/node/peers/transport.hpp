@@ -32,11 +32,14 @@ public:
     MAINSTAY_FIELDS(fragments_, callers_, large_sent_, slow_sent_, told_leader_, told_acknowledges_)
 
 private:
-    [[nodiscard]] std::optional<received> admit(turn& now, peers& heard, opened item, const std::string& link);
+    struct arrival {
+        std::string link;
+        time_point at;
+    };
+    [[nodiscard]] std::optional<received> admit(turn& now, peers& heard, opened item, const arrival& came);
     [[nodiscard]] std::optional<received> put_together(turn& now, peers& heard, const envelope& around,
-                                                       const std::string& link);
-    [[nodiscard]] std::optional<received> follow_relay(turn& now, peers& heard, const relay& item,
-                                                       const std::string& link);
+                                                       const arrival& came);
+    [[nodiscard]] std::optional<received> follow_relay(turn& now, peers& heard, const relay& item, const arrival& came);
     std::vector<fragment> next_pieces(const view& now, const std::string& to, const bytes& data);
 
     reassembly fragments_;
@@ -47,7 +50,8 @@ private:
     bool told_acknowledges_ = false;
 };
 
-// The nodes that are heard over a serial cable alone.
+// That node is heard over a serial cable alone.
+[[nodiscard]] bool is_narrow(const view& now, node_id to);
 [[nodiscard]] std::vector<node_id> narrow_peers(const view& now);
 // A warning for an entry of that size; empty if none is needed.
 [[nodiscard]] std::string slow_over_serial(const view& now, std::size_t size);

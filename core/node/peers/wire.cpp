@@ -4,6 +4,12 @@
 
 namespace mainstay::node {
 
+time_point beat::echo_for(node_id node, boot_id boot) const {
+    for (const auto& entry : heard)
+        if (entry.node == node && entry.boot == boot) return entry.echo;
+    return time_point::min();
+}
+
 void append_send_time(bytes& data, time_point sent) {
     auto us = static_cast<std::uint64_t>(sent.time_since_epoch().count());
     for (std::size_t i = 0; i < send_time_size; ++i) data.push_back(static_cast<char>(us >> (8 * i)));

@@ -48,6 +48,8 @@ struct beat {
     log_index newest_package_entry;
     duration lease{0};  // L
     std::vector<heard_entry> heard;
+    // The send time of the newest beat of that life that the sender has heard; min = none.
+    [[nodiscard]] time_point echo_for(node_id node, boot_id boot) const;
     MAINSTAY_FIELDS(life, term, leader, acknowledges, commit, newest_package_entry, lease, heard)
 };
 

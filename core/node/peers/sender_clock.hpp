@@ -1,0 +1,28 @@
+// Says by our clock when a peer has sent a beat. A datagram that was held up on its way, by a full queue or by an
+// attacker, must not pass for a sign of life.
+#pragma once
+
+#include "base/fields.hpp"
+#include "base/time.hpp"
+
+namespace mainstay::node {
+
+// The clocks of two nodes have nothing in common but their pace. So one beat that is known to have been quick is the
+// measure for those that follow.
+class sender_clock {
+public:
+    // Returns when the beat was sent at the latest. `sent` is by the sender's clock. `echo` is our own send time that
+    // the beat answers, or min. `timeout` is T.
+    time_point date(time_point sent, time_point echo, time_point arrived, duration timeout);
+    // The newest result of date(); min before the first beat.
+    [[nodiscard]] time_point newest() const { return newest_; }
+
+    MAINSTAY_FIELDS(quick_sent_, quick_arrived_, newest_)
+
+private:
+    time_point quick_sent_;
+    time_point quick_arrived_;
+    time_point newest_ = time_point::min();
+};
+
+}  // namespace mainstay::node
