@@ -292,7 +292,10 @@ bool plan::settle_somewhere(std::size_t index) {
     if (attempt(index, now.wish.node, asked_for)) return true;
     bool back = may_fail_back(index);
     // The package moves to a node on mains if it can. It does not move from one battery to another.
-    bool drains = drained(item.here) && !would_strand(index);
+    // One that is switched off ends its start where it is. Once down it could take no other package along, so it would
+    // come back here, and be halted again for ever.
+    bool asked_start = !now.switching && now.phase == package_phase::starting;
+    bool drains = drained(item.here) && !asked_start && !would_strand(index);
     // A package that must halt anyway is placed as if it were down, so that its new place is not given away meanwhile.
     if (item.may_stay() && now.wish.avoid != item.here && !drains && !uprooted(index)) {
         if (back && attempt(index, item.of->list.front(), back_to_first)) return true;
