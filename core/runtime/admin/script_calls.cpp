@@ -24,7 +24,8 @@ std::string text(const json& params, const char* name) {
     return found != params.end() && found->is_string() ? found->get<std::string>() : std::string();
 }
 
-// GUARD/PACKAGE/REQUEST, as the guard marks whatever it starts; a package's name has no slash in it.
+// GUARD/PACKAGE/REQUEST, as the guard marks whatever it starts; a package's name has no slash in it. The mark of a
+// service ends in #SLOT.
 bool read_mark(const std::string& mark, node::script_call& out) {
     auto first = mark.find('/');
     auto last = mark.rfind('/');
@@ -32,7 +33,7 @@ bool read_mark(const std::string& mark, node::script_call& out) {
     out.package = mark.substr(first + 1, last - first - 1);
     const auto* end = mark.data() + mark.size();
     auto [rest, code] = std::from_chars(mark.data() + last + 1, end, out.script.value);
-    return code == std::errc{} && rest == end && out.script;
+    return code == std::errc{} && (rest == end || *rest == '#') && out.script;
 }
 
 }  // namespace
