@@ -43,6 +43,14 @@ class Upgrade(MachinesCase):
         self.on("node1", "hactl cluster apply")
         self.runs_on("node1")
 
+    def what_a_user_writes_does_not_skip_the_detach(self):
+        self.machines.write("node1", "/root/idle.conf",
+                            "package_name idle\nauto_run no\nservice_name idle\nservice_cmd /bin/sleep 1000\n")
+        self.on("node1", "hactl package add idle.conf")
+        self.on("node1", "hactl package pin idle node1 --reason 'runs nothing that could be detached'")
+        self.on("node1", INSTALL)
+        self.assertNotIn("node halt", self.on("node1", "hactl history"))
+
     def test_no_request_is_lost_and_failover_works_afterwards(self):
         self.form_with_the_former_build()
         with self.no_outage():
@@ -50,6 +58,7 @@ class Upgrade(MachinesCase):
                 self.on(node, INSTALL)
                 self.until(node, "hactl status", "2/2 nodes")
             self.on("node1", "hactl cluster apply")
+            self.what_a_user_writes_does_not_skip_the_detach()
         self.assertNotRegex(self.on("node1", "hactl history"), "fence|tie_broken")
         self.until("node2", "hactl status", "any one of 2 nodes")
         self.machines.cut_power("node1")
