@@ -78,7 +78,8 @@ struct wrapper {
     std::string_view changes_user{};  // options
 };
 constexpr std::array wrappers{
-    wrapper{" ! { if then elif else while until do command nohup setsid busybox prlimit unshare nsenter ", ""},
+    wrapper{" ! { if then elif else while until do command nohup setsid busybox prlimit unshare ", ""},
+    wrapper{" nsenter ", " -t --target "},
     wrapper{" exec ", " -a "},
     wrapper{" env ", " -u --unset -C --chdir "},
     wrapper{" nice ionice ", " -n -c --adjustment --class --classdata "},

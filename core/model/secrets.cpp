@@ -63,7 +63,7 @@ secret_place secret_at(std::string_view rest, bool in_parameter, const std::set<
 }
 
 std::string line_without_secrets(std::string_view line, const std::set<std::string>& parameters,
-                                 std::set<std::string>& values) {
+                                 std::set<std::string>& values, bool in_value = false) {
     std::string out;
     int words_to_name = 0;  // of a parameter
     while (!line.empty()) {
@@ -76,7 +76,11 @@ std::string line_without_secrets(std::string_view line, const std::set<std::stri
         if (auto word = in_lower_case(kept); word.ends_with("_param"))
             words_to_name = word.ends_with("_node_param") ? 2 : 1;
         out.append(kept).append(found.value.empty() ? "" : hidden_value);
-        if (found.sure) values.insert({std::string(found.value), std::string(first_value(found.value))});
+        auto first = first_value(found.value);
+        auto bare = first.substr(0, first.find_first_of(";,&|)"));  // a shell or a list of options ends it there
+        if (found.sure) values.insert({std::string(found.value), std::string(first), std::string(bare)});
+        // A value with a harmless name may hold a password, as a connection string does.
+        if (!found.sure && !in_value) line_without_secrets(found.value, {}, values, true);
         line.remove_prefix(kept.size() + found.value.size());
     }
     return out;

@@ -127,6 +127,7 @@ class Roles(MainstayCase):
         self.exits(0, "bin", "package", "disable", "web")
         self.exits(0, "bin", "package", "maintenance", "on", "web")
         self.assertIn("root only", self.exits(6, "bin", "package", "start", "web", "--without", "external_pre_script"))
+        self.lab.wait("it is in the history", lambda: "with `without` of web" in str(self.lab.history("node1")))
         self.apply(POLICIES, OF_PACKAGE.replace("user_name bin", "user_name lp"))
         self.exits(6, "bin", "package", "maintenance", "off", "web")
         self.exits(0, "lp", "package", "maintenance", "off", "web")

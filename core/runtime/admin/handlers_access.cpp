@@ -61,8 +61,12 @@ bool admit_user(admin_request& r, const admin_method* row) {
         return false;
     }
     // The id of a plan is a hash of the configuration. A start in part chooses which scripts root runs.
-    for (const char* name : {"plan_id", "to", "without"})
-        if (r.has(name)) return needs_root(r, asked.action + " with `" + name + "`");
+    for (const char* name : {"plan_id", "to", "without"}) {
+        if (!r.has(name)) continue;
+        asked.action += std::string(" with `") + name + '`';
+        if (changes) tell_refusal(r, asked);
+        return needs_root(r, asked.action);
+    }
     auto is_plain = [](const json& value) {
         return value.is_array() ? std::all_of(value.begin(), value.end(), is_short_line) : is_short_line(value);
     };

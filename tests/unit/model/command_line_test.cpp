@@ -26,6 +26,7 @@ TEST_CASE("a program is found wherever it stands in the line") {
                              "systemd-run --scope /srv/p",
                              "systemd-run -p Nice=1 /srv/p",
                              "nsenter --net=/x /srv/p",
+                             "nsenter -t 1 -n /srv/p",
                              "setpriv --no-new-privs /srv/p",
                              "sudo /srv/p",
                              "nodejs /srv/p",

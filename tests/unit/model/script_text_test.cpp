@@ -25,6 +25,15 @@ TEST_CASE("the password of a toolkit is a secret") {
     CHECK(secrets_in("ecmt/oracle/oracle/LISTENER_PASS hunter2\n") == std::set<std::string>{"hunter2"});
 }
 
+TEST_CASE("a password inside a value or a command is a secret") {
+    for (const char* line :
+         {"pev_conninfo \"host=db password=hunter2\"", "pev_url postgres://app:hunter2@db/shop",
+          "service_check_cmd \"/opt/ask --token=hunter2; exit 75\"", "fs_mount_opt \"-o password=hunter2,vers=3\""}) {
+        CAPTURE(line);
+        CHECK(secrets_in(line).contains("hunter2"));
+    }
+}
+
 TEST_CASE("other scripts keep their shell") {
     for (const char* text :
          {"", "echo\n", "#!/bin/sh\nhalt() { :; }\n", "#!/bin/bash\ninteger i\n", "#!/usr/bin/ksh\nprint\n",
