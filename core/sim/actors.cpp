@@ -42,10 +42,12 @@ void world::transmit(machine& from, machine& to, const bytes& data) {
             count("fault_delay");
         }
         auto life = to.life;
-        after(delay, [this, &to, life, data = data, &from, sender = from.daemon_life]() mutable {
+        after(delay, [this, &to, life, delay, data = data, &from, sender = from.daemon_life]() mutable {
             if (!to.power || to.life != life) return;
-            // A late word of its former life says nothing of this one.
-            if (from.daemon_life == sender) note_hearing(to, from);
+            // A late word of its former life says nothing of this one. Nor is one that took longer than T a sign of
+            // life.
+            bool in_time = to.daemon && delay <= to.daemon->times().member_timeout;
+            if (from.daemon_life == sender && in_time) note_hearing(to, from);
             deliver(to, node::datagram{"net", std::move(data), from.name});
         });
     }
