@@ -2,12 +2,12 @@
 // away, status looks, prepare asks the network whether somebody else has the address.
 #include <mainstay/plugin.hpp>
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
-#include <fstream>
 #include <optional>
 #include <string>
 
@@ -102,7 +102,7 @@ public:
         if (auto text = announcer_.start(address_, link->index, link->hardware); !text.empty())
             host_.log(sdk::severity::warning, describe(text));
         started_ = true;
-        std::ofstream{note_}.flush();
+        (void)::mknod(note_.c_str(), S_IFREG | 0600, 0);
         return {sdk::outcome::ok, describe("is on " + link->name), {{"interface", link->name}}};
     }
 

@@ -122,8 +122,14 @@ class Forming(MachinesCase):
     def test_a_typo_in_the_first_package_is_said_once_and_mended_as_advised(self):
         self.form_as_the_readme_says()
         self.on("node1", "hactl package halt web; hactl package remove web; sed -i 's/unit nginx/unit ngnix/' web.conf")
+        self.assertIn("is missing or masked", self.refused("node1", "hactl package add web.conf"))
+        # A unit that is there and can't start is found only by its start.
+        for node in self.machines.names:
+            self.machines.write(node, "/etc/systemd/system/ngnix.service",
+                                "[Service]\nType=forking\nExecStart=/bin/false\n")
         advice = re.search("hactl package enable [^;]*(?= lets)", self.refused("node1", "hactl package add web.conf"))
-        self.assertEqual(self.on("node1", "hactl status").count("not-found"), 1)
+        said = self.on("node1", "hactl status")
+        self.assertEqual(said.count("exit-code"), 1, said)
         self.on("node1", "EDITOR='sed -i s/ngnix/nginx/' hactl edit web --yes; " + advice.group())
         self.runs_on("node1")
 
