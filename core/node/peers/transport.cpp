@@ -181,7 +181,8 @@ std::optional<received> transport::admit(turn& now, peers& heard, opened item, c
     bool stranger = !ours || message.cluster != ours || message.from == now.self.id || !message.from ||
                     (unknown && !fed) || speaks_for_another(now.state, message);
     if (stranger) return now.out.drop(), std::nullopt;
-    bool late = came_late(now, heard, item, came.link, came.at);
+    // We take no beats of a node that we do not know, so they say nothing about the age of the log that it brings.
+    bool late = !fed && came_late(now, heard, item, came.link, came.at);
     if (late && delays_election(message.body)) return now.out.drop(), std::nullopt;
     if (!fed && !late && !heard.heard(message.from, message.boot, came.link, now.at, now.times.member_timeout))
         return now.out.drop(), std::nullopt;
