@@ -1,5 +1,5 @@
-// The files of Serviceguard, Heartbeat and keepalived, and the scripts that come with them. What `hactl convert` writes
-// is read again, and its report names only lines that exist.
+// Feeds `hactl convert` with the files of Serviceguard, Heartbeat and keepalived, and with their scripts. Mainstay has
+// to read what the command writes, and the report may name only lines that exist.
 #include <algorithm>
 
 #include "base/script_text.hpp"
