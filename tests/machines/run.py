@@ -17,13 +17,14 @@ def cases(suite):
         yield from cases(item) if isinstance(item, unittest.TestSuite) else [item]
 
 
-def passes(case):
+def failure_of(case):
+    """Runs a test. Returns what went wrong, or nothing."""
     begin = time.monotonic()
     result = case.run(unittest.TestResult())
     wrong = [text for _, text in result.failures + result.errors + result.skipped]
     verdict = f"{'FAILED' if wrong else 'ok'} {case.id()} ({time.monotonic() - begin:.0f} s)"
-    print("\n".join([verdict, *wrong]), flush=True)
-    return not wrong
+    print(verdict, flush=True)
+    return "\n".join([verdict, *wrong]) if wrong else ""
 
 
 def main(words):
@@ -31,9 +32,10 @@ def main(words):
     chosen = [case for case in cases(unittest.defaultTestLoader.discover(HERE))
               if not words or any(word in case.id() for word in words)]
     with concurrent.futures.ThreadPoolExecutor(SIDE_BY_SIDE) as pool:
-        results = list(pool.map(passes, chosen))
-    print(f"{results.count(True)} passed, {results.count(False)} failed, 0 skipped")
-    return 0 if results and all(results) else 1
+        failures = list(filter(None, pool.map(failure_of, chosen)))
+    # They come last, because often only the end of a log is kept.
+    print("\n".join([*failures, f"{len(chosen) - len(failures)} passed, {len(failures)} failed, 0 skipped"]))
+    return 0 if chosen and not failures else 1
 
 
 if __name__ == "__main__":
