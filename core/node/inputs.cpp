@@ -112,9 +112,10 @@ void node::on_message(turn& now, const opened& item) {
                    [&](const submit& asked) {
                        auto* own = as_leader();
                        if (own == nullptr || asked.commands.empty()) return;
-                       if (auto origin = asked.commands.front().origin; origin != self_.id)
-                           clock_.note_wall_clock(origin, duration{asked.sent.us - now.wall.us});
-                       own->accept(now, asked.commands, asked.sent);
+                       auto origin = asked.commands.front().origin;
+                       auto sent = asked.sent.us != 0 ? asked.sent : clock_.wall_clock_of(origin);
+                       if (origin != self_.id) clock_.note_wall_clock(origin, duration{sent.us - now.wall.us});
+                       own->accept(now, asked.commands, sent);
                    },
                    [&](const form_hello& hello) {
                        auto written = leader_ ? leader_->accepted_of(now.state.find_node(hello.name)).first : boot_id{};

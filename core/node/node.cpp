@@ -103,7 +103,7 @@ void node::finish_turn(turn& now) {
     if (replica_.foreign_lineage() != 0 && now.at - replica_.foreign_since() > 2 * now.times.member_timeout)
         lease_.give_way(now);
     check_lease(now);
-    for (const auto& call : requests_.take_released(now)) on(now, call);
+    requests_.release_held(now, [&] { return waiting_for(now.at); });
     requests_.write_events(now);
     if (leaving_ && leaving_->gives_up(now, packages_)) packages_.halt_all(now);
     if (leaving_) leaving_->finish(now, packages_);

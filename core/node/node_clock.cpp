@@ -25,6 +25,11 @@ void node_clock::note_wall_clock(node_id of, duration difference) {
     ahead[of] = difference > -alike && difference < alike ? duration{0} : difference;
 }
 
+wall_time node_clock::wall_clock_of(node_id other) const {
+    auto found = ahead.find(other);
+    return {at.wall.us + (found == ahead.end() ? 0 : found->second.count())};
+}
+
 consensus::timing node_clock::of_raft() const {
     return {times.member_timeout, times.rank_step, std::max(times.heartbeat_interval, duration{20'000}),
             times.tie_break_timeout};

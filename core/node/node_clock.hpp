@@ -25,6 +25,8 @@ struct node_clock {
     bool begin_turn(moment now);
     void take_times(const timings& newer, log_index applied);
     void note_wall_clock(node_id of, duration difference);
+    // What the clock of that node shows now, by the last difference that was noted.
+    [[nodiscard]] wall_time wall_clock_of(node_id other) const;
     [[nodiscard]] consensus::timing of_raft() const;
 
     MAINSTAY_FIELDS(at, started_at, judge_after, times_since, paced_since, paced_from, ahead)

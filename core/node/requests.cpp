@@ -30,6 +30,26 @@ bool says_nothing_new(turn& now, const admin_call& item) {
     return true;
 }
 
+// Nodes report a subnet a moment after a package names it, or after they join. Until then the log would refuse a start.
+bool awaits_subnets(const view& now, const admin_call& item) {
+    const auto& body = std::get<cluster::command_body>(item.body);
+    const auto* start = std::get_if<cluster::package_start_asked>(&body);
+    const auto* move = std::get_if<cluster::package_move>(&body);
+    if (start == nullptr && move == nullptr) return false;
+    const auto* package = now.state.find_package(start != nullptr ? start->package : move->package);
+    if (package == nullptr) return false;
+    auto nodes = now.state.node_list(*package);
+    return std::any_of(nodes.begin(), nodes.end(), [&](node_id id) {
+        return now.state.subnets_untold(*package, id) && (id == now.self.id || !now.is_silent(id));
+    });
+}
+
+// A message in pieces gets through a slow or lossy link only if each copy has the same bytes. So it carries no time.
+mainstay::node::submit message_to(const view& now, node_id to, const submissions& waiting) {
+    bool slow = is_narrow(now, to) || waiting.weight() > 0;
+    return {waiting.oldest(), slow ? wall_time{} : now.wall};
+}
+
 }  // namespace
 
 void requests::submit_for(const view& now, const admin_call& call, cluster::command_body body, time_point until) {
@@ -73,7 +93,7 @@ void requests::expire(turn& now) {
 
 time_point requests::deadline() const {
     auto due = std::min({operations_.deadline(), posted_.deadline(), submissions_.empty() ? never : submit_again_});
-    for (const auto& item : held_changes_) due = std::min(due, item.until);
+    for (const auto& item : held_) due = std::min(due, item.until);
     return due;
 }
 
@@ -100,7 +120,7 @@ void requests::send(turn& now) {
         if (now.at < submit_again_) return;
         submit_again_ = now.at + again;
         for (const auto& [id, item] : now.state.nodes)
-            if (id != now.self.id) now.wire.transmit(now, id, mainstay::node::submit{submissions_.oldest(), now.wall});
+            if (id != now.self.id) now.wire.transmit(now, id, message_to(now, id, submissions_));
         return;
     }
     if (!leader) {
@@ -115,7 +135,7 @@ void requests::send(turn& now) {
     // At a megabyte per second the message has arrived by then. An earlier copy would only delay the rest.
     submit_again_ = now.at + std::max(now.times.heartbeat_interval, least) +
                     duration{static_cast<std::int64_t>(submissions_.weight())};
-    now.wire.transmit(now, leader, mainstay::node::submit{submissions_.oldest(), now.wall});
+    now.wire.transmit(now, leader, message_to(now, leader, submissions_));
 }
 
 void requests::write_events(turn& now) {
@@ -132,7 +152,13 @@ void requests::write_events(turn& now) {
 }
 
 void requests::take(turn& now, const admin_call& item, const std::string& waits_for) {
+    constexpr duration report_time{5'000'000};
     if (says_nothing_new(now, item)) return;
+    if (!awaits_subnets(now, item)) return hand_in(now, item, waits_for);
+    held_.push_back({item, "", now.at, now.at + std::min(report_time, item.patience / 2)});
+}
+
+void requests::hand_in(turn& now, const admin_call& item, const std::string& waits_for) {
     auto body = std::get<cluster::command_body>(item.body);
     auto wrong = against_size(body);
     auto asked = cluster::asked_of(body);
@@ -158,23 +184,21 @@ bool requests::held_for_leaving(const view& now, const admin_call& item, const c
     auto parsed = cluster::parse_canonical(change.text);
     auto leaving = parsed ? cluster::leaving_just_now(now.state, parsed->cluster) : std::string();
     if (leaving.empty()) return false;
-    held_changes_.push_back({item, leaving, now.at + item.patience});
+    held_.push_back({item, leaving, now.at, now.at + item.patience});
     return true;
 }
 
-std::vector<admin_call> requests::take_released(const view& now) {
-    std::vector<admin_call> released;
-    auto held = std::exchange(held_changes_, {});
-    for (auto& item : held) {
-        bool waits = now.at < item.until && cluster::leaves_just_now(now.state, item.node);
-        if (waits) {
-            held_changes_.push_back(std::move(item));
+void requests::release_held(turn& now, const std::function<std::string()>& waits_for) {
+    for (auto& item : std::exchange(held_, {})) {
+        bool waits =
+            item.leaving.empty() ? awaits_subnets(now, item.call) : cluster::leaves_just_now(now.state, item.leaving);
+        if (waits && now.at < item.until) {
+            held_.push_back(std::move(item));
             continue;
         }
-        item.call.patience = std::max(item.until - now.at, duration{0});
-        released.push_back(std::move(item.call));
+        item.call.patience = std::max(item.call.patience - (now.at - item.since), duration{0});
+        hand_in(now, item.call, waits_for());
     }
-    return released;
 }
 
 }  // namespace mainstay::node

@@ -1,6 +1,7 @@
 // The commands that this node asks the leader to write down, and the administrators who wait for them.
 #pragma once
 
+#include <functional>
 #include <map>
 
 #include "node/operations.hpp"
@@ -10,12 +11,13 @@
 
 namespace mainstay::node {
 
-// A configuration that takes out a node which is leaving.
-struct held_change {
+// A command that would be refused now, but not in a moment. It is not submitted yet.
+struct held_call {
     admin_call call;
-    std::string node;
+    std::string leaving;  // a change waits until this node has left; empty: a start waits for reports of subnets
+    time_point since;
     time_point until;
-    MAINSTAY_FIELDS(call, node, until)
+    MAINSTAY_FIELDS(call, leaving, since, until)
 };
 
 class requests {
@@ -43,13 +45,14 @@ public:
     void write_events(turn& now);
     // An administrator's command for the log. It is answered when it is done, or can't be any more.
     void take(turn& now, const admin_call& item, const std::string& waits_for);
-    // Changes of the configuration that have waited for a node to leave. They are to be handed in again.
-    std::vector<admin_call> take_released(const view& now);
+    // Submits the commands that were held back and need not wait any more.
+    void release_held(turn& now, const std::function<std::string()>& waits_for);
 
-    MAINSTAY_FIELDS(submissions_, submit_again_, submitted_to_, open_, operations_, held_changes_, posted_)
+    MAINSTAY_FIELDS(submissions_, submit_again_, submitted_to_, open_, operations_, held_, posted_)
 
 private:
     void close_up_to(std::uint64_t serial);
+    void hand_in(turn& now, const admin_call& item, const std::string& waits_for);
     bool held_for_leaving(const view& now, const admin_call& item, const cluster::configure& change);
 
     submissions submissions_;
@@ -57,7 +60,7 @@ private:
     node_id submitted_to_;
     std::map<std::string, std::uint64_t> open_;  // subjects, and the serials of what was said of them
     operations operations_;
-    std::vector<held_change> held_changes_;
+    std::vector<held_call> held_;
     posted_events posted_;
 };
 

@@ -42,6 +42,10 @@ class SerialCable(MainstayCase):
             f"pev_{i} {'x' * 100}\n" for i in range(10)) + "service_name s\n  service_cmd sleep 1007\n")
         self.lab.hactl("node1", "cluster", "apply", "--wait", "2m", *self.lab.files("node1"), limit_s=150)
         self.lab.wait("node2 knows it", lambda: self.lab.package("idle", "node2"))
+        # One of the two does not lead, so its request crosses the cable too.
+        for node in ("node1", "node2"):
+            self.lab.hactl(node, "package", "pin", "idle", node, "--reason", "x" * 200, "--wait", "2m", limit_s=150)
+            self.lab.hactl(node, "package", "unpin", "idle", "--wait", "2m", limit_s=150)
         self.lab.split()
         self.lab.wait_nodes({n: "running" for n in self.lab.names})
         for node in ("node1", "node2"):

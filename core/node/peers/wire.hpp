@@ -57,7 +57,7 @@ struct beat {
 struct submit {
     static constexpr const char* name_ = "submit";
     std::vector<cluster::command> commands;  // ascending serials, oldest first
-    wall_time sent;                          // by the sender's clock
+    wall_time sent;                          // by the sender's clock; 0 if the message may be long on its way
     MAINSTAY_FIELDS(commands, sent)
 };
 
