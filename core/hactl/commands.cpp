@@ -174,7 +174,7 @@ exit_code enable_package(context& c) {
     auto params = package_params(c);
     if (!c.given.all_nodes) return act(c, package_enable, params);
     if (params.contains("node") || c.given.plan || !c.given.plan_id.empty())
-        return report(c, {exit_code::usage, "--all-nodes goes neither with a node nor with a plan", {}});
+        return report(c, {exit_code::usage, "--all-nodes can't be combined with a node, --plan or --plan-id", {}});
     auto status = ask_daemon(c, "status", json::object());
     if (!status) return report(c, status.error());
     for (const auto& package : member(*status, "packages")) {
@@ -267,7 +267,7 @@ constexpr std::array table_of_commands{
             stonith_add, "bmc stonith-ipmi user=admin node1:host=10.77.0.11"},
     command{"proof", "PACKAGE", "show how the cluster knows that a package has ended on its last node", 1, 1, "", proof,
             "web"},
-    command{"timing", "", "show the times that follow from the configuration", 0, 0, "", timing, ""},
+    command{"timing", "", "show the timeouts that are calculated from the configuration", 0, 0, "", timing, ""},
     command{"cluster init", "NAME", "create a cluster on this machine, and let other machines join it", 1, 1,
             "bmc bmc-user bmc-password-file fence force yes exit-code", cluster_init, "portal"},
     command{"cluster invite", "", "let one more machine join within an hour, and print the command to type there", 0, 0,

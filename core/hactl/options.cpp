@@ -46,7 +46,7 @@ po::typed_value<std::vector<std::string>>* several(std::vector<std::string>* to 
 void describe_partial_starts(invocation& out, po::options_description& all) {
     auto add = all.add_options();
     add("to", po::value(&out.to)->value_name("STEP"),
-        "package start: in maintenance, stop after this step (address, sg/package_ip)");
+        "package start: in maintenance, start only up to and including this step, such as address");
     add("without", several(&out.without)->value_name("NAME"),
         "package start: in maintenance, leave this step out | cluster key: leave this node out");
     add("partial", po::bool_switch(&out.partial), "package halt: halt a package that was started partly");
@@ -80,26 +80,29 @@ po::options_description describe(invocation& out, raw_values& raw) {
     add("on", po::value(&out.on)->value_name("NODE"), "explain: show only the reasons for or against this node");
     add("at", po::value(&out.at)->value_name("TIME"),
         "explain: show the reasons at this past time: 18:30, '2025-12-01 18:30', 2h (ago)");
-    add("limit", po::value(&out.limit)->value_name("COUNT"), "show at most this many entries (50)");
+    add("limit", po::value(&out.limit)->value_name("COUNT"), "show at most this many entries (default: 50)");
     add("file", po::value(&out.file)->value_name("FILE"),
-        "key: write the key to this file (/etc/mainstay/key) | arbitrator: read the arbitrator's key from this file "
-        "(/etc/mainstay/arbitrator.key)");
+        "key: write the key to this file (default: /etc/mainstay/key) | arbitrator: read the arbitrator's key from "
+        "this file "
+        "(default: /etc/mainstay/arbitrator.key)");
     add("force", po::bool_switch(&out.force),
         "arbitrator: go on although the disk looks used | cluster: go on although the fencing device does not answer"
         " | node: go on although the cluster loses its quorum");
     add("port", po::value(&out.port)->value_name("PORT"),
-        "arbitrator: ask the arbitrator at this UDP port (5406) | cluster: use this TCP port for the invitation (405)");
+        "arbitrator: ask the arbitrator at this UDP port (default: 5406) | cluster: use this TCP port for the "
+        "invitation (default: 405)");
     add("wait", po::value(&raw.wait)->value_name("TIME"),
-        "give up if no leader accepts the request within this time (30s)");
+        "give up if no leader accepts the request within this time (default: 30s)");
     add("offline", po::bool_switch(&out.offline), "check the files without asking mainstayd");
     add("certify-down", po::value(&out.certify_down)->value_name("NODES"),
-        "go on without these nodes (node2,node3); you guarantee that they are off");
+        "go on without these nodes, such as node2,node3; you guarantee that they are off");
     add("remove", po::value(&out.remove)->value_name("NAMES"),
-        "remove these packages and nodes, which are in no file (web,node3); all removes every such package");
+        "remove these packages and nodes, which are in no file, such as web,node3; the value `all` removes every such "
+        "package");
     add("abandon", po::bool_switch(&out.abandon),
         "allow --certify-down for more than half of the voters; wipe their stores before they start again");
     add("state-dir", po::value(&out.state_dir)->value_name("DIR"),
-        "look for the store of mainstayd in this directory (/var/lib/mainstay)");
+        "look for the store of mainstayd in this directory (default: /var/lib/mainstay)");
     add("all-nodes", po::bool_switch(&out.all_nodes),
         "enable the package also on each node where it has failed or was disabled");
     add("yes", po::bool_switch(&out.yes), "do not ask for confirmation");

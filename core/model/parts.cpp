@@ -123,6 +123,18 @@ constexpr std::array kind_rows{
 };
 static_assert(kind_rows.size() == static_cast<std::size_t>(part_kind::count_), "each part_kind needs a row");
 
+// Storage, addresses and services change while a package runs, and each has its own rules and events for that. For any
+// other kind the row alone is enough only if it is `fixed`, or a script that may come and go.
+constexpr bool is_supported(const part_kind_row& row) {
+    constexpr std::array with_own_rules{part_kind::volume_group,   part_kind::file_system, part_kind::address,
+                                        part_kind::script_address, part_kind::service,     part_kind::script_service};
+    return row.changes == while_running::fixed ||
+           (row.how == run_as::script && row.changes == while_running::may_come_and_go) ||
+           std::count(with_own_rules.begin(), with_own_rules.end(), row.kind) > 0;
+}
+static_assert(std::all_of(kind_rows.begin(), kind_rows.end(), is_supported),
+              "a new kind of part has to be fixed, or a script: see its recipe in docs/design/house.md");
+
 }  // namespace
 
 std::span<const part_kind_row> part_kinds() { return kind_rows; }

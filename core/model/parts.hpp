@@ -46,7 +46,7 @@ struct part {
 enum class run_as : std::uint8_t { script, plugin, process, nothing };
 
 // What may happen to parts of a kind while their package runs (SG 3.11). The record of a package lists the parts that
-// may come; the others are known from the configuration.
+// may come; the others are known from the configuration. A new kind is `fixed`, or a script: see parts.cpp.
 enum class while_running : std::uint8_t { fixed, may_come, may_come_and_go };
 
 struct part_kind_row {

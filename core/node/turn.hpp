@@ -31,7 +31,7 @@ struct view {
     const own_links& links;
     const node_lease& lease;
 
-    // The log has this life of this node.
+    // The log has recorded the current start of this daemon.
     [[nodiscard]] bool settled() const;
     // This node has not heard that life of the other, or a newer one, for member_timeout.
     [[nodiscard]] bool is_silent(node_id other, boot_id life = {}) const {

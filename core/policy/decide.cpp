@@ -191,7 +191,7 @@ private:
                     stay_or_go(item);
                     break;
                 default:
-                    assume(item.name(), *item.now);
+                    end_by_lease(item.name(), *item.now);
                     break;
             }
         }
@@ -259,7 +259,7 @@ private:
 
     // Proof (3): the lease and the armed watchdog have surely run out. With `fencing none` and no watchdog
     // nothing is proven; the node counts as gone all the same.
-    void assume(const std::string& name, const package_state& item) {
+    void end_by_lease(const std::string& name, const package_state& item) {
         auto owner = state_.nodes.find(item.owner);
         if (owner == state_.nodes.end() || owner->second.status != node_status::lost) return;
         if (left_alone(item.owner)) return;
@@ -374,7 +374,7 @@ private:
     }
 
     void stay_or_go(const subject& item) {
-        if (!item.here) return assume(item.name(), *item.now);  // its node is lost
+        if (!item.here) return end_by_lease(item.name(), *item.now);  // its node is lost
         if (item.leaving) {
             if (!waits_for_dependents(item))
                 add(cluster::package_halt{item.name(), item.now->generation, leaving_.at(item.name())});

@@ -50,7 +50,7 @@ std::string plan::reason(const subject& item) const {
             return "it has failed over " + std::to_string(item.config->failover_limit) + " times within " +
                    duration_text(item.config->failover_limit_time) +
                    " (failover_limit): see why, then hactl package enable " + item.name() +
-                   " starts it; else it starts when the first of them is that long ago";
+                   " starts it; else it starts when the first of them is older than that time";
         default:
             return nowhere_text(item);
     }

@@ -64,7 +64,11 @@ void forget_absent_parts(fold& at, const std::string& package, const package_con
     std::erase_if(at.state.alarms, [&](const auto& entry) {
         if (!entry.first.starts_with(head)) return false;
         auto part = entry.first.substr(head.size());
-        return (part.starts_with("address ") || part.starts_with("external_")) && !parts.contains(part);
+        auto is_of_kind = [&part](const part_kind_row& row) {
+            return row.changes == while_running::may_come_and_go && row.how != run_as::process &&
+                   part.starts_with(row.label);
+        };
+        return std::any_of(part_kinds().begin(), part_kinds().end(), is_of_kind) && !parts.contains(part);
     });
 }
 

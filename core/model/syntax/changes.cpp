@@ -12,7 +12,7 @@ namespace mainstay {
 
 namespace {
 
-// Those whose script starts them can't be started without it, nor halted.
+// Services that the run script starts can't be added or removed while the package runs.
 std::vector<std::string> of_script(const std::vector<service_config>& list) {
     std::vector<std::string> names;
     for (const auto& item : list)
@@ -87,7 +87,7 @@ std::vector<std::string> differing_among(const package_config& from, const packa
     auto add = [&](const text_line& item) {
         if (std::find(list.begin(), list.end(), item.keyword) == list.end()) list.push_back(item.keyword);
     };
-    // First where they part; a line that both have somewhere is out of its place only because of another.
+    // Report the first difference first. Skip a line that has only moved.
     for (std::size_t i = 0; i < std::max(before.size(), after.size()); ++i) {
         bool same = i < before.size() && i < after.size() && before[i] == after[i];
         if (same) continue;

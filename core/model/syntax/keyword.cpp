@@ -28,9 +28,18 @@ section parent_of(section of) {
         case section::filesystem:
         case section::package_access:
             return section::package;
-        default:
-            return section::cluster;
+        case section::cluster:
+        case section::node:
+        case section::heartbeat:
+        case section::stonith:
+        case section::arbitrator:
+        case section::event:
+        case section::notifier:
+        case section::access:
+        case section::default_weight:
+            break;
     }
+    return section::cluster;
 }
 
 std::string_view opener_of(section of) {

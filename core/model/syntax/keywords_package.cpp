@@ -28,7 +28,8 @@ void add_candidate(builder& b, const statement& s) {
     if (earlier_star || (star && !nodes.empty())) {
         b.error(s, "* means all nodes; it cannot stand together with names", "either * or names of nodes");
     } else if (!star && std::find(nodes.begin(), nodes.end(), *value) != nodes.end()) {
-        b.error(s, "node " + *value + " is named twice", "each node once; the first line of two says its place");
+        b.error(s, "node " + *value + " is named twice",
+                "each node once; the order of the lines is the order of preference");
     } else if (!star && !is_valid_name(*value)) {
         b.error(s, "'" + *value + "' can't be the name of a node", std::string(name_rule));
     } else if (!star) {
@@ -139,7 +140,7 @@ constexpr std::array package_table{
         .only_if(fails_over),
     row<&package_config::failover_limit, number<0, 100>>(
         section::package, "failover_limit", counts::at_once,
-        "fail over at most so often in failover_limit_time; 0 is no limit")
+        "allow at most this many failovers within failover_limit_time; 0 is no limit")
         .only_if(fails_over),
     row<&package_config::failover_limit_time, time_span<one_second, 7 * one_day>>(
         section::package, "failover_limit_time", counts::at_once, "the time in which failover_limit counts")

@@ -92,7 +92,13 @@ private:
                 return write_each(out_.at<cluster_config>().access, opener, indent);
             case section::package_access:
                 return write_each(out_.at<package_config>().access, opener, indent);
-            default:  // weights and subnets are no items: the opener writes all their lines
+            // These are no items: the opener writes all their lines.
+            case section::cluster:
+            case section::package:
+            case section::subnet:
+            case section::capacity:
+            case section::default_weight:
+            case section::weight:
                 return write(opener, indent);
         }
     }

@@ -22,24 +22,26 @@ void health::tick(situation& now, time_point at, effects& out) {
         look_at_ = look_at_all_ = never;
         return seen_.clear();
     }
-    auto period =
-        now.config.resources.empty() ? look_period : std::min(now.config.resource_check_interval, look_period);
+    auto period = now.config.resources.empty() ? look_period : now.config.resource_check_interval;
     if (look_at_ == never) {
         // An address may have gone while nobody watched.
         bool soon = std::exchange(unwatched_, false);
-        look_at_ = at + (soon ? look_soon_after : period);
+        look_at_resources_ = at + (soon ? look_soon_after : period);
         look_at_all_ = at + (soon ? look_soon_after : look_period);
     }
-    if (std::exchange(look_soon_, false)) look_at_ = std::min(look_at_, at + look_soon_after);
+    if (std::exchange(look_soon_, false)) look_at_resources_ = std::min(look_at_resources_, at + look_soon_after);
+    look_at_ = std::min({look_at_, look_at_resources_, look_at_all_});
     if (look_at_ > at) return;
     looked_unsteady_ = at < now.unsteady_until;
     bool all = look_at_all_ <= at;
+    bool resources = period <= look_period || look_at_resources_ <= at;
     if (all) look_at_all_ = at + look_period;
-    look_at_ = std::min(at + period, look_at_all_);
+    look_at_resources_ = resources ? at + period : std::min(look_at_resources_, at + period);
+    look_at_ = std::min(look_at_resources_, look_at_all_);
     for (const auto& held : now.parts) {
         if (!may_look(held)) continue;
         auto name = name_of(held.what);
-        if (all || held.what.kind == part_kind::resource || seen_[name].gone)
+        if ((held.what.kind == part_kind::resource ? resources : all) || seen_[name].gone)
             looks_[now.call(held, "status", out)] = name;
     }
 }
@@ -108,7 +110,7 @@ void health::resource_ended(situation& now, const std::string& name, time_point 
 }
 
 void health::needed_repairs(situation& now, bool under_way, time_point at) {
-    if (std::exchange(needed_repairs_, under_way) || under_way) now.unsteady_until = at + unsteady;
+    if (std::exchange(needed_repairs_, under_way) || under_way) now.unsteady_until = at + restart_grace;
 }
 
 bool health::forget(const std::string& name) {
@@ -116,18 +118,18 @@ bool health::forget(const std::string& name) {
     return !seen.empty() && !seen.mapped().doubt.empty();
 }
 
-void health::look_for(log_index asked) {
-    if (asked <= look_for_) return;
-    look_for_ = asked;
+void health::check_all_parts(log_index asked) {
+    if (asked <= check_asked_by_) return;
+    check_asked_by_ = asked;
     look_told_ = false;
-    look_at_ = look_at_all_ = time_point::min();
+    look_at_ = look_at_resources_ = look_at_all_ = time_point::min();
 }
 
-std::optional<log_index> health::looked_for() {
+std::optional<log_index> health::finished_check() {
     bool under_way = look_at_ == time_point::min() || !looks_.empty();
     if (look_told_ || under_way) return {};
     look_told_ = true;
-    return look_for_;
+    return check_asked_by_;
 }
 
 // The next look that finds the part well takes the former daemon's warning back.

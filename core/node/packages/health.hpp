@@ -22,24 +22,24 @@ public:
     void look_soon() { look_soon_ = true; }
     // The plugin of this resource has seen it end.
     void resource_ended(situation& now, const std::string& name, time_point at);
-    // A package that this one needs restarts a resource on this node. Our resources may go with it, and wait for its
-    // end.
+    // A package that this one needs restarts a resource on this node. Our resources may fail because of that. Their
+    // own restart waits until that restart is done.
     void needed_repairs(situation& now, bool under_way, time_point at);
     // The part is not looked at any more. True if a warning about it stands.
     bool forget(const std::string& name);
 
     // Looks at all parts at once, because that log entry asks for it.
-    void look_for(log_index asked);
-    // Returns that entry once, when all answers have come.
-    [[nodiscard]] std::optional<log_index> looked_for();
+    void check_all_parts(log_index asked);
+    // Returns the entry that has asked for the check, once, when all answers have come.
+    [[nodiscard]] std::optional<log_index> finished_check();
 
     // After a daemon restart.
     void adopted() { unwatched_ = true; }
     void resume(const situation& now, const cluster::state& known);
     void restarts_counted(const situation& now, const std::map<std::string, std::uint32_t>& counts);
 
-    MAINSTAY_FIELDS(looks_, seen_, look_at_, look_at_all_, look_soon_, unwatched_, look_for_, look_told_,
-                    looked_unsteady_, needed_repairs_)
+    MAINSTAY_FIELDS(looks_, seen_, look_at_, look_at_resources_, look_at_all_, look_soon_, unwatched_, check_asked_by_,
+                    look_told_, looked_unsteady_, needed_repairs_)
 
 private:
     struct seen_part {
@@ -55,11 +55,12 @@ private:
 
     std::map<request_id, std::string> looks_;  // calls of `status` under way, and their parts
     std::map<std::string, seen_part> seen_;
-    time_point look_at_ = never;      // at resources
+    time_point look_at_ = never;  // the next look at any part
+    time_point look_at_resources_ = never;
     time_point look_at_all_ = never;  // at addresses and storage too
     bool look_soon_ = false;
     bool unwatched_ = false;  // adopted, and not looked at since
-    log_index look_for_;
+    log_index check_asked_by_;
     bool look_told_ = true;
     bool looked_unsteady_ = false;  // the last look began before situation::unsteady_until
     bool needed_repairs_ = false;

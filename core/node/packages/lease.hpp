@@ -41,7 +41,7 @@ public:
     [[nodiscard]] bool is_detached(const view& now) const;
     void give_way(turn& now);
     void end_if_proven_dead(turn& now, bool has_packages);
-    // True if the packages are to be let go of. The caller then says with have_let_go() that all of them are.
+    // True if the caller must stop watching the packages. It calls have_let_go() afterwards.
     bool tend_detachment(turn& now);
 
     MAINSTAY_FIELDS(dates_, lapsed_, lost_, dead_since_, guard_known_, told_end_, told_packages_, told_detached_,
@@ -65,7 +65,7 @@ private:
     std::pair<log_index, bool> said_of_detachment_;
 };
 
-// D6, "Two voters": the lease has no end while this node is one of two voters at most, and proof breaks ties.
+// D6, "Two voters": the lease has no end while this node is one of two voters at most, and the tie-break is `proof`.
 [[nodiscard]] bool lease_is_endless(const view& now);
 
 }  // namespace mainstay::node

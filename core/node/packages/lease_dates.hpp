@@ -11,7 +11,7 @@ namespace mainstay::node {
 
 class lease_dates {
 public:
-    // A beat of the leader of `term` acknowledges what we sent at `sent`; `length` is its L.
+    // A beat of the leader of `term` acknowledges what we sent at `sent`; `length` is the leader's lease time.
     void acknowledged(const term& by, time_point sent, duration length, log_index newest_package_entry);
     // After a daemon restart: the end that the guard was told last still binds us.
     void inherited(time_point end) { end_ = std::max(end_, end); }
@@ -20,7 +20,7 @@ public:
     void revoked(time_point now) { end_ = std::min(end_, now); }
 
     // This machine was paused for `pause`, and its clock did not count that time: the lease ends earlier by as much.
-    // The sign of it may be false (somebody has set the hardware clock), so the lease lasts for `grace` at least: a
+    // The pause may not be real (somebody has set the hardware clock), so the lease lasts for `grace` at least: a
     // leader that still counts on this node renews it in that time. Answers to what was sent before the pause renew
     // nothing.
     void stood_still(time_point now, duration pause, duration grace) {

@@ -363,9 +363,10 @@ void packages::begin_generation(turn& now, const std::string& name, const cluste
     bool still_answered =
         item.proof == cluster::proof_kind::assumed || item.proof == cluster::proof_kind::lease_expired;
     for (const auto& address : config->addresses)
-        if (!was_free(now, address.address) && !still_answered) runners_.at(name).doubt(address.address);
+        if (!was_free(now, address.address) && !still_answered) runners_.at(name).probe_before_start(address.address);
     for (const auto& resource : config->resources)
-        if (auto address = address_of(resource); !address.empty() && !still_answered) runners_.at(name).doubt(address);
+        if (auto address = address_of(resource); !address.empty() && !still_answered)
+            runners_.at(name).probe_before_start(address);
     now.disk.record().packages[name] = record_of(now, runners_.at(name), runner_phase::starting);
     now.disk.write_record_after_log(now.log, now.out);
     unbegun_.insert(name);
@@ -463,7 +464,7 @@ void packages::runner_says(turn& now, const std::string& name, runner& item) {
         }
     }
     // This comes after the reports of the look, because the administrator who asked goes by them.
-    if (auto asked = item.looked_for()) now.submit(cluster::parts_look{name, *asked});
+    if (auto asked = item.finished_check()) now.submit(cluster::parts_look{name, *asked});
 }
 
 // A halt or an undoing goes on record when it begins. A restarted daemon then ends it, and does not take its dead
@@ -542,7 +543,7 @@ void packages::tell_conditions(turn& now) {
         if (found == now.state.packages.end()) continue;
         const auto& maintained = found->second.maintained;
         item.maintained(maintained.has_value());
-        if (maintained && maintained->awaits_look() && now.settled()) item.look_for(maintained->look);
+        if (maintained && maintained->awaits_look() && now.settled()) item.check_all_parts(maintained->look);
         item.ask_services(now.at, now.out);
         item.lacks(conditions_.lacking(now, item.config()), now.at, now.out);
     }

@@ -22,7 +22,7 @@ void runner::take_only(std::vector<part_kind> kinds) {
     now_.parts.hold_wanted(now_.config);
 }
 
-void runner::doubt(const std::string& address) {
+void runner::probe_before_start(const std::string& address) {
     if (auto* held = now_.parts.find(part_kind::address, address)) held->check_first = true;
     for (const auto& resource : now_.config.resources)
         if (auto* held = now_.parts.find(part_kind::resource, resource.name);
@@ -67,8 +67,8 @@ bool runner::may_begin(const step& next) const {
     return !now_.failed || next.to == verb::stop;
 }
 
-// A restarted daemon has to find all that may be here. A start is on record as a whole; a change part by part. False:
-// the step waits for the disk.
+// A restarted daemon must know each part that may be active. A start records all parts at once; a change records each
+// one before it begins. Returns false if the step must wait for the disk.
 bool runner::put_on_record(const step& next, effects& out) {
     if (now_.phase != runner_phase::running) return true;
     const auto& kind = about(next.what.kind);
@@ -83,8 +83,8 @@ bool runner::put_on_record(const step& next, effects& out) {
                 if (service.name == held.what.name) now_.tell("service_replaced", name_of(held.what));
         }
     } else if (now_.parts.find(next.what.kind, next.what.name) == nullptr) {
-        // The guard knows a new service, so it needs no record. A script is listed alone: whoever finds it runs its
-        // stop.
+        // The guard knows a new service, so it needs no record. Scripts are recorded one at a time, because a restarted
+        // daemon stops each recorded script.
         for (const auto& wanted : now_.parts.wanted()) {
             const auto& other = about(wanted.kind);
             bool together = kind.how == run_as::plugin && other.how == kind.how && other.changes == kind.changes;

@@ -21,7 +21,7 @@ public:
     // SG 7.2: this generation has parts of these kinds only. Empty = all.
     void take_only(std::vector<part_kind> kinds);
     // Another machine may still have this address, so it is probed before it is taken.
-    void doubt(const std::string& address);
+    void probe_before_start(const std::string& address);
     // After a daemon restart: the parts on record, then the processes that the guard still has. A start or halt that
     // was under way is undone, and a halt that had failed stays failed. `may_go_on`: a start that only waits for its
     // services is not undone.
@@ -37,7 +37,7 @@ public:
     void take_config(package_config config, string_pairs environment, effects& out);
     // SG cmmodpkg -R: for the service of that name, or for all if it is empty.
     void reset_restarts(const std::string& named) { services_.reset_restarts(now_, named); }
-    void look_for(log_index asked) { health_.look_for(asked); }
+    void check_all_parts(log_index asked) { health_.check_all_parts(asked); }
     // See script_requests.
     bool script_asks(const script_call& asked, std::uint64_t admin, effects& out);
     void script_recorded(const script_call& asked, std::uint64_t admin, effects& out);
@@ -63,7 +63,7 @@ public:
     // SG 5.9: other packages depend on this one. After a failure it waits for the leader's word to halt.
     void needed_by_others(bool needed) { needed_ = needed; }
     // A package that this one needs has restarted a service, or restarts a resource just now.
-    void needed_restarts(time_point at) { now_.unsteady_until = at + unsteady; }
+    void needed_restarts(time_point at) { now_.unsteady_until = at + restart_grace; }
     void needed_repairs(bool under_way, time_point at) { health_.needed_repairs(now_, under_way, at); }
     void maintained(bool on) { now_.maintained = on; }
     void ask_services(time_point at, effects& out);
@@ -75,7 +75,7 @@ public:
 
     // ---- reading ----
     [[nodiscard]] std::vector<runner_news> take_news() { return std::exchange(now_.news, {}); }
-    [[nodiscard]] std::optional<log_index> looked_for() { return health_.looked_for(); }
+    [[nodiscard]] std::optional<log_index> finished_check() { return health_.finished_check(); }
     [[nodiscard]] runner_phase phase() const { return now_.phase; }
     [[nodiscard]] mainstay::generation generation() const { return now_.generation; }
     [[nodiscard]] const package_config& config() const { return now_.config; }
@@ -160,8 +160,8 @@ private:
     bool needed_ = false;
     bool adopted_ = false;
     time_point awaited_until_ = never;  // the end of the wait for generic resources
-    request_id slow_step_;              // the step that is timed, and when the status is told that it takes long
-    time_point slow_at_ = never;
+    request_id slow_step_;              // the step that is being timed
+    time_point slow_at_ = never;        // when to warn that it is slow
     bool slow_told_ = false;
 };
 

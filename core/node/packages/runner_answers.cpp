@@ -195,7 +195,7 @@ void runner::added(held_part& held, const outcome& end, effects& out) {
     } else if (held.check_first = true; !now_.maintained) {
         fail(report::service_failed, name + ": " + end.said, false, out);  // its clients count on the address
     } else if (is_news) {
-        now_.tell("address_not_added", held.what.name + ": " + end.said);
+        now_.tell("address_not_added", held.what.name + ": " + end.said, name);
     }
 }
 

@@ -1,8 +1,10 @@
 #include "node/packages/situation.hpp"
 
 #include <algorithm>
+#include "base/assert.hpp"
 #include "base/mutation.hpp"
 #include "cluster/state.hpp"
+#include "model/events.hpp"
 #include "model/toolkit.hpp"
 
 namespace mainstay::node {
@@ -29,6 +31,8 @@ const char* reason_for_scripts(const situation& now) {
 }  // namespace
 
 void situation::tell(std::string event, std::string detail, std::string about_part) {
+    // Only an event about the same part takes an alarm back, so an alarm without a part would stand for ever.
+    MAINSTAY_ASSERT(!about_part.empty() || severity_of(event) != "alarm");
     news.push_back({.event = std::move(event), .detail = std::move(detail), .part = std::move(about_part)});
 }
 

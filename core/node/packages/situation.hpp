@@ -17,7 +17,7 @@ inline constexpr duration address_timeout{120'000'000};
 // The time limit for one `status` of a part. It may wait for a script, or for a server that is gone.
 inline constexpr duration look_patience{30'000'000};
 // After a restart in a package that this one needs, its own services may die for so long without that being counted.
-inline constexpr duration unsteady{30'000'000};
+inline constexpr duration restart_grace{30'000'000};
 
 // What a runner has to tell the cluster: a report, an event, or the end of a service.
 struct runner_news {

@@ -92,8 +92,7 @@ time_point together_since(const view& now) {
     return since[majority - 1];
 }
 
-// The node has started again, and the log does not have its new life yet. Until then it can neither vote in a tie nor
-// run anything.
+// Such a node can neither vote in a tie nor run anything.
 bool is_joining(const view& now, node_id id) {
     auto logged = now.state.nodes.find(id);
     if (logged == now.state.nodes.end()) return false;
@@ -101,16 +100,15 @@ bool is_joining(const view& now, node_id id) {
     return logged->second.boot < (id == now.self.id ? now.self.boot : known == nullptr ? boot_id{} : known->boot);
 }
 
-// The node has another history than the certified one, and was not brought up to date in the usual time (R5).
-bool is_parted(const view& now, node_id other) {
+// The leader usually brings such a node up to date at once, so it gets some time for that.
+bool has_other_history(const view& now, node_id other) {
     const auto* known = now.heard.find(other);
     auto patience = 3 * now.times.member_timeout;
     return known != nullptr && known->parted != time_point::min() && now.at - known->parted > patience &&
            !now.is_silent(other);
 }
 
-// The other nodes are heard and have gone on, but none of them answers our id. Either they know this name under another
-// id (an id is given only once, R1), or they do not hear us.
+// Either they know our name under another id (an id is given only once, R1), or they do not hear us.
 bool is_ignored(const view& now) {
     auto patience = 3 * now.times.member_timeout;
     if (now.at - now.clock.started_at <= patience) return false;

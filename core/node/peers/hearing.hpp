@@ -8,17 +8,22 @@
 
 namespace mainstay::node {
 
-// Which voters hear that life of the node, by their own words.
+// Which voters report that they hear this boot of the node.
 [[nodiscard]] hearing who_hears(const view& now, node_id target, boot_id boot,
                                 const consensus::tie_wanted* tie = nullptr);
 // We hear `other`, but it has not heard this node for two member_timeouts plus `more`.
 [[nodiscard]] bool is_deaf(const view& now, node_id other, duration more = {});
 // Invariant 5: such a node is not switched off.
 [[nodiscard]] bool is_spared(const view& now, node_id other, const hearing& heard);
+// Since when this node has heard a majority of the voters without a break; min() if it does not now.
 [[nodiscard]] time_point together_since(const view& now);
+// The node has started again, and the log does not have that start yet.
 [[nodiscard]] bool is_joining(const view& now, node_id id);
-[[nodiscard]] bool is_parted(const view& now, node_id other);
+// The cluster was certified to go on without that node, and the node still has its own log (R5).
+[[nodiscard]] bool has_other_history(const view& now, node_id other);
+// The other nodes are heard and have gone on, but none of them answers this node.
 [[nodiscard]] bool is_ignored(const view& now);
+// At least half of the nodes have formed another cluster while this node was away.
 [[nodiscard]] bool is_outlived(const view& now);
 // The nodes that speak for another cluster.
 [[nodiscard]] std::vector<std::string> heard_elsewhere(const view& now);

@@ -95,7 +95,8 @@ problems taken_from_older(const admin_request& r, const std::vector<named_text>&
     return found;
 }
 
-// Returns the newest alarm about this device, or null. What an absent node has said of it is too old.
+// Returns the newest alarm about this device, or null. It ignores what a node has reported that is not up any more,
+// because the device may have been repaired since.
 const cluster::alarm* alarm_about(const cluster::state& now, const stonith_device& device) {
     std::vector<std::string> subjects{cluster::wrong_device_alarm(device.name, "")};
     for (const auto& [id, node] : now.nodes) {

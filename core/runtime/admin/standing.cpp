@@ -32,7 +32,7 @@ policy::standing standing_of(const node::node& core, const std::vector<link_stat
     out.at = wall_now();
     for (const auto& [id, item] : state.nodes) {
         bool present = id == core.self() || (seems_there(core.look(now), id) && !is_deaf(core.look(now), id) &&
-                                             !is_parted(core.look(now), id));
+                                             !has_other_history(core.look(now), id));
         present = present && !is_joining(core.look(), id);
         if (present && item.status == cluster::node_status::up) out.present.insert(id);
     }

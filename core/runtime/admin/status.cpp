@@ -58,7 +58,7 @@ public:
         if (!is_outlived(core_.look()))
             for (const auto& name : heard_elsewhere(core_.look(now_))) out["hints"].push_back(elsewhere_hint(name));
         for (const auto& [id, item] : state_.nodes)
-            if (is_parted(core_.look(now_), id))
+            if (has_other_history(core_.look(now_), id))
                 out["hints"].push_back(is_fresh() ? parted_hint(item.name) : left_hint(item.name));
         for (const auto& [id, item] : state_.nodes)
             if (is_fresh() && cluster::has_unproven_packages(state_, id))
@@ -109,7 +109,7 @@ public:
 
 private:
     [[nodiscard]] bool present(node_id id) const {
-        return id == core_.self() || (seems_there(core_.look(now_), id) && !is_parted(core_.look(now_), id));
+        return id == core_.self() || (seems_there(core_.look(now_), id) && !has_other_history(core_.look(now_), id));
     }
 
     // Of a node that was stopped or halted nothing is missed. Without a cluster it is those of the own cluster file.
@@ -396,11 +396,11 @@ private:
                 out["state"] = "fenced";
                 break;
             default:
-                out["state"] = item.halted || state_.halted                    ? (works ? "halting" : "halted")
-                               : is_fresh() && is_parted(core_.look(now_), id) ? "waiting"
-                               : is_joining(core_.look(), id)                  ? "joining"
-                               : is_fresh() || present(id)                     ? "running"
-                                                                               : "unknown";
+                out["state"] = item.halted || state_.halted                            ? (works ? "halting" : "halted")
+                               : is_fresh() && has_other_history(core_.look(now_), id) ? "waiting"
+                               : is_joining(core_.look(), id)                          ? "joining"
+                               : is_fresh() || present(id)                             ? "running"
+                                                                                       : "unknown";
                 break;
         }
         out["reason"] = item.halted     ? item.halted_by.actor + ": " + item.halted_by.reason

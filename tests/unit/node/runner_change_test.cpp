@@ -133,6 +133,20 @@ TEST_CASE("an address that a station on the network has fails nothing, and is tr
     CHECK(lab.addresses() == words{"10.77.0.100", "10.77.0.101"});
 }
 
+TEST_CASE("in maintenance, the alarm of an address that can't be added names its part, so that it can end") {
+    change_lab lab;
+    lab.run();
+    lab.item.maintained(true);
+    lab.takes(with_address());
+    lab.recorded();
+    lab.answer("prepare address", call_outcome::ok);
+    CHECK(lab.answer("start address", call_outcome::unknown, "no device").empty());
+    auto news = lab.item.take_news();
+    REQUIRE(news.size() == 1);
+    CHECK(news[0].event == "address_not_added");
+    CHECK(news[0].part == "address 10.77.0.101");
+}
+
 TEST_CASE("an address that is taken out is removed, and tried again when that fails") {
     change_lab lab(with_address());
     lab.run();

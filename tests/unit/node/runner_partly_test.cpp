@@ -102,7 +102,7 @@ TEST_CASE("a service that dies while what the package needs restarts is started 
         lab.item.tick(lab.now, lab.out);
         CHECK(lab.asked() == std::vector<std::string>{"run service:probe"});
     }
-    lab.now += unsteady;
+    lab.now += restart_grace;
     lab.ends("run service:probe", 1);
     CHECK(lab.news() == std::vector<std::string>{"service_failed"});
 }

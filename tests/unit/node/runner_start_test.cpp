@@ -134,7 +134,7 @@ TEST_CASE("undoing that fails as well is what counts: something may be left") {
 
 TEST_CASE("an address that somebody answered for is looked at again before it is taken") {
     runner_lab lab;
-    lab.item.doubt("10.77.0.100");
+    lab.item.probe_before_start("10.77.0.100");
     lab.item.start(lab.out);
     CHECK(lab.asked() == words{"prepare address"});
     SECTION("free by now") { CHECK(lab.answer("prepare address", call_outcome::ok) == words{"start address"}); }
@@ -296,7 +296,7 @@ TEST_CASE("a daemon that dies while a script starts: what comes after that one i
 
 TEST_CASE("an address that another station has is waited for: each node would find the same one") {
     runner_lab lab;
-    lab.item.doubt(lab.item.config().addresses.front().address);
+    lab.item.probe_before_start(lab.item.config().addresses.front().address);
     lab.item.start(lab.out);
     CHECK(lab.asked() == words{"prepare address"});
     CHECK(lab.answer("prepare address", call_outcome::failed, "10.77.0.100 is in use by 02:00:00:00:00:07").empty());

@@ -112,6 +112,25 @@ TEST_CASE("what dies before the first look at it fails the package: its start ha
     CHECK(lab.details.back() == "nginx is gone: exit 3");
 }
 
+TEST_CASE("a long resource_check_interval holds, while the address is still asked every 30 s") {
+    auto config = web_package();
+    config.resource_check_interval = 100'000 * ms;
+    runner_lab lab(config);
+    lab.run();
+    lab.item.tick(lab.now, lab.out);
+    auto begin = lab.now;
+    for (int i = 0; i < 3; ++i) {
+        lab.now = lab.item.deadline();
+        lab.item.tick(lab.now, lab.out);
+        REQUIRE(lab.asked() == words{"status address"});
+        lab.answer("status address", call_outcome::ok);
+    }
+    lab.now = lab.item.deadline();
+    lab.item.tick(lab.now, lab.out);
+    CHECK(lab.now == begin + 100'000 * ms);
+    CHECK(lab.asked() == words{"status nginx", "status disk"});
+}
+
 TEST_CASE("what runs and does not work three times in a row fails the package") {
     status_lab lab;
     lab.up();
@@ -145,25 +164,25 @@ TEST_CASE("whoever wants to end maintenance has all parts looked at, once for ea
     status_lab lab;
     lab.up();
     lab.item.maintained(true);
-    CHECK_FALSE(lab.item.looked_for());
-    lab.item.look_for({7});
+    CHECK_FALSE(lab.item.finished_check());
+    lab.item.check_all_parts({7});
     CHECK(lab.item.deadline() < lab.now);
-    CHECK_FALSE(lab.item.looked_for());
+    CHECK_FALSE(lab.item.finished_check());
     lab.item.tick(lab.now, lab.out);
     lab.asked();
     lab.answer("status address", call_outcome::ok);
     lab.answer("status disk", call_outcome::ok);
-    CHECK_FALSE(lab.item.looked_for());
+    CHECK_FALSE(lab.item.finished_check());
     lab.answer("status nginx", call_outcome::not_running, "exit 3");
-    CHECK(lab.item.looked_for() == log_index{7});
+    CHECK(lab.item.finished_check() == log_index{7});
     CHECK(lab.told() == "resource_down: nginx: exit 3");
-    lab.item.look_for({7});
-    CHECK_FALSE(lab.item.looked_for());
+    lab.item.check_all_parts({7});
+    CHECK_FALSE(lab.item.finished_check());
     SECTION("a package that halts has nothing to be looked at") {
-        lab.item.look_for({9});
+        lab.item.check_all_parts({9});
         lab.item.halt(lab.out);
         lab.item.tick(lab.now, lab.out);
-        CHECK(lab.item.looked_for() == log_index{9});
+        CHECK(lab.item.finished_check() == log_index{9});
     }
 }
 
