@@ -14,7 +14,9 @@ constexpr char short_mark = 1;
 constexpr char greeting_mark = 2;
 constexpr std::size_t short_counter_bytes = 4;
 constexpr std::size_t random_bytes = 8;
-constexpr std::size_t challenged_max = 64;
+// Anybody can replay the hello of each daemon that ever ran with this key. All of these must fit, or they would push
+// out the challenge for a node that really starts.
+constexpr std::size_t challenged_max = 65536;
 constexpr std::size_t answered_max = 16384;
 constexpr duration echo_patience{5'000'000};  // a serial line is slow
 constexpr duration asked_again{50'000};
@@ -122,6 +124,7 @@ bytes seals::seal(frame_kind kind, bytes body, const std::string& to) {
 void seals::time_passes(time_point now) {
     if (now < ages_) return;
     ages_ = now + overtaken_patience;
+    std::erase_if(challenged_, [now](const auto& item) { return now - item.second.made > echo_patience; });
     for (auto& [id, item] : known_) item.overdue_below = std::exchange(item.soon_overdue_below, item.newest);
 }
 
@@ -228,10 +231,9 @@ std::optional<seals::greeted> seals::hear(std::string_view datagram, time_point 
 
 std::optional<bytes> seals::ask(const seal_key& with, const session_id& who, time_point now) {
     if (known_.contains(who)) return std::nullopt;
-    std::erase_if(challenged_, [now](const auto& item) { return now - item.second.made > echo_patience; });
     if (!challenged_.contains(who) && challenged_.size() >= challenged_max) challenged_.erase(challenged_.begin());
     auto& asked = challenged_[who];
-    if (asked.random.empty()) {
+    if (asked.random.empty() || now - asked.made > echo_patience) {
         asked.random.resize(random_bytes);
         randombytes_buf(asked.random.data(), asked.random.size());
         asked.made = now;

@@ -385,6 +385,19 @@ TEST_CASE("copies of a recorded challenge get few answers, and soon none") {
     CHECK(answers_in_a_second(now + duration{6'000'000}) == 0);
 }
 
+TEST_CASE("recorded hellos of former daemons do not push out the challenge for a daemon that starts") {
+    pair_of line;
+    auto challenge = line.n1.sealing.hear(line.n2.sealing.hello().front(), now)->answers.at(0);
+    for (int i = 0; i < 1000; ++i) {
+        auto former = new_session();
+        former.id[0] = 200;
+        REQUIRE(line.n1.sealing.hear(seals({key_of(1), {}}, former, "n2").hello().front(), now));
+    }
+    auto echo = line.n2.sealing.hear(challenge, now)->answers.at(0);
+    REQUIRE(line.n1.sealing.hear(echo, now));
+    CHECK(line.n1.open(line.n2.say("here")));
+}
+
 TEST_CASE("a frame for one node does not open on another; an older daemon gets it without an addressee") {
     pair_of line;
     line.meet();
