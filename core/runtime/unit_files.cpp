@@ -1,7 +1,10 @@
 #include "runtime/unit_files.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <filesystem>
 #include <fstream>
 #include <set>
@@ -20,14 +23,20 @@ constexpr std::array<std::string_view, 7> unit_folders{
     "/etc/systemd/system", "/run/systemd/system",     "/run/systemd/generator",     "/usr/local/lib/systemd/system",
     "/lib/systemd/system", "/usr/lib/systemd/system", "/run/systemd/generator.late"};
 
+// "a@.service" for "a@1.service"; empty for a unit that is no instance.
+std::string template_of(const std::string& unit) {
+    auto at = unit.find('@');
+    auto pattern = unit.substr(0, at + 1) + std::filesystem::path(unit).extension().string();
+    return at == std::string::npos || pattern == unit ? std::string() : pattern;
+}
+
 // Links are followed: an alias leads to the real unit, a masked unit to /dev/null.
 std::filesystem::path file_of_unit(const std::string& unit) {
     std::error_code none;
     for (auto folder : unit_folders)
         if (auto file = std::filesystem::canonical(std::filesystem::path(folder) / unit, none); !none) return file;
-    auto at = unit.find('@');
-    auto pattern = unit.substr(0, at + 1) + std::filesystem::path(unit).extension().string();
-    return at == std::string::npos || pattern == unit ? std::filesystem::path() : file_of_unit(pattern);
+    auto pattern = template_of(unit);
+    return pattern.empty() ? std::filesystem::path() : file_of_unit(pattern);
 }
 
 std::string real_name(const std::string& unit) {
@@ -35,37 +44,73 @@ std::string real_name(const std::string& unit) {
     return file.has_extension() && unit.find('@') == std::string::npos ? file.filename().string() : unit;
 }
 
-// The entries of "nginx.service.d" and the like, from all of systemd's folders.
-std::vector<std::filesystem::path> entries_in(const std::string& directory) {
-    std::vector<std::filesystem::path> out;
+// The entries of "nginx.service.d" and the like, from all of systemd's folders. Those of its template count too.
+std::vector<std::filesystem::path> entries_in(const std::string& unit, const char* ending) {
+    auto pattern = template_of(unit);
+    auto out = pattern.empty() ? std::vector<std::filesystem::path>() : entries_in(pattern, ending);
     for (std::filesystem::path folder : unit_folders) {
         std::error_code wrong;
-        for (std::filesystem::directory_iterator at(folder / directory, wrong), end; !wrong && at != end;
+        for (std::filesystem::directory_iterator at(folder / (unit + ending), wrong), end; !wrong && at != end;
              at.increment(wrong))
             out.push_back(at->path());
     }
     return out;
 }
 
-// The units that a file names behind one of these keys.
-void read_units(const std::filesystem::path& file, const std::set<std::string>& keys, std::vector<std::string>& out) {
+// Replaces the specifiers that stand for the name of the unit, or for a piece of it.
+std::string expanded(std::string word, const std::string& unit) {
+    auto stem = std::filesystem::path(unit).stem().string();
+    auto prefix = stem.substr(0, stem.find('@'));
+    auto instance = stem.substr(std::min(prefix.size() + 1, stem.size()));
+    for (auto at = word.find('%'); at < word.size() - 1 && !word.empty(); at = word.find('%', at)) {
+        auto which = std::string_view("nNpPiI").find(word[at + 1]);
+        auto value = which == 0 ? unit : which == 1 ? stem : which < 4 ? prefix : instance;
+        if (which != std::string_view::npos) word.replace(at, 2, value);
+        at += which == std::string_view::npos ? 2 : value.size();
+    }
+    return word;
+}
+
+// The words that a file of `unit` has behind one of these keys.
+void read_units(const std::filesystem::path& file, const std::string& unit, const std::set<std::string>& keys,
+                std::vector<std::string>& out) {
     std::error_code none;
     if (!std::filesystem::is_regular_file(file, none)) return;
     std::ifstream in(file);
-    for (std::string line, word; std::getline(in, line);) {
+    for (std::string line, word; std::getline(in >> std::ws, line);) {
+        if (line.starts_with('#') || line.starts_with(';')) continue;
+        for (std::string more; line.ends_with('\\') && std::getline(in, more); line += more) line.back() = ' ';
         std::replace(line.begin(), line.end(), '=', ' ');
         std::istringstream words(line);
         if (words >> word && keys.contains(word))
-            while (words >> word) out.push_back(word);
+            while (words >> word) out.push_back(expanded(word, unit));
     }
 }
 
 // From the unit's file and its drop-ins.
 std::vector<std::string> named_by(const std::string& unit, const std::set<std::string>& keys) {
     std::vector<std::string> out;
-    read_units(file_of_unit(unit), keys, out);
-    for (const auto& file : entries_in(unit + ".d"))
-        if (file.extension() == ".conf") read_units(file, keys, out);
+    read_units(file_of_unit(unit), unit, keys, out);
+    for (const auto& file : entries_in(unit, ".d"))
+        if (file.extension() == ".conf") read_units(file, unit, keys, out);
+    return out;
+}
+
+// The mount units that systemd starts to reach these paths: srv.mount and srv-data.mount for /srv/data.
+std::vector<std::string> mounts_for(const std::vector<std::string>& paths) {
+    std::vector<std::string> out;
+    for (const auto& path : paths) {
+        std::string name;
+        for (const auto& piece : std::filesystem::path(path).relative_path()) {
+            if (piece.empty()) continue;
+            if (!name.empty()) name += '-';
+            for (char c : piece.string()) {
+                bool plain = std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || c == '.' || c == ':';
+                name += plain ? std::string(1, c) : fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
+            }
+            if (!file_of_unit(name + ".mount").empty()) out.push_back(name + ".mount");
+        }
+    }
     return out;
 }
 
@@ -80,17 +125,20 @@ std::string started_with(const std::string& unit) {
         text += name + ' ';
         for (auto& other : named_by(name, {"Wants", "Requires", "BindsTo", "Upholds"}))
             units.push_back(std::move(other));
+        for (auto& other : mounts_for(named_by(name, {"RequiresMountsFor"}))) units.push_back(std::move(other));
         if (name.ends_with(".socket") || name.ends_with(".timer") || name.ends_with(".path"))
             units.push_back(std::filesystem::path(name).replace_extension(".service"));
         for (const char* list : {".wants", ".requires"})
-            for (const auto& link : entries_in(name + list)) units.push_back(link.filename());
+            for (const auto& link : entries_in(name, list)) units.push_back(link.filename());
     }
     return text;
 }
 
 // The unit to disable so that `unit` does not start at boot, or empty. It may be another one: Debian's
-// postgresql.service starts postgresql@15-main.service.
-std::string enabled_starter(const std::string& unit, std::set<std::string>& visited) {
+// postgresql.service starts postgresql@15-main.service. A link from a unit of `family` only says that the two start
+// together.
+std::string enabled_starter(const std::string& unit, const std::set<std::string>& family,
+                            std::set<std::string>& visited) {
     if (!visited.insert(unit).second) return {};
     for (auto folder : unit_folders) {
         std::error_code wrong;
@@ -99,8 +147,9 @@ std::string enabled_starter(const std::string& unit, std::set<std::string>& visi
             std::error_code none;
             if (list.extension() != ".wants" && list.extension() != ".requires") continue;
             if (!std::filesystem::is_symlink(list / unit, none)) continue;
+            if (family.contains(list.stem())) continue;
             if (folder == unit_folders.front() || list.stem() == "multi-user.target") return unit;
-            if (auto other = enabled_starter(list.stem(), visited); !other.empty()) return other;
+            if (auto other = enabled_starter(list.stem(), family, visited); !other.empty()) return other;
         }
     }
     return {};
@@ -109,7 +158,7 @@ std::string enabled_starter(const std::string& unit, std::set<std::string>& visi
 // `apt remove` leaves some units behind. Only the system's own folders count: a package may mount any other.
 bool lacks_its_program(const std::string& unit) {
     std::vector<std::string> command;
-    read_units(file_of_unit(unit), {"ExecStart"}, command);
+    read_units(file_of_unit(unit), unit, {"ExecStart"}, command);
     // A drop-in may replace the command, or the root that it is found in.
     if (command.empty() || command != named_by(unit, {"ExecStart", "RootDirectory", "RootImage"})) return false;
     const std::filesystem::path program(command.front());
@@ -125,19 +174,27 @@ program_seen look_at_unit(const std::string& unit) {
     program_seen out;
     if (unit.find('/') != std::string::npos) return out;
     auto file = file_of_unit(unit);
-    if (file.empty() || file == "/dev/null" || lacks_its_program(real_name(unit))) return out;
+    // systemd makes a unit of each init script, and that unit is gone for a moment during each reload.
+    std::error_code none;
+    bool generated = std::filesystem::exists("/etc/init.d" / std::filesystem::path(unit).stem(), none);
+    if ((file.empty() && !(generated && unit.ends_with(".service"))) || file == "/dev/null" ||
+        lacks_its_program(real_name(unit)))
+        return out;
     out.what = program_seen::kind::good;
     out.digest = started_with(unit);
     // Its parts count as the unit does: Debian's postgresql.service is nothing but its parts.
     const auto own = real_name(unit);
+    std::set<std::string> family{own};
     std::istringstream names(out.digest);
     for (std::string name; names >> name;) {
         auto wholes = named_by(name, {"PartOf", "BindsTo"});
-        if (name != own && std::count(wholes.begin(), wholes.end(), own) == 0) continue;
-        std::set<std::string> visited;
-        if (out.writer.empty()) out.writer = enabled_starter(name, visited);
+        if (std::count(wholes.begin(), wholes.end(), own) > 0) family.insert(name);
+    }
+    std::set<std::string> visited;
+    out.writer = enabled_starter(own, family, visited);
+    for (const auto& name : family) {
+        if (out.writer.empty()) out.writer = enabled_starter(name, family, visited);
         // systemd keeps this link for as long as the unit is active.
-        std::error_code none;
         out.script = out.script || std::filesystem::is_symlink("/run/systemd/units/invocation:" + name, none);
     }
     out.at_boot = !out.writer.empty();

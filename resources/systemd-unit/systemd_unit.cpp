@@ -13,6 +13,7 @@
 #include "base/unit_name.hpp"
 #include "unit_family.hpp"
 #include "unit_manager.hpp"
+#include "unit_sessions.hpp"
 #include "unit_watch.hpp"
 
 namespace {
@@ -63,7 +64,12 @@ public:
         if (!systemd.let_cluster_stop(unit_))
             host_.log(sdk::severity::warning,
                       unit_ + " is ordered after mainstay.service, so a shutdown ends it before its package is halted");
-        for (const auto& part : parts_of(systemd, unit_)) systemd.let_cluster_stop(part);
+        mark_unit(systemd, unit_);
+        for (const auto& part : parts_of(systemd, unit_)) {
+            systemd.let_cluster_stop(part);
+            mark_unit(systemd, part);
+        }
+        if (before.active != "active") (void)std::remove(had_server_file().c_str());
         restarts_ = restarts_when_well_ = 0;
         auto end = systemd.start(unit_, limit("start_timeout"));
         // The job is done also when a condition of the unit is not met, or a part has failed.
@@ -73,6 +79,7 @@ public:
         if (!wrong.empty())
             return {sdk::outcome::failed,
                     unit_ + " did not start: " + wrong + "; journalctl -u " + unit_ + " says more"};
+        (void)has_lost_server(systemd, systemd.look_at(unit_));
         start_dependents(systemd);
         return running(before.active == "active" ? unit_ + " was already running" : "");
     }
@@ -100,6 +107,8 @@ public:
         if (keeps_failing(now))
             return {sdk::outcome::failed, unit_ + " has ended, and systemd starts it again: journalctl -u " + unit_};
         if (auto dead = dead_part(systemd, now); !dead.empty()) return {sdk::outcome::failed, dead};
+        if (has_lost_server(systemd, now))
+            return {sdk::outcome::not_running, "all processes of " + unit_ + " have ended"};
         if (now.active == "active" || now.active == "reloading") return running();
         if (now.active.empty()) return {sdk::outcome::unknown, "systemd did not tell the state of " + unit_};
         if (now.active == "activating" || now.active == "deactivating")
@@ -115,7 +124,7 @@ private:
     // Returns what went wrong, if another round would not help.
     std::string stop_one(unit_manager& systemd, const std::string& unit) {
         auto now = systemd.look_at(unit);
-        if (systemd.is_down_for_good(unit) && (unit != unit_ || now.load != "loaded") && !systemd.has_processes(unit))
+        if (systemd.is_down_for_good(unit) && (unit != unit_ || now.load != "loaded") && !has_processes(systemd, unit))
             return {};
         if (now.active == "active" && unit != unit_ && !mainstay::systemd_unit::is_trigger(unit_)) {
             host_.log(sdk::severity::info, unit + " is stopped together with " + unit_);
@@ -139,10 +148,26 @@ private:
         for (const auto& name : only_a_name ? parts_of(systemd, unit_) : std::vector{unit_}) {
             auto part = only_a_name ? systemd.look_at(name) : now;
             if (part.active == "active") return "its part " + name + " is active";
+            if (auto sessions = sessions_of(systemd, name); !sessions.empty())
+                return "processes of " + name + " run on in " + sessions.front();
             if (auto pid = server_outside(part))
                 return "the server of " + name + " runs outside of systemd, as process " + std::to_string(pid);
         }
         return {};
+    }
+
+    // With RemainAfterExit= a unit stays active when its server has died. systemd makes such units of init scripts.
+    // Some of them never have a server, so a file notes that this one had.
+    [[nodiscard]] std::string had_server_file() const {
+        return "/run/systemd/system/" + unit_ + ".d/mainstay-had-server";
+    }
+    bool has_lost_server(unit_manager& systemd, const mainstay::systemd_unit::unit_state& now) const {
+        if (now.type != "forking" || now.active != "active") return false;
+        std::error_code ignored;
+        bool had = std::filesystem::exists(had_server_file(), ignored);
+        if (now.detail == "exited" && !has_processes(systemd, unit_)) return had;
+        if (!had) std::ofstream(had_server_file()) << '\n';
+        return false;
     }
 
     // The list is kept in a file, because this process ends with the daemon. After a boot, systemd starts enabled
@@ -186,7 +211,7 @@ private:
     [[nodiscard]] std::string dead_part(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole) const {
         if (whole.active != "active" || (whole.detail != "exited" && !unit_.ends_with(".target"))) return {};
         auto parts = parts_of(systemd, unit_);
-        if (parts.empty() && whole.detail == "exited" && systemd.does_nothing(unit_))
+        if (parts.empty() && (unit_.ends_with(".target") || systemd.does_nothing(unit_)))
             return "it has no parts on this node, and runs nothing itself";
         bool any = parts.empty();
         for (const auto& part : parts) {

@@ -17,6 +17,7 @@
 #include <thread>
 
 #include "common/unique_fd.hpp"
+#include "unit_sessions.hpp"
 
 namespace mainstay::systemd_unit {
 
@@ -132,15 +133,24 @@ std::vector<std::string> parts_of(unit_manager& systemd, const std::string& unit
     return all;
 }
 
+bool has_processes(unit_manager& systemd, const std::string& unit) {
+    return !systemd.processes(unit).empty() || !sessions_of(systemd, unit).empty();
+}
+
 bool end_leftovers(unit_manager& systemd, const std::string& unit) {
     using namespace std::chrono_literals;
+    auto all = sessions_of(systemd, unit);
+    all.push_back(unit);
+    auto is_empty = [&] {
+        return std::all_of(all.begin(), all.end(), [&](const auto& each) { return systemd.processes(each).empty(); });
+    };
     for (int signal : {SIGTERM, SIGKILL}) {
-        if (!systemd.has_processes(unit)) return true;
-        systemd.kill(unit, signal);
+        if (is_empty()) return true;
+        for (const auto& each : all) systemd.kill(each, signal);
         auto end = std::chrono::steady_clock::now() + 5s;
-        while (systemd.has_processes(unit) && std::chrono::steady_clock::now() < end) std::this_thread::sleep_for(20ms);
+        while (!is_empty() && std::chrono::steady_clock::now() < end) std::this_thread::sleep_for(20ms);
     }
-    return !systemd.has_processes(unit);
+    return is_empty();
 }
 
 }  // namespace mainstay::systemd_unit

@@ -24,7 +24,10 @@ namespace mainstay::systemd_unit {
 // The process in the PIDFile= of a unit that is down: somebody has started the server without systemd. 0 = none.
 [[nodiscard]] pid_t server_outside(const unit_state& now);
 
-// KillMode=process leaves children alive. False if they survive SIGKILL.
+// In the unit itself, or in a session that it has opened.
+[[nodiscard]] bool has_processes(unit_manager& systemd, const std::string& unit);
+
+// KillMode=process leaves children alive, and no stop reaches into a session. False if they survive SIGKILL.
 [[nodiscard]] bool end_leftovers(unit_manager& systemd, const std::string& unit);
 
 }  // namespace mainstay::systemd_unit

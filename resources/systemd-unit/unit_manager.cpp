@@ -13,6 +13,7 @@
 #include <stdexcept>
 #include <string_view>
 #include <thread>
+#include <utility>
 
 namespace mainstay::systemd_unit {
 
@@ -42,7 +43,18 @@ void check(int code, const std::string& what, const sd_bus_error* told = nullptr
     throw std::runtime_error(what + ": " + (said ? told->message : std::strerror(-code)));
 }
 
-std::string drop_in_of(const std::string& unit) { return "/run/systemd/system/" + unit + ".d/50-mainstay.conf"; }
+constexpr const char* order_drop_in = "50-mainstay.conf";
+
+std::filesystem::path drop_in_of(const std::string& unit, const std::string& name) {
+    return "/run/systemd/system/" + unit + ".d/" + name;
+}
+
+// A full /run leaves a new file empty.
+bool has_text(const std::filesystem::path& file) {
+    std::error_code wrong;
+    auto size = std::filesystem::file_size(file, wrong);
+    return !wrong && size > 0;
+}
 
 }  // namespace
 
@@ -145,30 +157,36 @@ bool unit_manager::comes_after_cluster(const std::string& unit) {
 }
 
 std::string unit_manager::start(const std::string& unit, std::chrono::milliseconds limit) {
+    if (std::exchange(must_reload_, false)) over_upgrades([&] { reload(); });
     return over_upgrades([&] { return run("StartUnit", unit, "replace", limit); });
 }
 
-bool unit_manager::is_of_cluster(const std::string& unit) {
-    std::error_code wrong;
-    auto size = std::filesystem::file_size(drop_in_of(unit), wrong);
-    return !wrong && size > 0;  // a full /run leaves it empty
-}
+bool unit_manager::is_of_cluster(const std::string& unit) { return has_text(drop_in_of(unit, order_drop_in)); }
 
 bool unit_manager::let_cluster_stop(const std::string& unit) {
     if (is_of_cluster(unit)) return true;
     // The order would have a cycle, and systemd might break it by leaving out the stop of the cluster.
     if (comes_after_cluster(unit)) return false;
-    auto file = drop_in_of(unit);
+    add_drop_in(unit, order_drop_in, "[Unit]\nBefore=mainstay.service\n");
+    return true;
+}
+
+void unit_manager::add_drop_in(const std::string& unit, const std::string& name, const std::string& text) {
+    auto file = drop_in_of(unit, name);
+    if (has_text(file)) return;
     std::error_code wrong;
-    std::filesystem::create_directories(std::filesystem::path(file).parent_path(), wrong);
+    std::filesystem::create_directories(file.parent_path(), wrong);
     std::ofstream out(file);
-    out << "[Unit]\nBefore=mainstay.service\n";
+    out << text;
     out.close();
-    if (!out) throw std::runtime_error(file + " can't be written");
+    if (!out) throw std::runtime_error(file.string() + " can't be written");
+    must_reload_ = true;
+}
+
+void unit_manager::reload() {
     error_holder error;
     check(sd_bus_call_method(bus_.get(), service, root, manager, "Reload", &error.value, nullptr, ""), "systemd reload",
           &error.value);
-    return true;
 }
 
 // Ignore dependencies: during a shutdown, systemd would make the stop wait for Mainstay, which waits for the stop.
@@ -255,16 +273,19 @@ bool unit_manager::does_nothing(const std::string& unit) {
     });
 }
 
-bool unit_manager::has_processes(const std::string& unit) {
+std::vector<pid_t> unit_manager::processes(const std::string& unit) {
     return over_upgrades([&] {
+        std::vector<pid_t> pids;
         sd_bus_message* raw = nullptr;
         int code = sd_bus_call_method(bus_.get(), service, root, manager, "GetUnitProcesses", nullptr, &raw, "s",
                                       unit.c_str());
         const message answer(raw, sd_bus_message_unref);
-        if (code == -ENOENT) return false;  // systemd forgets a stopped unit once it is empty
+        if (code == -ENOENT) return pids;  // systemd forgets a stopped unit once it is empty
         check(code, unit);
         check(sd_bus_message_enter_container(raw, 'a', "(sus)"), unit);
-        return sd_bus_message_at_end(raw, 0) == 0;
+        for (std::uint32_t pid = 0; sd_bus_message_read(raw, "(sus)", nullptr, &pid, nullptr) > 0;)
+            pids.push_back(static_cast<pid_t>(pid));
+        return pids;
     });
 }
 

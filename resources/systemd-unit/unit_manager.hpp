@@ -32,7 +32,7 @@ public:
     [[nodiscard]] std::vector<std::string> related(const std::string& unit, std::initializer_list<const char*> lists);
     // True for a service whose only command is `true`.
     [[nodiscard]] bool does_nothing(const std::string& unit);
-    [[nodiscard]] bool has_processes(const std::string& unit);
+    [[nodiscard]] std::vector<pid_t> processes(const std::string& unit);
     [[nodiscard]] bool is_down_for_good(const std::string& unit);  // and no job waits to start it
     void kill(const std::string& unit, int signal);
     // Makes systemd leave the unit alone at shutdown until the cluster has halted its packages in their order. This
@@ -40,6 +40,8 @@ public:
     // first.
     bool let_cluster_stop(const std::string& unit);
     [[nodiscard]] static bool is_of_cluster(const std::string& unit);  // let_cluster_stop() was called for it
+    // Adds settings to a unit until the next boot. They count from its next start().
+    void add_drop_in(const std::string& unit, const std::string& name, const std::string& text);
     // These wait for systemd's job, and return "done" or its other result. Empty if it takes longer than `limit`.
     [[nodiscard]] std::string start(const std::string& unit, std::chrono::milliseconds limit);
     [[nodiscard]] std::string stop(const std::string& unit, std::chrono::milliseconds limit);
@@ -48,6 +50,7 @@ public:
 
 private:
     [[nodiscard]] int connect();
+    void reload();
     template <class Work>
     auto over_upgrades(Work work);
     [[nodiscard]] std::string path_of(const std::string& unit);
@@ -63,6 +66,7 @@ private:
     static int removed(sd_bus_message* message, void* wanted, sd_bus_error* error);
 
     std::unique_ptr<sd_bus, sd_bus* (*)(sd_bus*)> bus_;
+    bool must_reload_ = false;
 };
 
 }  // namespace mainstay::systemd_unit

@@ -112,11 +112,11 @@ class SystemdUnit(MachinesCase):
         self.on("node2", "pg_ctlcluster --skip-systemctl-redirect 15 main start >/dev/null 2>&1")
         self.until("node1", "hactl status", "node2 has a part of package db by itself")
 
-    def add_unit(self, unit, files):
-        """A package of that name for the unit, on node1. Returns what `package add` has said."""
+    def add_unit(self, unit, files, package=None):
+        """A package for the unit, on node1. It is named like the unit, unless a name is given. Returns what `package add` has said."""
         for name, text in files.items():
             self.machines.write("node1", f"/etc/systemd/system/{name}", text)
-        name = unit.split(".")[0]
+        name = package or unit.split(".")[0]
         self.machines.write("node1", "/root/p.conf", f"package_name {name}\nnode_name node1\nresource_name r\n"
                             f"resource_plugin systemd-unit\nresource_param unit {unit}\nresource_check_interval 1\n")
         return " ".join(self.on("node1", "hactl package add p.conf", check=False).split())
@@ -144,6 +144,66 @@ class SystemdUnit(MachinesCase):
                                        "postgresql.service.d/outer.conf": "[Unit]\nPartOf=outer.target\n"})
         self.on("node1", "systemctl kill -s KILL postgresql@15-main")
         self.until("node1", "hactl history", "postgresql@15-main.service has failed")
+
+    def test_units_that_hide_their_server(self):
+        self.form_as_the_readme_says()
+        self.machines.write("node1", "/usr/local/bin/serve", "#!/bin/sh\nsetsid sleep $1 & wait\n", 0o755)
+        self.add_unit("one", {"one.service": "[Service]\nExecStart=/bin/su - postgres -c 'serve 4001'\n"})
+        self.add_unit("two", {"two.service": "[Service]\nUser=postgres\nPAMName=login\n"
+                                             "ExecStart=/usr/local/bin/serve 4002\n"})
+        self.until("node1", "pgrep -cx sleep", "2")
+        self.assertIn("session-", self.on("node1", "cat /proc/$(pgrep -fx 'sleep 4001')/cgroup"))
+        self.on("node1", "hactl package halt one")
+        self.assertRegex(self.on("node1", "pgrep -ax sleep"), r"^\d+ sleep 4002\n$")
+        self.on("node1", "hactl package halt two")
+        self.refused("node1", "pgrep -x sleep")
+
+        # The unit that systemd makes of an init script stays active without its server.
+        script = '#!/bin/sh\ntest "$1" != start || setsid -f sleep 4003\n'
+        self.machines.write("node1", "/etc/init.d/old", script, 0o755)
+        self.on("node1", "systemctl daemon-reload")
+        self.assertIn("runs on node1", self.add_unit("old", {}))
+        self.on("node1", "systemctl kill old")
+        self.until("node1", "hactl history", "all processes of old.service have ended")
+
+    def test_what_a_unit_starts_is_read_as_systemd_reads_it(self):
+        self.form_as_the_readme_says()
+        server = "[Service]\nExecStart=/bin/sleep 5001\n"
+        self.add_unit("srv-my\\x2ddata.mount", {"srv-my\\x2ddata.mount": "[Mount]\nWhat=none\nType=tmpfs\n"}, "disk")
+        self.add_unit("app@9.service", {"app@.service": server}, "app")
+        for line, other in (("Requires=app@%i.service", "app"), ("Wants=a.service \\\n app@9.service", "app"),
+                            ("RequiresMountsFor=/srv/my-data/files", "disk")):
+            said = self.add_unit("user@9.target", {"user@.target": f"[Unit]\n{line}\n"}, "user")
+            self.assertRegex(said, f"also starts .* of package {other}")
+
+        # An enabled part starts with its target, and not at boot. Without parts, a target runs nothing.
+        files = {"shop.target": "[Unit]\n", "till.service": f"[Unit]\nPartOf=shop.target\n{server}[Install]\nWantedBy=shop.target\n"}
+        self.assertIn("it has no parts", self.add_unit("shop.target", files))
+        self.on("node1", "hactl package remove shop; systemctl enable till")
+        self.assertIn("runs on node1", self.add_unit("shop.target", {}))
+        self.on("node1", "systemctl is-active till")
+
+    def test_a_halt_script_that_stops_a_socket_does_not_hold_up_a_shutdown(self):
+        self.form_as_the_readme_says()
+        script = '#!/bin/sh\ntest "$1" = validate || systemctl "$1" door.socket door\n'
+        for node in self.machines.names:
+            self.machines.write(node, "/etc/systemd/system/door.socket", "[Socket]\nListenStream=/run/door\n")
+            self.machines.write(node, "/etc/systemd/system/door.service", "[Service]\nExecStart=/bin/sleep 6001\n")
+            self.machines.write(node, "/usr/local/bin/door", script, 0o755)
+        self.machines.write("node1", "/root/p.conf", "package_name door\nexternal_script /usr/local/bin/door\n")
+        self.on("node1", "hactl package add p.conf")
+        self.runs_on("node1", "door")
+        self.on("node1", "systemctl poweroff", check=False)
+        self.runs_on("node2", "door")
+        self.assertNotRegex(self.on("node2", "hactl history"), "halt_exit|fence")
+
+    def test_a_halt_ends_the_alarm_about_a_server_that_ran_by_itself(self):
+        self.form_as_the_readme_says()
+        self.on("node2", "systemctl start nginx")
+        self.until("node1", "hactl status", "by itself")
+        self.on("node1", "hactl package move web node2; hactl package move web node1")
+        self.until("node1", "hactl status --check", "OK")
+        self.assertEqual(self.on("node1", "hactl history").count("has a part of package"), 1)
 
     def test_the_parts_of_a_target(self):
         self.form_as_the_readme_says()

@@ -1,0 +1,90 @@
+#include "unit_sessions.hpp"
+
+#include <systemd/sd-login.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <memory>
+#include <span>
+#include <stdexcept>
+
+namespace mainstay::systemd_unit {
+
+namespace {
+
+constexpr long usual_slack = 50'000;
+// Has a link for each mark: its name is the number, its target the unit.
+constexpr const char* marks_folder = "/run/mainstay-units";
+
+// Returns 0 if the unit has no mark. With `take` it gets the first free one; other plugins may try at the same time.
+long mark_of(const std::string& unit, bool take) {
+    for (long mark = usual_slack + 1;; ++mark) {
+        auto link = std::filesystem::path(marks_folder) / std::to_string(mark);
+        std::error_code missing;
+        if (take) std::filesystem::create_symlink(unit, link, missing);
+        auto owner = std::filesystem::read_symlink(link, missing);
+        if (missing) return 0;
+        if (owner == unit) return mark;
+    }
+}
+
+long slack_of(pid_t pid) {
+    long slack = 0;
+    std::ifstream("/proc/" + std::to_string(pid) + "/timerslack_ns") >> slack;
+    return slack;
+}
+
+std::string ask_session(int (*question)(const char*, char**), const std::string& session) {
+    char* raw = nullptr;
+    int code = question(session.c_str(), &raw);
+    const std::unique_ptr<char, void (*)(void*)> owner(raw, std::free);
+    return code < 0 || raw == nullptr ? std::string() : std::string(raw);
+}
+
+// Anybody can copy a mark, so a login or a user's cron job never counts.
+bool is_opened_by_service(const std::string& session) {
+    auto opener = ask_session(sd_session_get_service, session);
+    return opener != "cron" && opener != "crond" && opener != "atd" &&
+           ask_session(sd_session_get_tty, session).empty() && ask_session(sd_session_get_seat, session).empty() &&
+           ask_session(sd_session_get_remote_host, session).empty();
+}
+
+std::vector<std::string> all_sessions() {
+    char** raw = nullptr;
+    int count = sd_get_sessions(&raw);
+    const std::unique_ptr<char*, void (*)(void*)> list(raw, std::free);
+    std::vector<std::string> names;
+    for (char* name : std::span(raw, static_cast<std::size_t>(std::max(count, 0)))) {
+        const std::unique_ptr<char, void (*)(void*)> owner(name, std::free);
+        names.emplace_back(name);
+    }
+    return names;
+}
+
+}  // namespace
+
+void mark_unit(unit_manager& systemd, const std::string& unit) {
+    if (!unit.ends_with(".service")) return;
+    std::error_code ignored;
+    std::filesystem::create_directory(marks_folder, ignored);
+    auto mark = mark_of(unit, true);
+    if (mark == 0) throw std::runtime_error(std::string(marks_folder) + " can't be written");
+    systemd.add_drop_in(unit, "50-mainstay-mark.conf", "[Service]\nTimerSlackNSec=" + std::to_string(mark) + '\n');
+}
+
+std::vector<std::string> sessions_of(unit_manager& systemd, const std::string& unit) {
+    std::vector<std::string> scopes;
+    auto mark = mark_of(unit, false);
+    for (const auto& session : mark == 0 ? std::vector<std::string>() : all_sessions()) {
+        if (!is_opened_by_service(session)) continue;
+        auto scope = "session-" + session + ".scope";
+        auto pids = systemd.processes(scope);
+        if (std::any_of(pids.begin(), pids.end(), [mark](pid_t pid) { return slack_of(pid) == mark; }))
+            scopes.push_back(std::move(scope));
+    }
+    return scopes;
+}
+
+}  // namespace mainstay::systemd_unit
