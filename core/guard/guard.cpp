@@ -93,7 +93,7 @@ bool guard::prepare() {
     // The guard needs several open files for each process that it watches. Its children get the former limit back: some
     // programs close every number up to it.
     open_files_ = limit_open_files(std::numeric_limits<std::uint64_t>::max());
-    bool directories = make_directories(options_.log_dir) && make_directories(options_.run_dir);
+    bool directories = make_directories(options_.log_dir, log_directory_mode) && make_directories(options_.run_dir);
     if (!directories) {
         std::fprintf(stderr, "mainstay-guard: can't make %s and %s: %s\n", options_.log_dir.c_str(),
                      options_.run_dir.c_str(), std::strerror(errno));
@@ -631,7 +631,7 @@ std::shared_ptr<log_file> guard::log_of(const std::string& path) {
     auto log = known.lock();
     if (!log) {
         // Who empties /var/log because a disk is full must not lose all that comes afterwards.
-        (void)make_directories(options_.log_dir);
+        (void)make_directories(options_.log_dir, log_directory_mode);
         log = std::make_shared<log_file>(path, options_.log_bytes_max);
         known = log;
     }

@@ -148,8 +148,9 @@ public:
         int status = 0;
         while (::waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
         }
-        // Read only what is in the pipe now, because a background child may hold its other end for years.
-        while (fds_.output[0] && take_output()) {
+        // Read only what is in the pipe now, because a background child may hold its other end for years, and
+        // go on writing. A pipe holds 1 MiB at most.
+        for (int blocks = 256; blocks > 0 && fds_.output[0] && take_output(); --blocks) {
         }
         return status;
     }

@@ -33,6 +33,7 @@ class Service(MachinesCase):
         self.form_as_the_readme_says()
         self.make_the_daemon_slow("node1")
         self.on("node1", "logrotate --force /etc/logrotate.d/mainstay; ls /var/log/mainstay/mainstayd.log-*")
+        self.assertEqual(self.on("node1", "stat -c %a /var/log/mainstay /var/log/mainstay/mainstayd.log"), "750\n640\n")
         staying = "pgrep -x 'mainstay-guard|nginx'"
         before = self.on("node1", staying)
         with self.no_outage():

@@ -45,7 +45,7 @@ bool look_up_resource(admin_request& r) {
 
 void package_start(admin_request& r) {
     auto without = r.params().find("without");
-    bool given = without != r.params().end();
+    bool given = r.has("without");  // the check of roles asks the same
     if (!r.has("to") && !given) return submit(r, cluster::package_start_asked{r.package_name(), r.node_name()});
     auto steps = r.names_in("without");
     if (given && (!without->is_array() || without->size() != steps.size()))
