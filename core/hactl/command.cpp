@@ -117,6 +117,11 @@ exit_code show_result(const context& c, const reply<json>& answer) {
     return changed && c.given.tell_change ? exit_code::changed : exit_code::done;
 }
 
+bool says_yes(const context& c, const std::string& question) {
+    auto answer = c.around.ask ? c.around.ask(question + " [y/N] ", false) : std::string();
+    return answer == "y" || answer == "Y" || answer == "yes";
+}
+
 exit_code say_done(const context& c, const std::string& text, bool changed) {
     return show_result(c, json{{"text", text}, {"changed", changed}});
 }

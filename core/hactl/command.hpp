@@ -53,6 +53,8 @@ void show_changes(const context& c, const nlohmann::json& answer);
 // Ends a command: prints the problems, changes and `text` of the result, or the error.
 exit_code show_result(const context& c, const reply<nlohmann::json>& answer);
 exit_code say_done(const context& c, const std::string& text, bool changed);
+// Asks at the terminal. Without a terminal the answer is no.
+[[nodiscard]] bool says_yes(const context& c, const std::string& question);
 exit_code show_plan(const context& c, const nlohmann::json& plan);
 
 // Sends a request, and prints its result as JSON or hands it to `show`. The exit code comes from `show`; with --json it

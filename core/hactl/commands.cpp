@@ -1,6 +1,7 @@
 // What hactl can do. The table is also its help.
 #include <time.h>
 
+#include <algorithm>
 #include <array>
 #include <nlohmann/json.hpp>
 
@@ -8,6 +9,7 @@
 #include "hactl/fields.hpp"
 #include "hactl/moment.hpp"
 #include "hactl/render.hpp"
+#include "hactl/setting_up.hpp"
 
 namespace mainstay::hactl {
 
@@ -138,8 +140,34 @@ exit_code cluster_detach(context& c) { return detach(c, "cluster.detach", json::
 exit_code cluster_key(context& c) {
     if (c.given.words.front() != "new") return report(c, {exit_code::usage, "hactl cluster key new was expected", {}});
     json params = json::object();
-    if (!c.given.without.empty()) params["without"] = c.given.without;
+    if (c.given.without.empty()) return act(c, "cluster.key", std::move(params));
+    params["without"] = c.given.without;
+    auto status = may_ask(c) ? ask_daemon(c, "status", json::object()).value_or(json::object()) : json::object();
+    for (const auto& node : member(status, "nodes")) {
+        auto name = text_of(node, "name");
+        bool left_out = std::count(c.given.without.begin(), c.given.without.end(), name) > 0;
+        if (left_out && text_of(node, "state") == "running" &&
+            !says_yes(c, name + " is running. It will count as lost, and be fenced if it has packages. Go on?"))
+            return refuse(c, "nothing was changed");
+    }
     return act(c, "cluster.key", std::move(params));
+}
+
+// At a terminal it asks first if a package would be left without a node.
+exit_code node_halt(context& c) {
+    json params{{"node", c.given.words.at(0)}};
+    if (!may_ask(c) || c.given.plan || !c.given.plan_id.empty()) return act(c, "node.halt", std::move(params));
+    auto plan = ask_daemon(c, "node.halt", {{"node", params["node"]}, {"plan", true}}).value_or(json::object());
+    std::string down;
+    for (const auto& package : member(plan, "packages")) {
+        auto name = text_of(package, "name");
+        // The name of an instance that belongs to its node has an @.
+        if (!text_of(package, "before").empty() && text_of(package, "after").empty() && name.find('@') == name.npos)
+            down += (down.empty() ? "" : ", ") + name;
+    }
+    if (!down.empty() && !says_yes(c, "This leaves " + down + " down. Halt the node all the same?"))
+        return refuse(c, "nothing was changed; --plan shows why no other node takes over");
+    return act(c, "node.halt", std::move(params));
 }
 
 template <const char* const& method>
@@ -151,7 +179,6 @@ constexpr const char* package_move = "package.move";
 constexpr const char* package_enable = "package.enable";
 constexpr const char* package_disable = "package.disable";
 constexpr const char* node_run = "node.run";
-constexpr const char* node_halt = "node.halt";
 constexpr const char* node_attach = "node.attach";
 constexpr const char* cluster_halt = "cluster.halt";
 constexpr const char* cluster_attach = "cluster.attach";
@@ -251,7 +278,7 @@ constexpr std::array table_of_commands{
     command{"node run", "NODE", "let a halted node take part in the cluster again", 1, 1, "wait plan plan-id",
             on_node<node_run>, "node1"},
     command{"node halt", "NODE", "move the packages of a node away, then let the node leave the cluster", 1, 1,
-            "wait plan plan-id", on_node<node_halt>, "node1"},
+            "wait plan plan-id yes", node_halt, "node1"},
     command{"node detach", "NODE",
             "leave the packages of a node running without supervision, so that Mainstay can be stopped there", 1, 1,
             "reason wait plan plan-id", node_detach, "node1 --reason upgrade"},
@@ -281,7 +308,7 @@ constexpr std::array table_of_commands{
             "wait plan plan-id remove certify-down exit-code", cluster_apply, "--plan"},
     command{"cluster get", "", "print the configuration in force, or write it into the files of this node", 0, 0,
             "write", cluster_get, ""},
-    command{"cluster key", "new", "give all nodes a new key while the cluster keeps running", 1, 1, "without",
+    command{"cluster key", "new", "give all nodes a new key while the cluster keeps running", 1, 1, "without yes",
             cluster_key, "new"},
     command{"cluster run", "", "start the cluster again after cluster halt; without a quorum, use --certify-down", 0, 0,
             "wait plan plan-id certify-down abandon", cluster_run, ""},

@@ -93,11 +93,6 @@ exit_code plan_add(const context& c, const one_change& change) {
     return show_result(c, plan);
 }
 
-bool says_yes(const context& c, const std::string& question) {
-    auto answer = c.around.ask ? c.around.ask(question + " [y/N] ", false) : std::string();
-    return answer == "y" || answer == "Y" || answer == "yes";
-}
-
 // Shows the errors of the edited text, or what would come of it.
 exit_code plan_edit(const context& c, one_change& change, const std::string& name, const std::string& path) {
     change.given = chapters_of(runtime::read_text(path));

@@ -26,7 +26,7 @@ namespace {
 
 reply<json> ask_once(const context& c, const secret::key& token, const std::string& bmc) {
     json networks = json::array();
-    for (const auto& item : own_networks())
+    for (const auto& item : own_addresses())
         networks.push_back({{"interface", item.interface}, {"address", item.address}});
     json question{{"name", c.around.node},
                   {"networks", std::move(networks)},

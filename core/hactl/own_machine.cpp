@@ -143,19 +143,22 @@ result<void> run_editor(const std::string& path) {
     return fail("the editor failed, so nothing was changed. The variable EDITOR names the one to use");
 }
 
-std::vector<own_network> own_networks() {
+std::vector<own_network> own_addresses() {
     ifaddrs* raw = nullptr;
     if (::getifaddrs(&raw) != 0) return {};
     const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> owner(raw, ::freeifaddrs);
     std::vector<own_network> out;
-    for (const auto* item = raw; item != nullptr; item = item->ifa_next) {
-        auto found = network_of(*item);
-        bool first = found && std::none_of(out.begin(), out.end(), [&](const auto& known) {
-                         return known.interface == found->interface && known.v6 == found->v6;
-                     });
-        if (first) out.push_back(std::move(*found));
-    }
+    for (const auto* item = raw; item != nullptr; item = item->ifa_next)
+        if (auto found = network_of(*item)) out.push_back(std::move(*found));
     std::stable_partition(out.begin(), out.end(), [](const auto& item) { return !item.v6; });
+    return out;
+}
+
+std::vector<own_network> own_networks() {
+    std::set<std::pair<std::string, bool>> seen;
+    std::vector<own_network> out;
+    for (auto& item : own_addresses())
+        if (seen.emplace(item.interface, item.v6).second) out.push_back(std::move(item));
     return out;
 }
 

@@ -18,6 +18,8 @@ struct own_network {
 // Returns the addresses of interfaces that lead to other machines, IPv4 first. Interfaces of containers, guests and
 // tunnels are left out.
 [[nodiscard]] std::vector<own_network> own_networks();
+// The same, with the further addresses of each interface.
+[[nodiscard]] std::vector<own_network> own_addresses();
 
 // The first of each kind; empty if none was found.
 struct own_devices {

@@ -431,7 +431,8 @@ private:
     // No node is heard over this link, so its loss would change nothing.
     [[nodiscard]] bool is_down(const plugin_instance& link) const {
         auto heard = now_.heard_on.find(link.name);
-        return heard != now_.heard_on.end() && heard->second.size() < 2 && now_.present.size() > 1;
+        // A node that is alone still knows whether its own end of the link works.
+        return heard != now_.heard_on.end() && heard->second.size() < std::min<std::size_t>(now_.present.size(), 2);
     }
 
     // Judged by what this node hears. For a link between other nodes we assume that it works.

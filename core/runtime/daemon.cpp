@@ -370,6 +370,14 @@ private:
                           });
     }
 
+    // A package may come and go between two looks. Its halt has ended what the first one saw.
+    void forget_strays_of(const std::string& package) {
+        stray_servers_.forget(package);
+        strays_.erase(package);
+        auto left = strays_told_;
+        if (left.parts.erase(package) > 0) tell_strays(std::move(left));
+    }
+
     void tell_strays(node::strays_seen now) {
         // A server has to be seen twice, and each answer counts at the next look.
         now.complete = looks_ > 2 * strays_every;
@@ -609,7 +617,10 @@ private:
         guard_->run(item);
     }
     void act(const node::kill_process& item) { guard_->kill(item); }
-    void act(const node::clear_package& item) { guard_->clear(item); }
+    void act(const node::clear_package& item) {
+        guard_->clear(item);
+        if (item.part.empty()) forget_strays_of(item.package);
+    }
     void act(node::write_log item) {
         if (item.log_file.empty()) item.log_file = log_of(item.package);
         guard_->write_log(item);

@@ -79,6 +79,10 @@ bool stray_servers::answered(const node::plugin_answer& item) {
     return false;
 }
 
+void stray_servers::forget(const std::string& package) {
+    std::erase_if(servers_, [&package](const auto& item) { return item.second.package == package; });
+}
+
 std::map<std::string, std::string> stray_servers::found() const {
     std::map<std::string, std::string> all;
     for (const auto& [instance, item] : servers_)

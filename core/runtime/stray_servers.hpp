@@ -24,6 +24,8 @@ public:
                                                       const std::function<request_id()>& new_request);
     // True when it is the answer to one of these calls.
     bool answered(const node::plugin_answer& item);
+    // The package has been halted here, so what was seen of it before is over.
+    void forget(const std::string& package);
     // Returns a description for each package. A server counts only after it was seen twice in a row.
     [[nodiscard]] std::map<std::string, std::string> found() const;
 

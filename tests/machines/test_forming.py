@@ -109,8 +109,14 @@ class Forming(MachinesCase):
         self.on("node1", r"printf 'package_name app\nnode_name *\nservice_name s\nservice_cmd /opt/serve 999\n' >a")
         self.on("node1", "hactl package add a")
         line = self.on("node1", "hactl cluster invite | grep 'cluster join'").strip()
+        # The address in the cluster's network is not the first one of its interface.
+        self.on("node3", "ip address flush dev eth0; for n in 9 0; do ip address add 10.77.$n.3/24 dev eth0; done")
         self.on("node3", f"{INSTALL}; {line} --bmc 10.77.0.13")
         self.until("node1", "hactl status", "node3 could not run package app")
+        for command, question in (("node halt node1", "This leaves app down"),
+                                  ("cluster key new --without node3", "node3 is running")):
+            said = self.refused("node1", f"echo n | script -qec 'hactl {command}' /dev/null")
+            self.assertRegex(said, f"{question}.*nothing was changed")
         self.assertIn("/opt/serve", self.refused("node1", "hactl package move app node3"))
         self.until("node1", "hactl status", "node2 (unfit)")
         self.assertIn("likely to fail, because node node2", self.on("node1", "hactl explain app"))

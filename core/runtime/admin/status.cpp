@@ -330,7 +330,8 @@ private:
             if (has_hit(target)) verified.us = std::max(verified.us, fence.confirmed.us);
             bool bad = fence.result.outcome == cluster::fence_outcome::failed ||
                        fence.result.outcome == cluster::fence_outcome::unknown;
-            failed = failed || (bad && !seen_since(fence.confirmed));
+            // A node outside the cluster has not learnt of later repairs, and may not have asked the devices itself.
+            failed = failed || (bad && !seen_since(fence.confirmed) && (is_fresh() || core_.settled()));
         }
         auto only_from = failed ? std::set<std::string>{} : fencing_fails_only_from();
         const auto& devices = state_.config.cluster.stonith;
