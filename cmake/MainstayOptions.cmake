@@ -45,5 +45,6 @@ if(MAINSTAY_CCACHE)
 endif()
 find_program(MAINSTAY_MOLD mold)
 if(MAINSTAY_MOLD)
-  add_link_options(-fuse-ld=mold)
+  # Templates give many functions the same code. Folding them keeps a node under 10 MB.
+  add_link_options(-fuse-ld=mold $<$<NOT:$<BOOL:${MAINSTAY_SANITIZE}>>:-Wl,--icf=all>)
 endif()
