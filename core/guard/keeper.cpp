@@ -2,6 +2,7 @@
 
 #include <poll.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 
 #include <cerrno>
@@ -133,7 +134,7 @@ result<keeper> keeper::open(const std::string& run_dir) {
     auto door = new_socket();
     ::unlink(path.c_str());
     bool opened = door && ::bind(door.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0 &&
-                  ::listen(door.get(), 1) == 0;
+                  ::chmod(path.c_str(), 0600) == 0 && ::listen(door.get(), 1) == 0;
     if (!opened) return fail(path + ": " + std::strerror(errno));
     return keeper(std::move(door), std::move(path));
 }

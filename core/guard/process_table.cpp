@@ -90,8 +90,8 @@ bool is_of_somebody_else(std::string_view group, std::string_view own, bool othe
     return !has("/mainstay") && (other_login || !(has("/session-c") || has("/system.slice/run-")));
 }
 
-// The user of a service can give his processes the marks of another package, but he can't leave the control group of
-// his own. `group` is "GUARD-PACKAGE", and either name may hold a hyphen.
+// The user of a service can give his processes the marks of another package, but he leaves the control group of his
+// own only through his own systemd: see `below_user`. `group` is "GUARD-PACKAGE", and either name may hold a hyphen.
 void drop_foreign_marks(std::string_view group, process_info& process) {
     bool mark_fits = false;
     bool its_brand_fits = false;
@@ -280,10 +280,12 @@ std::optional<std::vector<process_info>> process_table::look() {
     if (blind || !read_environments(own)) return std::nullopt;
     std::string of_packages(unified_group(own_groups));
     of_packages += of_packages.ends_with('/') ? "mainstay-" : "/mainstay-";
+    const std::set<const process_info*> descendants(own.begin(), own.end());
     for (auto& process : *all) {
-        if (process.mark.empty() && process.brand == 0) continue;
+        if (process.brand == 0 && !descendants.contains(&process)) continue;
         auto groups = read_short(path_of(proc_, process.pid, "cgroup"), blind);
         auto group = unified_group(groups);
+        process.below_user = !group.starts_with(of_packages) && group.find("/user@") != std::string_view::npos;
         // Only root makes groups further down, and nobody lists their members.
         if (group.starts_with(of_packages) && group.find('/', of_packages.size()) == std::string_view::npos)
             drop_foreign_marks(group.substr(of_packages.size()), process);

@@ -15,6 +15,7 @@ namespace mainstay::guard {
 namespace {
 
 constexpr int looks_max = 2;
+constexpr int kills_enough = 25;
 
 }  // namespace
 
@@ -103,6 +104,14 @@ std::vector<process_info> call_members_of(const std::vector<process_info>& all, 
 }
 
 bool ending_tree::is_gone(const std::vector<process_info>& all, std::vector<process_info> now, int signal) {
+    // What a package has left below a user's systemd is killed with all that it starts. If new processes with its mark
+    // still appear there, somebody else makes them. They are killed too, but the halt does not wait for them.
+    if (signal == SIGKILL && ++kills_ > kills_enough) {
+        std::erase_if(now, [](const process_info& each) {
+            if (each.below_user) signal_process(each, SIGKILL);
+            return each.below_user;
+        });
+    }
     // A dying process loses its environment and its parent before its files: who was a member stays
     // one until it is a zombie or gone.
     for (const auto& other : all) {

@@ -25,6 +25,7 @@ struct process_info {
     std::string mark;          // value of MAINSTAY_PROCESS, or empty
     std::string call;          // the plugin call that started it (call_mark), or empty
     std::uint64_t brand = 0;   // read only if there is no mark; 0 = none
+    bool below_user = false;   // in a user's own systemd, where that user can give it any mark
 };
 
 [[nodiscard]] bool is_su(const process_info& process);  // or runuser
@@ -67,6 +68,7 @@ public:
 private:
     std::vector<process_info> members_;  // as of the last look
     std::set<pid_t> told_;               // members that got a signal other than SIGKILL
+    int kills_ = 0;                      // looks with SIGKILL
     int looks_ = 0;                      // looks that found the tree empty, but unidentified orphans elsewhere
 };
 

@@ -52,7 +52,9 @@ std::vector<node::call_plugin> stray_servers::look(const configuration& config, 
             auto instance = package.name + "/" + resource.name;
             auto& item = servers_[instance] = former[instance];
             item.package = package.name;
-            item.words = "resource " + resource.name + " (" + resource.plugin + " " + name + ") is running";
+            auto without_arguments = name.substr(0, name.find(' '));  // users may not see them
+            item.words =
+                "resource " + resource.name + " (" + resource.plugin + " " + without_arguments + ") is running";
             if (item.call || --item.looks_left > 0) continue;
             item.call = new_request();
             calls.push_back({item.call, instance, "status", {}, stray_patience});

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <catch2/catch.hpp>
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 
@@ -132,4 +133,26 @@ TEST_CASE("a process whose first thread has ended is alive while another thread 
     CHECK_FALSE(info.zombie);
     REQUIRE(mainstay::guard::parse_status("State:\tZ (zombie)\nPid:\t7\nThreads:\t1\n", info));
     CHECK(info.zombie);
+}
+
+TEST_CASE("new processes with a copied mark below a user's systemd do not hold a halt up; one that stays does") {
+    constexpr pid_t unused = 1 << 24;  // above all real pids
+    auto ends_with = [](const std::string& group, bool new_ones) {
+        ending_tree tree;
+        for (pid_t round = 0; round < 40; ++round) {
+            made_up_proc proc;
+            auto pid = unused + (new_ones ? round : 0);
+            proc.add(10, 0, "");
+            proc.place(10, "/system.slice/mainstay.service", "");
+            proc.add(pid, 10, "MAINSTAY_PROCESS=g/web/1");
+            proc.place(pid, group, "");
+            auto all = process_table(proc.path(), 10).look().value();
+            if (tree.is_gone(all, marked_members_of(all, "g/web/", {}), SIGKILL)) return true;
+        }
+        return false;
+    };
+    const std::string of_user = "/user.slice/user-7.slice/user@7.service/app.slice/run-1.scope";
+    CHECK(ends_with(of_user, true));
+    CHECK_FALSE(ends_with(of_user, false));
+    CHECK_FALSE(ends_with("/system.slice/mainstay.service/mainstay-g-web", true));
 }

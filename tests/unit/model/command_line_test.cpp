@@ -36,6 +36,7 @@ TEST_CASE("a program is found wherever it stands in the line") {
                              "env --chdir=/srv sh p",
                              "sudo -u root /srv/p",
                              "setpriv --reuid=0 /srv/p",
+                             "setpriv --euid a /srv/p",
                              "su -lc /srv/p",
                              "start-stop-daemon -S --exec /srv/p",
                              "/srv/p>/dev/null",
