@@ -140,6 +140,8 @@ private:
              // Debian's scripts would hand the call on to systemd, which would own
              // the service then.
              .environment = {{"SYSTEMCTL_SKIP_REDIRECT", "1"},
+                             {"_SYSTEMCTL_SKIP_REDIRECT", "1"},  // pg_ctlcluster knows only this name
+
                              {"PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"},
                              {"HOME", "/"},
                              {"LC_ALL", "C"}},

@@ -132,14 +132,14 @@ public:
         started_ = true;  // an earlier process started it, if the daemon was replaced
         for (const auto& link : kernel_.links()) {
             if (link.index != there->link_index) continue;
-            if (!link.up) return failed("its interface " + link.name + " is down");
-            if (!link.carrier) return failed("its interface " + link.name + " has no carrier");
+            if (!link.up) return failed("is here, but " + link.name + " is down");
+            if (!link.carrier) return failed("is here, but " + link.name + " has no carrier");
             if (gateway_ && !kernel_.has_default(make_route(link.index)))
                 return {sdk::outcome::not_running,
                         describe("is here, but its default route via " + ip::to_string(*gateway_) + " is gone")};
             return {sdk::outcome::ok, {}, {{"interface", link.name}}};
         }
-        return {sdk::outcome::unknown, describe("its interface just went away")};
+        return {sdk::outcome::unknown, describe("was on an interface that just went away")};
     }
 
     // Somebody has put the address back by hand, in maintenance for example. It must get our mark; otherwise the halt

@@ -96,7 +96,10 @@ public:
                 if (auto wrong = stop_one(systemd, unit); !wrong.empty()) return {sdk::outcome::failed, wrong};
             auto back = std::find_if(family.begin(), family.end(),
                                      [&](const auto& unit) { return !systemd.is_down_for_good(unit); });
-            if (back == family.end()) return {sdk::outcome::ok, {}};
+            if (back == family.end()) {
+                stop_empty_wholes(systemd);
+                return {sdk::outcome::ok, {}};
+            }
             if (round == rounds) return {sdk::outcome::failed, *back + " did not stop: something starts it again"};
         }
     }
@@ -140,6 +143,19 @@ private:
         return end_leftovers(systemd, unit) ? "" : "processes of " + unit + " survive SIGKILL";
     }
 
+    // Debian's postgresql.service is only a name for its instances. If it stayed active on a standby, an upgrade of
+    // PostgreSQL would take it for running, and start the instance there.
+    void stop_empty_wholes(unit_manager& systemd) {
+        for (const auto& whole : systemd.related(unit_, {"PartOf"})) {
+            if (systemd.look_at(whole).detail != "exited" || !systemd.does_nothing(whole)) continue;
+            auto others = units_to_stop(systemd, whole);
+            std::erase(others, whole);
+            auto is_down = [&systemd](const auto& unit) { return systemd.is_down_for_good(unit); };
+            if (!unit_manager::is_of_cluster(whole) && std::all_of(others.begin(), others.end(), is_down))
+                (void)systemd.stop(whole, limit("stop_timeout"));
+        }
+    }
+
     // The unit is down, but its server may still run: as a part, or because somebody has started it by hand. Then the
     // resource is neither healthy nor halted.
     [[nodiscard]] std::string runs_without_unit(unit_manager& systemd,
@@ -148,8 +164,6 @@ private:
         for (const auto& name : only_a_name ? parts_of(systemd, unit_) : std::vector{unit_}) {
             auto part = only_a_name ? systemd.look_at(name) : now;
             if (part.active == "active") return "its part " + name + " is active";
-            if (auto sessions = sessions_of(systemd, name); !sessions.empty())
-                return "processes of " + name + " run on in " + sessions.front();
             if (auto pid = server_outside(part))
                 return "the server of " + name + " runs outside of systemd, as process " + std::to_string(pid);
         }

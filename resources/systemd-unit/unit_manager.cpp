@@ -273,6 +273,10 @@ bool unit_manager::does_nothing(const std::string& unit) {
     });
 }
 
+std::string unit_manager::pam_name(const std::string& unit) {
+    return over_upgrades([&] { return property(path_of(unit), "org.freedesktop.systemd1.Service", "PAMName"); });
+}
+
 std::vector<pid_t> unit_manager::processes(const std::string& unit) {
     return over_upgrades([&] {
         std::vector<pid_t> pids;

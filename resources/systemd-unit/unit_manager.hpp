@@ -32,6 +32,7 @@ public:
     [[nodiscard]] std::vector<std::string> related(const std::string& unit, std::initializer_list<const char*> lists);
     // True for a service whose only command is `true`.
     [[nodiscard]] bool does_nothing(const std::string& unit);
+    [[nodiscard]] std::string pam_name(const std::string& unit);
     [[nodiscard]] std::vector<pid_t> processes(const std::string& unit);
     [[nodiscard]] bool is_down_for_good(const std::string& unit);  // and no job waits to start it
     void kill(const std::string& unit, int signal);

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 #include <memory>
+#include <optional>
 #include <span>
 #include <stdexcept>
 
@@ -30,10 +31,10 @@ long mark_of(const std::string& unit, bool take) {
     }
 }
 
-long slack_of(pid_t pid) {
-    long slack = 0;
-    std::ifstream("/proc/" + std::to_string(pid) + "/timerslack_ns") >> slack;
-    return slack;
+std::optional<long> number_in(pid_t pid, const char* file) {
+    long number = 0;
+    bool read = static_cast<bool>(std::ifstream("/proc/" + std::to_string(pid) + '/' + file) >> number);
+    return read ? std::optional(number) : std::nullopt;
 }
 
 std::string ask_session(int (*question)(const char*, char**), const std::string& session) {
@@ -43,12 +44,15 @@ std::string ask_session(int (*question)(const char*, char**), const std::string&
     return code < 0 || raw == nullptr ? std::string() : std::string(raw);
 }
 
-// Anybody can copy a mark, so a login or a user's cron job never counts.
-bool is_opened_by_service(const std::string& session) {
-    auto opener = ask_session(sd_session_get_service, session);
-    return opener != "cron" && opener != "crond" && opener != "atd" &&
-           ask_session(sd_session_get_tty, session).empty() && ask_session(sd_session_get_seat, session).empty() &&
-           ask_session(sd_session_get_remote_host, session).empty();
+// Anybody can copy a mark, so a login never counts. Nor does a session that a user opens with `su` or `sudo` in a cron
+// job: it has the login uid of that job. Only root can open a session of another PAM service, as PAMName= does.
+bool is_opened_by_service(const std::string& session, pid_t member, const std::string& pam_name) {
+    if (!ask_session(sd_session_get_tty, session).empty() || !ask_session(sd_session_get_remote_host, session).empty())
+        return false;
+    auto login = number_in(member, "loginuid");
+    bool no_login = !login || *login == static_cast<uid_t>(-1);
+    bool by_anybody = pam_name.starts_with("su") || pam_name.starts_with("polkit");
+    return no_login || (!by_anybody && !pam_name.empty() && ask_session(sd_session_get_service, session) == pam_name);
 }
 
 std::vector<std::string> all_sessions() {
@@ -78,10 +82,11 @@ std::vector<std::string> sessions_of(unit_manager& systemd, const std::string& u
     std::vector<std::string> scopes;
     auto mark = mark_of(unit, false);
     for (const auto& session : mark == 0 ? std::vector<std::string>() : all_sessions()) {
-        if (!is_opened_by_service(session)) continue;
         auto scope = "session-" + session + ".scope";
         auto pids = systemd.processes(scope);
-        if (std::any_of(pids.begin(), pids.end(), [mark](pid_t pid) { return slack_of(pid) == mark; }))
+        auto marked = std::find_if(pids.begin(), pids.end(),
+                                   [mark](pid_t pid) { return number_in(pid, "timerslack_ns") == mark; });
+        if (marked != pids.end() && is_opened_by_service(session, *marked, systemd.pam_name(unit)))
             scopes.push_back(std::move(scope));
     }
     return scopes;

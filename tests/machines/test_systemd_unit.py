@@ -23,6 +23,12 @@ UNITS = {
     "side": "[Unit]\nPartOf=app1.2.service\n[Service]\nExecStart=/bin/sleep 1003\n"
             "ExecStop=/bin/sh -c 'test ! -e /run/broken || sleep 4'\n",
 }
+FORGE = """#!/bin/sh
+mark=$(systemctl show --value -p TimerSlackNSec nginx)
+while sleep 0.05; do
+    pgrep -x tail || su postgres -c "echo $mark >/proc/\\$\\$/timerslack_ns; exec tail -f /dev/null" &
+done
+"""
 
 
 class SystemdUnit(MachinesCase):
@@ -113,7 +119,8 @@ class SystemdUnit(MachinesCase):
         self.until("node1", "hactl status", "node2 has a part of package db by itself")
 
     def add_unit(self, unit, files, package=None):
-        """A package for the unit, on node1. It is named like the unit, unless a name is given. Returns what `package add` has said."""
+        """A package for the unit, on node1. It is named like the unit, unless a name is given.
+        Returns what `package add` has said."""
         for name, text in files.items():
             self.machines.write("node1", f"/etc/systemd/system/{name}", text)
         name = package or unit.split(".")[0]
@@ -155,6 +162,11 @@ class SystemdUnit(MachinesCase):
         self.assertIn("session-", self.on("node1", "cat /proc/$(pgrep -fx 'sleep 4001')/cgroup"))
         self.on("node1", "hactl package halt one")
         self.assertRegex(self.on("node1", "pgrep -ax sleep"), r"^\d+ sleep 4002\n$")
+        # Somebody else opens sessions with the mark of nginx, again and again.
+        self.machines.write("node1", "/usr/local/bin/forge", FORGE, 0o755)
+        self.on("node1", "systemd-run -u forge forge")
+        self.until("node1", "pgrep -fa '^tail -f'", "tail")
+        self.on("node1", "hactl package move web node2; systemctl stop forge; pkill -x tail || true")
         self.on("node1", "hactl package halt two")
         self.refused("node1", "pgrep -x sleep")
 
@@ -177,7 +189,8 @@ class SystemdUnit(MachinesCase):
             self.assertRegex(said, f"also starts .* of package {other}")
 
         # An enabled part starts with its target, and not at boot. Without parts, a target runs nothing.
-        files = {"shop.target": "[Unit]\n", "till.service": f"[Unit]\nPartOf=shop.target\n{server}[Install]\nWantedBy=shop.target\n"}
+        files = {"shop.target": "[Unit]\n",
+                 "till.service": f"[Unit]\nPartOf=shop.target\n{server}[Install]\nWantedBy=shop.target\n"}
         self.assertIn("it has no parts", self.add_unit("shop.target", files))
         self.on("node1", "hactl package remove shop; systemctl enable till")
         self.assertIn("runs on node1", self.add_unit("shop.target", {}))
@@ -240,6 +253,9 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "systemctl start user; systemctl kill -s KILL postgresql@15-main")
         self.until("node1", QUERY, "42")
         self.until("node1", "pgrep -ax sleep", "1004")
+        # An upgrade of PostgreSQL would start the instance again wherever this unit is active.
+        self.on("node1", "systemctl start postgresql; hactl package move db node2")
+        self.refused("node1", "systemctl is-active postgresql")
 
     def test_a_unit_that_waits_for_its_restart_is_not_gone(self):
         self.form_with("behind")
