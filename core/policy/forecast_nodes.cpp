@@ -27,6 +27,7 @@ bool forecaster::serves(const cluster::package_state& item) const {
 }
 
 void forecaster::nodes_act() {
+    report_new_subnets();
     while (report_lacks()) continue;
     attach();
     for (const auto& [name, item] : state_.packages) work(name, item);
@@ -43,6 +44,16 @@ void forecaster::attach() {
     }
 }
 
+// A change may name a subnet that nobody has watched so far. Nothing is known against it, so it is taken to be up.
+void forecaster::report_new_subnets() {
+    for (const auto& subnet : state_.monitored_subnets()) {
+        for (const auto& [id, node] : state_.nodes) {
+            if (!alive(id) || state_.subnets[id].contains(subnet)) continue;
+            say(cluster::subnet_seen{id, node.boot, subnet, !subnets_gone(id).contains(subnet)}, node.name);
+        }
+    }
+}
+
 // A node reports that a subnet or resource of its package is gone, one at a time (SG 3.5, 3.7).
 bool forecaster::report_lacks() {
     for (const auto& [name, item] : state_.packages) {
@@ -51,6 +62,7 @@ bool forecaster::report_lacks() {
         if (item.phase != package_phase::running || known || !alive(item.owner)) continue;
         const auto& config = *state_.find_package(name);
         auto missing = state_.lacks(config, item.owner);
+        std::erase_if(missing, [](const auto& lack) { return lack.unknown; });  // as in runner::lacks
         if (missing.empty()) continue;
         auto owner = item.owner;
         if (config.node_fail_fast) {

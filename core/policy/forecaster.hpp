@@ -56,6 +56,7 @@ private:
 
     // ---- forecast_nodes.cpp: the actions of nodes, devices and voters ----
     void nodes_act();
+    void report_new_subnets();
     bool report_lacks();
     void attach();
     void work(const std::string& name, const cluster::package_state& item);

@@ -540,6 +540,9 @@ std::vector<std::string> protection_lost(const cluster::state& state, const stan
     item.body = cluster::configure{print_configuration(wanted), {}};
     auto outcome = cluster::apply(after, log_index{state.applied.value + 1}, {{}, consensus::payload{encode(item)}});
     if (!outcome.accepted) return {};
+    // The nodes will report the subnets that are new.
+    for (const auto& subnet : after.monitored_subnets())
+        for (node_id node : now.present) after.subnets[node].try_emplace(subnet, cluster::subnet_status{true, {}});
     auto then = now;
     then.tie = after.times().tie_break;
     then.heard_on.clear();  // the links may change, so their present state says nothing

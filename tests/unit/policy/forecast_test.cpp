@@ -159,6 +159,17 @@ TEST_CASE("what ends nowhere says why, and for how long is not asked") {
     CHECK(web.reason.find("web is down: no node of its list can run it") == 0);
 }
 
+TEST_CASE("a subnet or a resource that nobody has reported yet ends no running package") {
+    forecast_lab lab;
+    lab.run("db", n1);
+    auto text = configuration_text() + "monitored_subnet 10.77.0.0/24\ngeneric_resource_name lun\n";
+    auto seen = lab.see({command(cluster::configure{text, {}})});
+    INFO(timeline(seen));
+    CHECK(package(seen, "db").after == n1);
+    CHECK_FALSE(package(seen, "db").interrupted);
+    CHECK(seen.after.subnets.at(n2).at("10.77.0.0/24").up);
+}
+
 TEST_CASE("without a quorum nobody decides, and the leases end what runs") {
     forecast_lab lab(configuration_text("tie_break none"));
     lab.run("web", n1);
