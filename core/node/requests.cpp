@@ -173,7 +173,7 @@ void requests::hand_in(turn& now, const admin_call& item, const std::string& wai
     }
     if (auto slow = slow_over_serial(now, encode(body).size()); !slow.empty())
         now.out.add(admin_progress{item.id, std::move(slow)});
-    if (!is_led(now)) now.out.add(admin_progress{item.id, "nobody decides now; this node waits for " + waits_for});
+    if (!is_led(now)) now.out.add(admin_progress{item.id, "nobody decides now; this node waits for: " + waits_for});
     auto serial = submit(now, body, item.actor);
     operations_.add(item.id, serial, std::move(asked), now.at + item.patience, now.self.id);
 }

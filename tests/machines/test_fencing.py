@@ -46,6 +46,7 @@ class Fencing(MachinesCase):
         # A node that is halted takes an upgrade too.
         self.on("node2", "hactl node halt node2")
         self.assertNotIn("former version", self.on("node2", INSTALL))
+        self.on("node2", "systemctl reload mainstay")
         self.until("node1", "hactl status | grep ^node2", "halted")
 
     def test_a_busy_node_is_fenced_after_a_question_and_counts_as_tested_when_it_has_booted(self):

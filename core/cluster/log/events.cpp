@@ -201,6 +201,11 @@ void describe(story& told, const cluster_event& body) {
         return told.say(body.event, body.severity,
                         "half of the voters were not heard, and " + told.node(body.node) + " could not switch off " +
                             detail_of(body, "target") + ": " + detail_of(body, "said"));
+    if (body.event == "cut_off")
+        return told.say(body.event, body.severity,
+                        "node " + told.node(body.node) +
+                            (body.severity == "alarm" ? " is cut off: " : " is not cut off any more: ") +
+                            detail_of(body, "text"));
     if (body.event == "self_reset")
         return told.say(body.event, body.severity,
                         "node " + told.node(body.node) + " began to reset itself at " + detail_of(body, "at") + ": " +

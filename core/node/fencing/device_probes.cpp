@@ -65,6 +65,9 @@ void device_probes::tick(const cluster::state& state, const std::string& self, b
                                          [&state](const auto& item) { return state.being_fenced(item.first); });
     // Open probes are ended for the fence, so their results say nothing about the device.
     if (fencing) forget_questions(now);
+    // A device that was found broken may do this fence. So it is asked again as soon as the fence is over.
+    for (auto& [name, seen] : devices_)
+        if (fencing && seen.works == false) seen.next = std::min(seen.next, now);
     if (cluster.fencing == cluster_config::fencing_mode::none || fencing) return;
     for (const auto& device : cluster.stonith) {
         auto& seen = devices_[device.name];

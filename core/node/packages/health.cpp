@@ -9,6 +9,7 @@
 namespace mainstay::node {
 namespace {
 
+constexpr duration doubt_period{3'000'000};
 constexpr duration look_period{30'000'000};     // for addresses and storage; resources have resource_check_interval
 constexpr duration look_soon_after{1'000'000};  // a part that is gone gets a second look before anything follows
 constexpr int broken_max = 3;  // so many looks in a row may find that a resource runs and does not work
@@ -30,6 +31,11 @@ void health::tick(situation& now, time_point at, effects& out) {
         look_at_all_ = at + (soon ? look_soon_after : look_period);
     }
     if (std::exchange(look_soon_, false)) look_at_resources_ = std::min(look_at_resources_, at + look_soon_after);
+    // An address is in doubt while its link is down. The warning should end soon after the link is back.
+    bool doubts = std::any_of(seen_.begin(), seen_.end(), [](const auto& each) {
+        return !each.second.doubt.empty() && each.first.starts_with(about(part_kind::address).label);
+    });
+    if (doubts) look_at_all_ = std::min(look_at_all_, at + doubt_period);
     look_at_ = std::min({look_at_, look_at_resources_, look_at_all_});
     if (look_at_ > at) return;
     looked_unsteady_ = at < now.unsteady_until;

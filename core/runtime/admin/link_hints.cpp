@@ -25,9 +25,10 @@ std::vector<std::string> link_hints(const std::vector<link_status>& links, const
             }
         }
         if (unreadable) {
-            out.push_back("datagrams come from " + name +
-                          " that the key of this node does not fit: copy /etc/mainstay/key from one node to the other "
-                          "and restart its service");
+            out.push_back(
+                "datagrams come from " + name +
+                " that the key of this node does not fit: copy /etc/mainstay/key from a node where the cluster "
+                "runs to the node that is left out, and restart the service of that one");
         } else if (known && !heard) {
             out.push_back("nothing has come from " + name +
                           " over the heartbeat links as they are now: does mainstay run there, and is the heartbeat "

@@ -112,6 +112,16 @@ TEST_CASE("what dies before the first look at it fails the package: its start ha
     CHECK(lab.details.back() == "nginx is gone: exit 3");
 }
 
+TEST_CASE("an address in doubt is asked again within seconds") {
+    status_lab lab;
+    lab.up();
+    lab.look_with("status address", call_outcome::failed, "no carrier");
+    CHECK(lab.told().starts_with("resource_in_doubt"));
+    CHECK(lab.item.deadline() <= lab.now + 3'000 * ms);
+    lab.look_with("", call_outcome::ok);
+    CHECK(lab.told().starts_with("resource_seen_again"));
+}
+
 TEST_CASE("a long resource_check_interval holds, while the address is still asked every 30 s") {
     auto config = web_package();
     config.resource_check_interval = 100'000 * ms;
