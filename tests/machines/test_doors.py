@@ -132,6 +132,21 @@ class Doors(MachinesCase):
     def a_report_steers_no_terminal(self):
         self.on("node1", r"printf 'a\033[\302\233\n' >/var/log/mainstay/x.log; hactl report r; grep -F 'a?[??' r")
 
+    def test_a_program_that_calls_itself_systemctl_frees_no_stop(self):
+        self.form_as_the_readme_says()
+        self.machines.write("node1", "/etc/systemd/system/storage.service",
+                            "[Unit]\nBefore=mainstay.service\n[Service]\nExecStart=/bin/sleep 7001\n")
+        self.machines.write("node1", "/usr/local/bin/pose", "#!/bin/sh\ntrap '' TERM; ln -s /bin/su /tmp/systemctl\n"
+                            "sleep 999 | /tmp/systemctl root storage.service\n", 0o755)
+        self.machines.write("node1", "/root/p.conf", "package_name p\nnode_name node1\nservice_name s\n"
+                            "service_cmd /usr/bin/setpriv --reuid postgres /usr/local/bin/pose\n"
+                            "service_halt_timeout 4\n")
+        self.on("node1", "systemctl start storage; hactl package add p.conf; pgrep -x systemctl")
+        self.on("node1", "systemctl stop mainstay storage")
+        ended, began = self.on("node1", "systemctl show --value -p InactiveEnterTimestampMonotonic mainstay; "
+                                        "journalctl -o short-monotonic -u storage | grep Stopping").splitlines()
+        self.assertGreaterEqual(float(began.strip("[ ").split("]")[0]), int(ended) / 1e6)
+
     def test_a_pid_file_that_names_a_process_of_root(self):
         self.form_as_the_readme_says()
         self.machines.write("node1", "/etc/systemd/system/app.service", WITH_PID_FILE)

@@ -195,6 +195,8 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "hactl package remove shop; systemctl enable till")
         self.assertIn("runs on node1", self.add_unit("shop.target", {}))
         self.on("node1", "systemctl is-active till")
+        said = self.add_unit("bar.target", {"bar.target": "[Unit]\nWants=till.service\n"})
+        self.assertIn("also starts till.service of package shop", said)
 
     def test_a_halt_script_that_stops_a_socket_does_not_hold_up_a_shutdown(self):
         self.form_as_the_readme_says()
@@ -205,9 +207,19 @@ class SystemdUnit(MachinesCase):
             self.machines.write(node, "/usr/local/bin/door", script, 0o755)
         self.machines.write("node1", "/root/p.conf", "package_name door\nexternal_script /usr/local/bin/door\n")
         self.on("node1", "hactl package add p.conf")
-        self.runs_on("node1", "door")
+        # Neither a restart nor a job of somebody else makes a difference. The socket comes before this service.
+        self.machines.write("node1", "/etc/systemd/system/door.socket.d/a.conf", "[Unit]\nBefore=mainstay.service\n")
+        self.on("node1", "systemctl daemon-reload; systemd-run --no-block -u backup -p Type=oneshot sleep 6002")
+        self.on("node1", "systemctl restart mainstay; hactl package move door node1")
+        # The stop command of a package's unit may wait in the same way.
+        once = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=systemctl start gate.socket\n"
+        self.add_unit("wrap", {"wrap.service": once + "ExecStop=systemctl stop gate.socket\n",
+                               "gate.socket": "[Socket]\nListenStream=/run/gate\n",
+                               "gate.service": "[Service]\nExecStart=/bin/true\n"})
+        self.runs_on("node1", "wrap")
         self.on("node1", "systemctl poweroff", check=False)
         self.runs_on("node2", "door")
+        self.until("node2", "hactl history", "package wrap on node1: halted")
         self.assertNotRegex(self.on("node2", "hactl history"), "halt_exit|fence")
 
     def test_a_halt_ends_the_alarm_about_a_server_that_ran_by_itself(self):
