@@ -30,8 +30,9 @@ bool says_nothing_new(turn& now, const admin_call& item) {
     return true;
 }
 
-// Nodes report a subnet a moment after a package names it, or after they join. Until then the log would refuse a start.
-bool awaits_subnets(const view& now, const admin_call& item) {
+// A node that has just started joins in a moment. It reports a subnet a moment after that, or after a package has named
+// the subnet. Until then the log would refuse a start there.
+bool awaits_nodes(const view& now, const admin_call& item) {
     const auto& body = std::get<cluster::command_body>(item.body);
     const auto* start = std::get_if<cluster::package_start_asked>(&body);
     const auto* move = std::get_if<cluster::package_move>(&body);
@@ -40,7 +41,8 @@ bool awaits_subnets(const view& now, const admin_call& item) {
     if (package == nullptr) return false;
     auto nodes = now.state.node_list(*package);
     return std::any_of(nodes.begin(), nodes.end(), [&](node_id id) {
-        return now.state.subnets_untold(*package, id) && (id == now.self.id || !now.is_silent(id));
+        bool there = id == now.self.id || !now.is_silent(id);
+        return there && (is_joining(now, id) || now.state.subnets_untold(*package, id));
     });
 }
 
@@ -154,7 +156,7 @@ void requests::write_events(turn& now) {
 void requests::take(turn& now, const admin_call& item, const std::string& waits_for) {
     constexpr duration report_time{5'000'000};
     if (says_nothing_new(now, item)) return;
-    if (!awaits_subnets(now, item)) return hand_in(now, item, waits_for);
+    if (!awaits_nodes(now, item)) return hand_in(now, item, waits_for);
     held_.push_back({item, "", now.at, now.at + std::min(report_time, item.patience / 2)});
 }
 
@@ -191,7 +193,7 @@ bool requests::held_for_leaving(const view& now, const admin_call& item, const c
 void requests::release_held(turn& now, const std::function<std::string()>& waits_for) {
     for (auto& item : std::exchange(held_, {})) {
         bool waits =
-            item.leaving.empty() ? awaits_subnets(now, item.call) : cluster::leaves_just_now(now.state, item.leaving);
+            item.leaving.empty() ? awaits_nodes(now, item.call) : cluster::leaves_just_now(now.state, item.leaving);
         if (waits && now.at < item.until) {
             held_.push_back(std::move(item));
             continue;

@@ -189,6 +189,7 @@ std::string headline(const cluster::state& state, const plan& made, const std::s
         told += "; " + owner + " is detached by " + flag_text(detached->second.by) +
                 (silent ? ", and not heard" : ": nobody watches it, hactl node attach " + owner + " brings it back");
     if (lost) told += "; that node is lost and not yet proven dead";
+    if (lost && now.phase == package_phase::halt_failed) told += ". hactl node fence " + owner + " gives that proof";
     if (auto why = cluster::waits_for_address(state, package); !why.empty() && !past) told += "; " + why;
     if (auto why = cluster::service_warning(state, package); !why.empty() && !past) told += "; " + why;
     return told;

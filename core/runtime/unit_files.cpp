@@ -190,14 +190,19 @@ program_seen look_at_unit(const std::string& unit) {
         auto wholes = named_by(name, {"PartOf", "BindsTo"});
         if (std::count(wholes.begin(), wholes.end(), own) > 0) family.insert(name);
     }
+    std::string running;
     std::set<std::string> visited;
     out.writer = enabled_starter(own, family, visited);
     for (const auto& name : family) {
         if (out.writer.empty()) out.writer = enabled_starter(name, family, visited);
         // systemd keeps this link for as long as the unit is active.
-        out.script = out.script || std::filesystem::is_symlink("/run/systemd/units/invocation:" + name, none);
+        bool active = std::filesystem::is_symlink("/run/systemd/units/invocation:" + name, none);
+        if (active && (running.empty() || name == own)) running = name;
+        if (name != own && out.digest.size() < unit_names_max) out.digest += "Part=" + name + ' ';
     }
+    out.script = !running.empty();
     out.at_boot = !out.writer.empty();
+    if (!out.at_boot && running != own) out.writer = running;
     // A former build takes these words for the names of units that no package has.
     for (const char* key : {"PartOf", "Conflicts"})
         for (const auto& other : named_by(own, {key}))

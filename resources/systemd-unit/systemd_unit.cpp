@@ -140,7 +140,9 @@ private:
         // started.
         if (now.detail == "exited" && systemd.look_at(unit).active == "failed")
             return "the stop command of " + unit + " has failed: journalctl says why";
-        return end_leftovers(systemd, unit) ? "" : "processes of " + unit + " survive SIGKILL";
+        return end_leftovers(systemd, unit)
+                   ? ""
+                   : "processes of " + unit + " survive SIGKILL, or something starts it again (Upholds=)";
     }
 
     // Debian's postgresql.service is only a name for its instances. If it stayed active on a standby, an upgrade of

@@ -223,7 +223,7 @@ void judge_address(const named_program& item, const program_looks& looks, proble
 
 void judge_unit(const named_program& item, const program_looks& looks, problems& found) {
     std::vector<std::string> missing;
-    std::vector<std::string> active;
+    std::map<std::string, std::vector<std::string>> active;   // nodes, by the part that runs; empty = the unit
     std::map<std::string, std::vector<std::string>> enabled;  // nodes, by the unit to disable
     for (const auto& node : item.nodes) {
         auto look = looks.find(node);
@@ -231,7 +231,7 @@ void judge_unit(const named_program& item, const program_looks& looks, problems&
         const auto& seen = look->second.seen.at(item.path);
         if (seen.what != program_seen::kind::good) missing.push_back(node);
         if (seen.at_boot) enabled[seen.writer].push_back(node);
-        if (seen.script && !seen.at_boot && item.is_new) active.push_back(node);
+        if (seen.script && !seen.at_boot && item.is_new) active[seen.writer].push_back(node);
     }
     auto unit = item.path.substr(unit_prefix.size());
     if (!missing.empty()) {
@@ -243,10 +243,13 @@ void judge_unit(const named_program& item, const program_looks& looks, problems&
             checking::add_warning(found, item.where, item.keyword, std::move(text));
         }
     }
-    if (!active.empty())
-        checking::add_error(found, item.where, item.keyword,
-                            unit + " runs already on " + listed(active) +
-                                ", so it could run on two nodes at once; run there: systemctl stop " + unit);
+    for (const auto& [part, nodes] : active) {
+        auto text = part.empty() ? unit : std::string(part).append(", a part of ").append(unit).append(",");
+        text.append(" runs already on ").append(listed(nodes)).append(", so it could run on two nodes at once; ");
+        text.append(part.empty() ? "run there: " : "if no package has it, run there: ").append("systemctl stop ") +=
+            unit;
+        checking::add_error(found, item.where, item.keyword, std::move(text));
+    }
     for (const auto& [starter, nodes] : enabled) {
         auto text = unit + " starts at boot on " + listed(nodes);
         // With --now the command would also stop a package that the cluster runs already.

@@ -34,7 +34,8 @@ struct program_seen {
     bool at_boot = false;    // an init script or a unit that the machine starts by itself
     // For a unit, `digest` has its real name and those of the units that start with it, with a blank after each.
     // For a unit, `script` says that it is active.
-    // For a unit that starts at boot, `writer` is the enabled unit that starts it.
+    // For a unit that starts at boot, `writer` is the enabled unit that starts it. If only a part of a unit is
+    // active, it is that part.
     std::string writer;  // who other than root may change the file or its path: "uid 1001", "gid 1001", "anybody"
     MAINSTAY_FIELDS(what, error, script, digest, at_boot, writer)
 };

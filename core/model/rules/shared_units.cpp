@@ -14,7 +14,8 @@ namespace {
 
 struct unit_names {
     std::set<std::string> own;
-    std::set<std::string> all;  // with those that it starts, and its lines PartOf=UNIT and Conflicts=UNIT
+    std::set<std::string> all;    // with those that it starts, and its lines PartOf=UNIT and Conflicts=UNIT
+    std::set<std::string> parts;  // those that start and stop with it
 };
 
 unit_names names_of_unit(const named_program& unit, const program_looks& looks) {
@@ -25,7 +26,9 @@ unit_names names_of_unit(const named_program& unit, const program_looks& looks) 
         const auto& text = seen->second.digest;
         out.own.insert(text.substr(0, text.find(' ')));
         std::istringstream words(text);
-        for (std::string name; words >> name;) out.all.insert(name);
+        constexpr std::string_view part = "Part=";
+        for (std::string name; words >> name;)
+            name.starts_with(part) ? out.parts.insert(name.substr(part.size())) : out.all.insert(name);
     }
     return out;
 }
@@ -83,6 +86,8 @@ void judge_shared_units(const configuration& config, const std::vector<named_pro
         for (const auto& name : units.emplace_back(&item, names_of_unit(item, looks)).second.own)
             owners.emplace(name, &item);
     }
+    for (const auto& [item, names] : units)
+        for (const auto& name : names.parts) owners.emplace(name, item);
     for (const auto& [item, names] : units)
         for (const auto& name : names.all) {
             auto equals = name.find('=');
