@@ -86,6 +86,8 @@ def cable_alone(lab, prober):
     prober.wait_served(100)
     lab.split()
     lab.wait_nodes({n: "running" for n in lab.names})
+    # node3 may have lost its vote meanwhile. Without it, the loss of node1 would be a tie.
+    lab.wait("node3 votes", lambda: all(lab.status(n)["quorum"]["voters"] == 3 for n in lab.names))
     touched = [e["text"] for e in lab.history()
                if e["kind"] in ("node_lost", "fence_requested") and e["node"] in ("node1", "node2")]
     for text in touched:
@@ -121,7 +123,7 @@ def story(lab):
     lab.wait_running("portal", "node1")
     watch, prober = AddressWatch(lab, ADDRESS), Prober(lab, "http", URL)
     prober.wait_answer("node1")
-    lab.wait("the cable carries heartbeats", lambda: lab.peers_by_link("node2", "cable").get("node1"))
+    lab.wait_cable_free("node1", "node2")
     wait("the switch to see the address", watch.owners)
     show(lab, "node2", "status")
     step("the network between the machines fails; the cable does not")

@@ -26,8 +26,7 @@ class SerialCable(MainstayCase):
             self.lab.power_on(node)
         self.lab.form()
         self.begin()
-        for one, other in (("node2", "node1"), ("node1", "node2")):
-            self.lab.wait("the cable carries heartbeats", lambda: self.lab.peers_by_link(one, "cable").get(other))
+        self.lab.wait_cable_free("node1", "node2")
 
     def test_the_cable_keeps_a_node_alive_that_the_network_lost(self):
         before = self.prober.answered_by()

@@ -152,6 +152,13 @@ class Cluster(Lab):
         status = self.status(node) or {"nodes": []}
         return {n["name"]: each["up"] for n in status["nodes"] for each in n["links"] if each["name"] == link}
 
+    def wait_cable_free(self, one, other):
+        """The founding of a cluster fills a serial line for seconds. A quick ping shows that the line has caught up."""
+        def is_quick(node):
+            links = [each for n in (self.status(node) or {"nodes": []})["nodes"] for each in n["links"]]
+            return any(each["name"] == "cable" and 0 < (each["rtt_us"] or 0) < 700_000 for each in links)
+        self.wait("the cable carries heartbeats, and little else", lambda: is_quick(one) and is_quick(other))
+
     def leader(self):
         """The node that all agree on as leader, None as long as they do not."""
         seen = {s["leader"] for s in (self.status(n) for n in self.names if self.power(n) == "on") if s}
