@@ -141,7 +141,6 @@ private:
              // the service then.
              .environment = {{"SYSTEMCTL_SKIP_REDIRECT", "1"},
                              {"_SYSTEMCTL_SKIP_REDIRECT", "1"},  // pg_ctlcluster knows only this name
-
                              {"PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"},
                              {"HOME", "/"},
                              {"LC_ALL", "C"}},

@@ -25,7 +25,7 @@ UNITS = {
 }
 FORGE = """#!/bin/sh
 mark=$(systemctl show --value -p TimerSlackNSec nginx)
-while sleep 0.05; do
+while sleep 0.05; do  # pace: it replaces its session as soon as the halt has ended one
     pgrep -x tail || su postgres -c "echo $mark >/proc/\\$\\$/timerslack_ns; exec tail -f /dev/null" &
 done
 """
