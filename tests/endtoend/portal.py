@@ -134,6 +134,7 @@ def story(lab):
     good &= notified(lab)
     step("node1 is back; the service is moved over, as before an update")
     lab.wait_nodes({n: "running" for n in lab.names})
+    lab.wait_cable_free("node1", "node2")
     good &= show(lab, "node2", "package", "move", "portal", "node1") == 0
     prober.wait_answer("node1")
     show(lab, "node2", "status")

@@ -17,12 +17,14 @@ program on the far side is not noticed. Unlike one: no modem lines, no parity er
 of its own, so the rate is the relay's, whatever the programs set.
 """
 import argparse
+import fcntl
 import os
 import random
 import selectors
 import signal
 import socket
 import sys
+import termios
 import time
 import tty
 
@@ -42,6 +44,10 @@ class Terminal:
         if os.path.islink(link):
             os.unlink(link)
         os.symlink(os.ttyname(self.slave), link)
+
+    def unlock(self):
+        """A real port is no longer exclusive when its last user has gone. Here the relay would be that user."""
+        fcntl.ioctl(self.slave, termios.TIOCNXCL)
 
     def remove(self):
         if os.path.islink(self.link) and os.readlink(self.link) == os.ttyname(self.slave):
@@ -172,6 +178,7 @@ def serve(cable, control):
                 return
         for direction in cable.directions:
             direction.step(cable)
+            direction.source.unlock()
 
 
 def main():
