@@ -321,9 +321,12 @@ problems against_now(const state& now, const configuration& wanted) {
     const auto& cluster = wanted.cluster;
     if (auto wrong = against_newer_keywords(now, wanted); !wrong.empty())
         found.push_back(told(cluster.where, {}, wrong));
-    if (auto wrong = against_detached(now); !wrong.empty()) found.push_back(told(cluster.where, {}, wrong));
-    if (auto wrong = against_nodes_going(now, cluster); !wrong.empty())
+    // A detached node may be silent without being lost, so nothing more is said about the nodes.
+    if (auto detached = against_detached(now); !detached.empty()) {
+        found.push_back(told(cluster.where, {}, detached));
+    } else if (auto wrong = against_nodes_going(now, cluster); !wrong.empty()) {
         found.push_back(told(cluster.where, "node_name", wrong));
+    }
     auto after = now;
     after.config = wanted;
     for (const auto& [name, item] : now.packages)

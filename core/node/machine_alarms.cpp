@@ -55,7 +55,9 @@ void machine_alarms::tell_of_watchdog(turn& now, const watchdog_armed& item) {
             : now.state.alarms.contains(cluster::subject_of(cluster::alarm_kind::watchdog_failed, now.self.name));
     if (works != failed) return;
     watchdog_said_ = works;
-    auto said = works ? "it works again" : item.trouble.empty() ? "it is not armed; guard.log says why" : item.trouble;
+    auto said = works                  ? "it works again"
+                : item.trouble.empty() ? "it is not armed; the log of the guard says why"
+                                       : item.trouble;
     now.ask.post(plugin_event{alarm, "failed", works ? "info" : "alarm", {{"said", said}}}, now.at);
     now.ask.write_events(now);
 }

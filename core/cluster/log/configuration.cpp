@@ -46,9 +46,14 @@ void forget_what_it_did(state& state, const configuration& former) {
     const auto& devices = state.config.cluster.stonith;
     for (const auto& device : former.cluster.stonith) {
         bool was_wrong = is_distrusted(state, device.name);
-        for (const auto& node : former.cluster.nodes)
-            if (!state.nodes.contains(state.find_node(node.name)) || may_be_corrected(devices, device, node.name))
-                state.alarms.erase(wrong_device_alarm(device.name, node.name));
+        for (const auto& node : former.cluster.nodes) {
+            auto known = state.nodes.find(state.find_node(node.name));
+            if (known != state.nodes.end() && !may_be_corrected(devices, device, node.name)) continue;
+            // "Mend the device" has been done, and nothing waits for a fence of a node that is up.
+            bool was_blamed = state.alarms.erase(wrong_device_alarm(device.name, node.name)) > 0;
+            if (was_blamed && known != state.nodes.end() && known->second.status == node_status::up)
+                state.alarms.erase(subject_of(alarm_kind::fence_failed, node.name));
+        }
         if (std::any_of(devices.begin(), devices.end(),
                         [&device](const auto& item) { return same_values(item, device); }))
             continue;

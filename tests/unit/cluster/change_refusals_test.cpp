@@ -192,3 +192,14 @@ TEST_CASE("a node is taken out of the configuration when its service has ended")
     CHECK(lab.say(configure{text, {}}).accepted);
     CHECK_FALSE(lab.state.ids.contains("n3"));
 }
+
+TEST_CASE("a detached node that is silent is not called lost when it is to be removed") {
+    web_lab lab("");
+    lab.runs();
+    lab.state.detached[n1];
+    lab.state.nodes[n1].status = node_status::lost;
+    auto wanted = lab.state.config;
+    wanted.cluster.nodes.erase(wanted.cluster.nodes.begin());
+    for (const auto& item : against_now(lab.state, wanted)) CHECK_THAT(item.message, !Catch::Contains("is lost"));
+    CHECK_THAT(against_now(lab.state, wanted).at(0).message, Catch::Contains("n1 is detached"));
+}
