@@ -17,7 +17,8 @@ namespace {
 // Without i, l, o and u: what is read aloud over a telephone has to arrive.
 constexpr std::string_view letters = "0123456789abcdefghjkmnpqrstvwxyz";
 constexpr std::size_t letters_of_token = 16;
-constexpr std::size_t text_max = 8U << 20U;  // files of a configuration
+constexpr std::size_t answer_max = 8U << 20U;      // files of a configuration
+constexpr std::size_t question_max = 256U << 10U;  // anybody can send one, and it is read before its seal is checked
 
 result<void> send_all(int fd, std::string_view data) {
     while (!data.empty()) {
@@ -94,7 +95,7 @@ result<bytes> sealed_talk::hear() const {
     if (!head) return head;
     std::size_t size = 0;
     for (unsigned i = 0; i < 4; ++i) size |= std::size_t{static_cast<unsigned char>((*head)[i])} << (8 * i);
-    if (size > text_max) return fail("the other end is no Mainstay");
+    if (size > (asks_ ? answer_max : question_max)) return fail("the other end is no Mainstay");
     auto sealed = receive_all(fd_, size);
     if (!sealed) return sealed;
     auto text = secret::open(agreed_, context_of(!asks_), *sealed);

@@ -23,7 +23,8 @@ struct ends {
 };
 
 // One question, and its answer if it could be read.
-result<bytes> answer_to(const std::string& token, const std::string& token_there) {
+result<bytes> answer_to(const std::string& token, const std::string& token_there,
+                        const std::string& question = "let me in") {
     ends pair;
     std::thread other([&] {
         auto talk = sealed_talk::begin(pair.fds[1], *key_of_token(token_there), false);
@@ -33,7 +34,7 @@ result<bytes> answer_to(const std::string& token, const std::string& token_there
     });
     auto talk = sealed_talk::begin(pair.fds[0], *key_of_token(token), true);
     REQUIRE(talk);
-    REQUIRE(talk->say("let me in"));
+    (void)talk->say(question);
     auto answer = talk->hear();
     other.join();
     return answer;
@@ -46,6 +47,7 @@ TEST_CASE("who has the token is answered, and nobody else") {
     auto token = new_token();
     CHECK(answer_to(token, token) == "you said let me in");
     CHECK_FALSE(answer_to(token, new_token()));
+    CHECK_FALSE(answer_to(token, token, std::string(300'000, 'x')));  // nobody makes the inviter hold megabytes
 }
 
 TEST_CASE("a token is read as people write it") {
