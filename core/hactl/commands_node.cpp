@@ -6,7 +6,9 @@
 #include <nlohmann/json.hpp>
 
 #include "hactl/command.hpp"
+#include "runtime/options.hpp"
 #include "runtime/store_wipe.hpp"
+#include "runtime/unit_locks.hpp"
 
 namespace mainstay::hactl {
 
@@ -37,6 +39,14 @@ bool meant(const context& c, const std::string& name) {
     return false;
 }
 
+// A machine that is in no cluster must be able to start the units of its former packages.
+void unlock_units(const context& c) {
+    if (c.given.state_dir != runtime::options{}.state_dir || !runtime::is_booted_by_systemd()) return;
+    std::string trouble;
+    if (runtime::write_locks({}, {}, trouble)) runtime::reload_systemd();
+    if (!trouble.empty()) c.to.err("hactl: " + trouble + '\n');
+}
+
 }  // namespace
 
 exit_code node_reset(context& c) {
@@ -46,6 +56,7 @@ exit_code node_reset(context& c) {
     if (!meant(c, name)) return exit_code::refused;
     auto done = runtime::wipe_store(c.given.state_dir, run_dir(c));
     if (!done) return report(c, {exit_code::refused, done.error().message, {}});
+    unlock_units(c);
     if (c.to.json) {
         c.to.line(nlohmann::json{{"node", name}, {"state_dir", c.given.state_dir}}.dump());
     } else {

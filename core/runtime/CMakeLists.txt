@@ -12,6 +12,7 @@ mainstay_library(runtime
   key_change.cpp
   key_spread.cpp
   links.cpp
+  machine_watch.cpp
   node_reports.cpp
   own_files.cpp
   plugin_catalog.cpp
@@ -33,6 +34,8 @@ mainstay_library(runtime
   stray_servers.cpp
   subnet_watch.cpp
   unit_files.cpp
+  unit_keeper.cpp
+  unit_locks.cpp
   admin/added_services.cpp
   admin/explain.cpp
   admin/forecast.cpp

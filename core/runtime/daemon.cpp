@@ -32,6 +32,7 @@
 #include "runtime/configuration_files.hpp"
 #include "runtime/file_follower.hpp"
 #include "runtime/links.hpp"
+#include "runtime/machine_watch.hpp"
 #include "runtime/plugin/user_door.hpp"
 #include "runtime/plugin_hosts.hpp"
 #include "runtime/printed_secrets.hpp"
@@ -42,9 +43,8 @@
 #include "runtime/silent_part.hpp"
 #include "runtime/standstill.hpp"
 #include "runtime/store.hpp"
-#include "runtime/stray_parts.hpp"
-#include "runtime/stray_servers.hpp"
 #include "runtime/subnet_watch.hpp"
+#include "runtime/unit_keeper.hpp"
 
 namespace mainstay::runtime {
 
@@ -120,8 +120,13 @@ public:
                 if (!hears(node_->look(boot_now()), name)) left_out[name] = "it is not heard";
         validations_->begin(scripts, left_out, std::move(done));
     }
-    [[nodiscard]] std::string files_trouble() const override {
-        return key_trouble_.empty() ? files_.trouble() : key_trouble_;
+    [[nodiscard]] std::vector<std::string> machine_troubles() const override {
+        auto all = machine_->troubles();
+        if (!files_.trouble().empty())
+            all.push_back("the files of this node are not what is in force: " + files_.trouble());
+        if (!units_.trouble().empty())
+            all.push_back("this node can't lock or unlock the unit of a package: " + units_.trouble());
+        return all;
     }
     [[nodiscard]] std::string initial_problem() const override { return initial_problem_; }
     void ask(node::admin_body body, const std::string& actor, duration patience, progress_handler progress,
@@ -153,6 +158,7 @@ private:
         start_store();
         start_subnets();
         start_surveys();
+        start_machine_watch();
         start_node();
         tell_of_reset(*kernel);
         if (auto listens = open_admin_socket(); !listens) return listens;
@@ -220,7 +226,7 @@ private:
             loop_, host_setup{options_.node, options_.plugin_dir, options_.plugin_host, options_.log_dir}, *guard_,
             new_request,
             [this](node::plugin_answer item) {
-                if (!stray_servers_.answered(item)) feed(std::move(item));
+                if (!machine_->answered(item)) feed(std::move(item));
             },
             [this](node::plugin_event item) { take_event(std::move(item)); }, log_line);
     }
@@ -286,26 +292,15 @@ private:
         follow_own_file();
         keep_files_in_force();
         reports_.repeat();
-        if (looks_++ % strays_every == 0) {
-            look_at_addresses();
+        if (looks_++ % machine_every == 0) {
+            machine_->look();
             keep_admin_socket();
-            look_at_key();
+            units_.look(*node_);
         }
         parts_timer_.expires_after(look_every);
         parts_timer_.async_wait([this](const boost::system::error_code& error) {
             if (!error) look_after_parts();
         });
-    }
-
-    // This daemon has the key in its memory. The next one, after a crash or a boot, needs the file.
-    void look_at_key() {
-        auto trouble = std::make_shared<std::string>();
-        (void)key_reader_.run(
-            [trouble, file = options_.config_dir + "/key"] {
-                if (auto key = secret::read_key_file(file); !key)
-                    *trouble = key.error().message + ". The service could not start again";
-            },
-            [this, trouble] { key_trouble_ = *trouble; });
     }
 
     // Somebody may have emptied /run: administrators and control scripts would ask in vain for ever.
@@ -315,75 +310,6 @@ private:
         admin_.reset();
         if (auto opened = open_admin_socket(); !opened) return log_line("error", opened.error().message);
         log_line("warning", admin_socket() + " was gone, and is there again");
-    }
-
-    // A package that is detached, or not yet taken over from the former daemon, has no runner.
-    [[nodiscard]] std::set<std::string> packages_begun() const {
-        std::set<std::string> begun;
-        for (const auto& [name, item] : node_->here().runners()) begun.insert(cluster::package_of(name));
-        auto self = node_->state().find_node(options_.node);
-        for (const auto& [name, item] : node_->state().packages)
-            if (item.active() && item.owner == self) begun.insert(cluster::package_of(name));
-        return begun;
-    }
-
-    // Beside the loop: the question waits for the kernel's lock of all networks, which any user can keep busy.
-    void look_at_addresses() {
-        auto here = std::make_shared<std::vector<host_address>>();
-        (void)address_reader_.run([here] { *here = host_addresses(); },
-                                  [this, here] {
-                                      look_for_strays(*here);
-                                      look_for_lost_addresses(*here);
-                                  });
-    }
-
-    // A restart of the network takes addresses away. Their plugins are asked at once then, and not after 30 s.
-    void look_for_lost_addresses(const std::vector<host_address>& here) {
-        std::set<std::string> running;
-        for (const auto& [name, item] : node_->here().runners())
-            if (item.phase() == node::runner_phase::running) running.insert(name);
-        for (auto& instance : lost_addresses(node_->state().config, running, here))
-            take_event({std::move(instance), "resource_ended", "info", {}});
-    }
-
-    // Twice in a row: what comes or goes with a package is nobody's mistake.
-    void look_for_strays(const std::vector<host_address>& here) {
-        auto begun = packages_begun();
-        auto now = stray_parts(node_->state().config, begun, here);
-        auto both = now;
-        std::erase_if(both, [this](const auto& item) { return !strays_.contains(item.first); });
-        strays_ = std::move(now);
-        auto new_request = [this] { return new_host_request(); };
-        for (auto& call : stray_servers_.look(node_->state().config, options_.node, begun, new_request))
-            hosts_->call_apart(std::move(call));
-        both.merge(stray_servers_.found());
-        tell_strays({std::move(both), strays_told_.missing});
-        constexpr std::uint64_t programs_every = 120;  // 1 min, and at the start
-        // What is missing is looked for more often, so that its alarm goes soon after the repair.
-        bool due = std::exchange(programs_changed_, false) || looks_ % programs_every < strays_every;
-        if (!due && strays_told_.missing.empty()) return;
-        auto config = std::make_shared<configuration>(node_->state().config);
-        auto missing = std::make_shared<std::map<std::string, std::string>>();
-        (void)beside_.run([config, missing, name = options_.node] { *missing = missing_programs(*config, name); },
-                          [this, missing] {
-                              tell_strays({strays_told_.parts, std::move(*missing)});
-                          });
-    }
-
-    // A package may come and go between two looks. Its halt has ended what the first one saw.
-    void forget_strays_of(const std::string& package) {
-        stray_servers_.forget(package);
-        strays_.erase(package);
-        auto left = strays_told_;
-        if (left.parts.erase(package) > 0) tell_strays(std::move(left));
-    }
-
-    void tell_strays(node::strays_seen now) {
-        // A server has to be seen twice, and each answer counts at the next look.
-        now.complete = looks_ > 2 * strays_every;
-        if (now == strays_told_) return;
-        strays_told_ = now;
-        feed(std::move(now));
     }
 
     void watch_guard() {
@@ -461,6 +387,16 @@ private:
         auto run = [this](node::run_process item) { run_validation(std::move(item)); };
         script_validations::edge around{options_.node, feeds, run, [this] { return new_host_request(); }};
         validations_ = std::make_unique<script_validations>(loop_, first, std::move(around));
+    }
+
+    void start_machine_watch() {
+        machine_watch::edge around;
+        around.core = [this]() -> const node::node& { return *node_; };
+        around.tell = [this](node::strays_seen item) { feed(std::move(item)); };
+        around.post = [this](node::plugin_event item) { take_event(std::move(item)); };
+        around.call = [this](node::call_plugin item) { hosts_->call_apart(std::move(item)); };
+        around.new_request = [this] { return new_host_request(); };
+        machine_ = std::make_unique<machine_watch>(loop_, options_, std::move(around));
     }
 
     // It belongs to no package that runs here: its lease does not end it, and nobody takes it for a part of one.
@@ -592,6 +528,7 @@ private:
     }
 
     void perform_outputs() {
+        units_.follow_packages(*node_);
         for (auto& item : node_->take_outputs()) std::visit([this](auto& body) { act(std::move(body)); }, item);
         flush_guard();
     }
@@ -619,7 +556,7 @@ private:
     void act(const node::kill_process& item) { guard_->kill(item); }
     void act(const node::clear_package& item) {
         guard_->clear(item);
-        if (item.part.empty()) forget_strays_of(item.package);
+        if (item.part.empty()) machine_->halted(item.package);
     }
     void act(node::write_log item) {
         if (item.log_file.empty()) item.log_file = log_of(item.package);
@@ -671,7 +608,8 @@ private:
         hosts_->configure(node_->state().config);
         if (admin_) admin_->follow_configuration();
         files_.configuration_changed();
-        programs_changed_ = true;
+        machine_->configuration_changed();
+        units_.configuration_changed(*node_);
         keep_files_in_force();
         for (const auto& item : node_->state().config.cluster.nodes)
             if (item.name == options_.node && !item.watchdog_device.empty())
@@ -701,22 +639,16 @@ private:
     asio::posix::stream_descriptor guard_socket_;
     asio::signal_set signals_;
     bool flushing_ = false;
-    beside key_reader_{loop_};
-    beside address_reader_{loop_};
-    std::string key_trouble_;
-    bool programs_changed_ = false;
     node::set_lease lease_;  // as the guard was told last
     silent_part silent_guard_;
     silent_part silent_store_;
     std::uint64_t looks_ = 0;
-    std::map<std::string, std::string> strays_;  // as the last look found them
-    node::strays_seen strays_told_{.complete = false};
-    stray_servers stray_servers_;
     printed_secrets secrets_;
-    request_id door_;                                  // the newest process for users.sock
-    static constexpr std::uint64_t strays_every = 10;  // 5 s
+    request_id door_;                                   // the newest process for users.sock
+    static constexpr std::uint64_t machine_every = 10;  // 5 s
     beside beside_{loop_};
     file_follower files_{loop_, options_, log_line};
+    unit_keeper units_{loop_, options_};
     node_reports reports_{loop_, options_, [this](node::report_message item) { feed(std::move(item)); }};
     std::unique_ptr<store> store_;
     std::unique_ptr<processes> guard_;
@@ -730,6 +662,7 @@ private:
     std::unique_ptr<key_change> key_change_;
     std::unique_ptr<admin_server> admin_;
     std::unique_ptr<subnet_watch> subnets_;
+    std::unique_ptr<machine_watch> machine_;
     std::unique_ptr<node::node> node_;
     std::deque<node::input> inputs_;
     bool turning_ = false;

@@ -168,7 +168,33 @@ bool lacks_its_program(const std::string& unit) {
            !std::filesystem::exists(program, unknown) && !unknown;
 }
 
+// The parts of a unit count as the unit does: Debian's postgresql.service is nothing but its parts.
+std::set<std::string> family_among(const std::string& own, const std::string& started) {
+    std::set<std::string> family{own};
+    std::istringstream names(started);
+    for (std::string name; names >> name;) {
+        auto wholes = named_by(name, {"PartOf", "BindsTo"});
+        if (std::count(wholes.begin(), wholes.end(), own) > 0) family.insert(name);
+    }
+    return family;
+}
+
+// systemd keeps this link for as long as the unit is active.
+bool is_active(const std::string& unit) {
+    std::error_code none;
+    return std::filesystem::is_symlink("/run/systemd/units/invocation:" + unit, none);
+}
+
 }  // namespace
+
+std::set<std::string> family_of_unit(const std::string& unit) {
+    return family_among(real_name(unit), started_with(unit));
+}
+
+bool is_active_and_disabled(const std::string& unit) {
+    std::set<std::string> visited;
+    return is_active(unit) && enabled_starter(unit, {}, visited).empty();
+}
 
 program_seen look_at_unit(const std::string& unit) {
     program_seen out;
@@ -182,22 +208,14 @@ program_seen look_at_unit(const std::string& unit) {
         return out;
     out.what = program_seen::kind::good;
     out.digest = started_with(unit);
-    // Its parts count as the unit does: Debian's postgresql.service is nothing but its parts.
     const auto own = real_name(unit);
-    std::set<std::string> family{own};
-    std::istringstream names(out.digest);
-    for (std::string name; names >> name;) {
-        auto wholes = named_by(name, {"PartOf", "BindsTo"});
-        if (std::count(wholes.begin(), wholes.end(), own) > 0) family.insert(name);
-    }
+    const auto family = family_among(own, out.digest);
     std::string running;
     std::set<std::string> visited;
     out.writer = enabled_starter(own, family, visited);
     for (const auto& name : family) {
         if (out.writer.empty()) out.writer = enabled_starter(name, family, visited);
-        // systemd keeps this link for as long as the unit is active.
-        bool active = std::filesystem::is_symlink("/run/systemd/units/invocation:" + name, none);
-        if (active && (running.empty() || name == own)) running = name;
+        if (is_active(name) && (running.empty() || name == own)) running = name;
         if (name != own && out.digest.size() < unit_names_max) out.digest += "Part=" + name + ' ';
     }
     out.script = !running.empty();

@@ -1,6 +1,7 @@
 // Is a unit of systemd installed on this machine, and is it enabled at boot? Read from systemd's folders.
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "model/rules/programs.hpp"
@@ -8,5 +9,8 @@
 namespace mainstay::runtime {
 
 [[nodiscard]] program_seen look_at_unit(const std::string& unit);
+// The real name of the unit, and the units that start and stop with it.
+[[nodiscard]] std::set<std::string> family_of_unit(const std::string& unit);
+[[nodiscard]] bool is_active_and_disabled(const std::string& unit);
 
 }  // namespace mainstay::runtime

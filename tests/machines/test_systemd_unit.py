@@ -11,6 +11,7 @@ resource_name postgres
   resource_param unit postgresql@15-main
 """
 QUERY = "env -C / runuser -u postgres -- psql -Atc 'select 6 * 7'"
+PERMIT = "/run/mainstay/package-runs-here/nginx.service"
 UNITS = {
     "app1.2": "[Unit]\nAfter=multi-user.target\nWants=side.service\n[Service]\nKillMode=process\nRestart=always\n"
            "RestartSec=3\nExecStart=/bin/sh -ec 'test ! -e /run/broken; sleep 1001 & exec sleep 1002'\n",
@@ -109,7 +110,8 @@ class SystemdUnit(MachinesCase):
     def test_a_unit_that_only_has_parts(self):
         self.form_with("postgresql")
         self.on("node1", "hactl package move db node2")
-        self.refused("node1", QUERY)
+        self.wait_for_the_lock("node1", "postgresql@15-main")
+        self.refused("node1", f"systemctl start postgresql@15-main; {QUERY}")
         self.on("node2", "systemctl kill -s KILL postgresql@15-main")
         self.until("node1", QUERY, "42")
         self.on("node2", "systemctl enable postgresql@15-main")
@@ -224,11 +226,38 @@ class SystemdUnit(MachinesCase):
 
     def test_a_halt_ends_the_alarm_about_a_server_that_ran_by_itself(self):
         self.form_as_the_readme_says()
-        self.on("node2", "systemctl start nginx")
+        self.only_the_node_of_the_package_starts_its_unit()
+        self.on("node2", f"touch {PERMIT}; systemctl start nginx")
         self.until("node1", "hactl status", "by itself")
         self.on("node1", "hactl package move web node2; hactl package move web node1")
         self.until("node1", "hactl status --check", "OK")
         self.assertEqual(self.on("node1", "hactl history").count("has a part of package"), 1)
+        self.refused("node2", "systemctl start nginx; pgrep nginx")
+        self.on("node1", "hactl package halt web; hactl package remove web")
+        self.until("node2", "systemctl start nginx; systemctl is-active nginx && echo runs", "runs")
+
+    def wait_for_the_lock(self, node, unit):
+        self.until(node, f"systemctl show -p DropInPaths {unit}", "50-mainstay-lock.conf")
+
+    def only_the_node_of_the_package_starts_its_unit(self):
+        self.wait_for_the_lock("node2", "nginx")
+        self.on("node2", "systemctl enable nginx; systemctl reboot", check=False)
+        self.until("node1", "hactl history | grep -c 'node2 joined'", "2")
+        self.until("node1", "hactl status", "any one of 2 nodes")
+        # So many starts in a row would use up the unit's start limit, if they counted.
+        self.refused("node2", "for i in $(seq 8); do systemctl start nginx; done; pgrep nginx")
+        self.assertIn(PERMIT, self.on("node2", "systemctl status --full nginx", check=False))
+        self.on("node2", "systemctl disable nginx mainstay")
+        self.until("node2", "hactl status", "systemctl enable mainstay")
+        # In maintenance an administrator starts the server by hand, and so on a detached node.
+        self.on("node1", "hactl package disable web; hactl package halt web")
+        self.on("node1", "hactl package maintenance on web --node node1; hactl package start web --to address")
+        self.on("node1", "systemctl start nginx; pgrep nginx; systemctl stop nginx")
+        self.on("node1", "hactl package halt web --partial; hactl package maintenance off web")
+        self.on("node1", "hactl package start web --node node1; hactl package enable web; hactl node detach node1")
+        self.on("node1", f"systemctl stop mainstay; rm {PERMIT}; systemctl start mainstay")
+        self.until("node1", f"ls {PERMIT} && echo there", "there")
+        self.on("node1", "systemctl restart nginx; hactl node attach node1; pgrep nginx")
 
     def test_the_parts_of_a_target(self):
         self.form_as_the_readme_says()

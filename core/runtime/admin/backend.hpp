@@ -43,7 +43,8 @@ public:
     // Runs `work` beside the core, so it may look at copies only. `then` comes later (beside.hpp).
     virtual bool work_beside(std::function<void()> work, std::function<void()> then) = 0;
     [[nodiscard]] virtual std::string initial_problem() const = 0;  // why an unformed node has no links
-    [[nodiscard]] virtual std::string files_trouble() const = 0;    // why /etc/mainstay does not follow
+    // What is wrong with the files and the service of this machine; each is a sentence for the status.
+    [[nodiscard]] virtual std::vector<std::string> machine_troubles() const = 0;
     virtual void ask(node::admin_body body, const std::string& actor, duration patience, progress_handler progress,
                      done_handler done) = 0;
 };

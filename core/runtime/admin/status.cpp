@@ -63,8 +63,7 @@ public:
         for (const auto& [id, item] : state_.nodes)
             if (is_fresh() && cluster::has_unproven_packages(state_, id))
                 out["hints"].push_back(unproven_hint(item.name));
-        if (auto trouble = backend_.files_trouble(); !trouble.empty())
-            out["hints"].push_back("the files of this node are not what is in force: " + trouble);
+        for (auto& trouble : backend_.machine_troubles()) out["hints"].push_back(std::move(trouble));
         add_quorum(out);
         add_fencing(out);
         add_protection(out);

@@ -1,0 +1,111 @@
+#include "runtime/machine_watch.hpp"
+
+#include <memory>
+#include <utility>
+
+#include "runtime/stray_parts.hpp"
+#include "runtime/unit_files.hpp"
+#include "secret/key.hpp"
+
+namespace mainstay::runtime {
+
+namespace {
+
+// This daemon has the key in its memory. The next one needs the file.
+std::vector<std::string> against_next_start(const options& places) {
+    std::vector<std::string> found;
+    if (auto key = secret::read_key_file(places.config_dir + "/key"); !key)
+        found.push_back("the service of this node could not start again: " + key.error().message);
+    if (places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service"))
+        found.emplace_back("this node would not come back after a boot or a fence: systemctl enable mainstay");
+    return found;
+}
+
+}  // namespace
+
+machine_watch::machine_watch(boost::asio::io_context& loop, options places, edge around)
+    : places_(std::move(places)),
+      around_(std::move(around)),
+      address_reader_(loop),
+      program_reader_(loop),
+      service_reader_(loop) {}
+
+void machine_watch::look() {
+    ++looks_;
+    // The question waits for the kernel's lock of all networks, which any user can keep busy.
+    auto here = std::make_shared<std::vector<host_address>>();
+    (void)address_reader_.run([here] { *here = host_addresses(); },
+                              [this, here] {
+                                  look_for_strays(*here);
+                                  look_for_missing_programs();
+                                  look_for_lost_addresses(*here);
+                              });
+    auto found = std::make_shared<std::vector<std::string>>();
+    (void)service_reader_.run([found, places = places_] { *found = against_next_start(places); },
+                              [this, found] { troubles_ = std::move(*found); });
+}
+
+void machine_watch::halted(const std::string& package) {
+    servers_.forget(package);
+    strays_.erase(package);
+    auto left = told_;
+    if (left.parts.erase(package) > 0) tell(std::move(left));
+}
+
+// A package that is detached, or not yet taken over from the former daemon, has no runner.
+std::set<std::string> machine_watch::packages_begun() const {
+    const auto& core = around_.core();
+    std::set<std::string> begun;
+    for (const auto& [name, item] : core.here().runners()) begun.insert(cluster::package_of(name));
+    auto self = core.state().find_node(places_.node);
+    for (const auto& [name, item] : core.state().packages)
+        if (item.active() && item.owner == self) begun.insert(cluster::package_of(name));
+    return begun;
+}
+
+// A part has to be seen twice in a row: what comes or goes with a package is nobody's mistake.
+void machine_watch::look_for_strays(const std::vector<host_address>& here) {
+    const auto& config = around_.core().state().config;
+    auto begun = packages_begun();
+    auto now = stray_parts(config, begun, here);
+    auto both = now;
+    std::erase_if(both, [this](const auto& item) { return !strays_.contains(item.first); });
+    strays_ = std::move(now);
+    for (auto& call : servers_.look(config, places_.node, begun, around_.new_request)) around_.call(std::move(call));
+    both.merge(servers_.found());
+    tell({std::move(both), told_.missing});
+}
+
+// A restart of the network takes addresses away. Their plugins are asked at once then, and not after 30 s.
+void machine_watch::look_for_lost_addresses(const std::vector<host_address>& here) const {
+    const auto& core = around_.core();
+    std::set<std::string> running;
+    for (const auto& [name, item] : core.here().runners())
+        if (item.phase() == node::runner_phase::running) running.insert(name);
+    for (auto& instance : lost_addresses(core.state().config, running, here))
+        around_.post({std::move(instance), "resource_ended", "info", {}});
+}
+
+// At the start and once a minute. What is missing is looked for each time, so that its alarm goes soon after the
+// repair.
+void machine_watch::look_for_missing_programs() {
+    constexpr std::uint64_t programs_every = 12;
+    bool due = std::exchange(programs_changed_, false) || looks_ % programs_every == 1;
+    if (!due && told_.missing.empty()) return;
+    auto config = std::make_shared<configuration>(around_.core().state().config);
+    auto missing = std::make_shared<std::map<std::string, std::string>>();
+    (void)program_reader_.run([config, missing, name = places_.node] { *missing = missing_programs(*config, name); },
+                              [this, missing] {
+                                  tell({told_.parts, std::move(*missing)});
+                              });
+}
+
+void machine_watch::tell(node::strays_seen now) {
+    // A server has to be seen twice, and each answer counts at the next look.
+    now.complete = looks_ > 2;
+    if (now == told_) return;
+    told_ = now;
+    around_.tell(std::move(now));
+}
+
+}  // namespace mainstay::runtime

@@ -1,0 +1,62 @@
+// Looks every few seconds at what can change on this machine without Mainstay: parts of packages that it has by itself,
+// programs and addresses that are gone, and what the service needs for its next start. Use it only from the loop.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "node/node.hpp"
+#include "runtime/beside.hpp"
+#include "runtime/host_addresses.hpp"
+#include "runtime/options.hpp"
+#include "runtime/stray_servers.hpp"
+
+namespace mainstay::runtime {
+
+class machine_watch {
+public:
+    struct edge {
+        std::function<const node::node&()> core;
+        std::function<void(node::strays_seen)> tell;
+        std::function<void(node::plugin_event)> post;
+        std::function<void(node::call_plugin)> call;
+        std::function<request_id()> new_request;
+    };
+    machine_watch(boost::asio::io_context& loop, options places, edge around);
+
+    // Call it every 5 s.
+    void look();
+    void configuration_changed() { programs_changed_ = true; }
+    // A package may come and go between two looks. Its halt has ended what the first one saw.
+    void halted(const std::string& package);
+    // True when it is the answer to one of this class's calls.
+    bool answered(const node::plugin_answer& item) { return servers_.answered(item); }
+    // Why the service would not come back after a crash or a boot; each is a sentence for the status.
+    [[nodiscard]] const std::vector<std::string>& troubles() const { return troubles_; }
+
+private:
+    [[nodiscard]] std::set<std::string> packages_begun() const;
+    void look_for_strays(const std::vector<host_address>& here);
+    void look_for_lost_addresses(const std::vector<host_address>& here) const;
+    void look_for_missing_programs();
+    void tell(node::strays_seen now);
+
+    options places_;
+    edge around_;
+    // One thread for each, because each may wait for something else.
+    beside address_reader_;
+    beside program_reader_;
+    beside service_reader_;
+    std::uint64_t looks_ = 0;
+    bool programs_changed_ = false;
+    std::map<std::string, std::string> strays_;  // as the last look found them
+    node::strays_seen told_{.complete = false};
+    stray_servers servers_;
+    std::vector<std::string> troubles_;
+};
+
+}  // namespace mainstay::runtime

@@ -1,0 +1,90 @@
+#include "runtime/unit_keeper.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "runtime/clock.hpp"
+#include "runtime/unit_files.hpp"
+
+namespace mainstay::runtime {
+
+namespace {
+
+constexpr duration locks_every{60'000'000};
+
+// A detached package has no runner. It has ended if the machine has booted since.
+bool may_start_units(const node::node& core, const std::string& package) {
+    if (auto found = core.here().runners().find(package); found != core.here().runners().end())
+        return found->second.phase() == node::runner_phase::starting ||
+               found->second.phase() == node::runner_phase::running;
+    auto item = core.state().packages.find(package);
+    return core.state().is_detached(core.self()) && item != core.state().packages.end() && item->second.active() &&
+           item->second.owner == core.self() && item->second.owner_boot.machine == core.look().self.boot.machine;
+}
+
+}  // namespace
+
+// A daemon with other folders is a trial beside the machine's real one, and must leave its locks alone.
+unit_keeper::unit_keeper(boost::asio::io_context& loop, const options& places)
+    : beside_(loop), active_(places.run_dir == options{}.run_dir && is_booted_by_systemd()) {}
+
+void unit_keeper::configuration_changed(const node::node& core) {
+    if (!active_) return;
+    auto former = std::exchange(units_, {});
+    for (auto& [name, packages] : units_to_lock(core.state().config, core.name()))
+        units_[name] = {std::move(packages), former[name].permit};
+    follow_packages(core);
+    due_ = time_point::min();
+    write(core);
+}
+
+// A permit is taken away once. So one that an administrator makes by hand stays until the package has been here again.
+void unit_keeper::follow_packages(const node::node& core) {
+    for (auto& [name, unit] : units_) {
+        bool wanted = std::any_of(unit.packages.begin(), unit.packages.end(),
+                                  [&core](const auto& package) { return may_start_units(core, package); });
+        // A new daemon may not know yet what the former one has left running.
+        bool known = wanted || unit.permit.has_value() || core.settled();
+        if (known && unit.permit != wanted) set(name, unit, wanted);
+    }
+}
+
+void unit_keeper::look(const node::node& core) {
+    bool failed = !std::exchange(permit_trouble_, {}).empty();
+    for (auto& [name, unit] : units_)
+        if (unit.permit && (*unit.permit || failed)) set(name, unit, *unit.permit);
+    if (active_ && (boot_now() >= due_ || !lock_trouble_.empty())) write(core);
+}
+
+void unit_keeper::set(const std::string& name, locked_unit& unit, bool permit) {
+    unit.permit = permit;
+    if (auto done = set_permit(places_, name, permit); !done) permit_trouble_ = done.error().message;
+}
+
+// Not while this node reads old entries: an old configuration would take the locks away.
+void unit_keeper::write(const node::node& core) {
+    if (!core.settled()) return;
+    struct reading {
+        unit_families families;
+        std::string trouble;
+    };
+    auto now = std::make_shared<reading>();
+    for (const auto& [name, unit] : units_) now->families[name];
+    // Links that a generator makes are gone for a moment during each reload of systemd. So a part that the last reading
+    // has found still counts, and a reading that differs from the last one is repeated soon.
+    auto work = [now, last = families_, places = places_]() mutable {
+        unit_families both;
+        for (auto& [name, family] : now->families) {
+            both[name] = family = family_of_unit(name);
+            both[name].merge(last[name]);
+        }
+        if (write_locks(places, locks_for(both), now->trouble)) reload_systemd();
+    };
+    auto then = [this, now] {
+        lock_trouble_ = now->trouble;
+        if (std::exchange(families_, now->families) != now->families) due_ = time_point::min();
+    };
+    if (beside_.run(std::move(work), std::move(then))) due_ = boot_now() + locks_every;
+}
+
+}  // namespace mainstay::runtime

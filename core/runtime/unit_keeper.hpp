@@ -1,0 +1,49 @@
+// Keeps the locks and permits of systemd's units (unit_locks.hpp) in step with this node's packages. Use it only from
+// the loop; it writes the locks in a separate thread. It does nothing on a machine without systemd.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "base/time.hpp"
+#include "node/node.hpp"
+#include "runtime/beside.hpp"
+#include "runtime/options.hpp"
+#include "runtime/unit_locks.hpp"
+
+namespace mainstay::runtime {
+
+class unit_keeper {
+public:
+    unit_keeper(boost::asio::io_context& loop, const options& places);
+
+    void configuration_changed(const node::node& core);
+    // Call it before the outputs of each turn. So a permit is there before the first step of a start, and gone before
+    // the first step of a halt.
+    void follow_packages(const node::node& core);
+    // Call it every few seconds. It mends what somebody has removed, and finds parts that were installed since.
+    void look(const node::node& core);
+    // Why a lock or a permit could not be written; or empty.
+    [[nodiscard]] std::string trouble() const { return permit_trouble_.empty() ? lock_trouble_ : permit_trouble_; }
+
+private:
+    struct locked_unit {
+        std::set<std::string> packages;
+        std::optional<bool> permit;  // what this daemon has set last
+    };
+    void set(const std::string& name, locked_unit& unit, bool permit);
+    void write(const node::node& core);
+
+    beside beside_;
+    bool active_;
+    lock_places places_;
+    std::map<std::string, locked_unit> units_;
+    unit_families families_;  // as they were read last
+    time_point due_ = time_point::min();
+    std::string lock_trouble_;
+    std::string permit_trouble_;
+};
+
+}  // namespace mainstay::runtime

@@ -1,0 +1,40 @@
+// Keeps systemd from starting the unit of a package on a node where that package does not run: at boot, in an upgrade,
+// on demand or by hand. The lock is a drop-in with a condition. The condition asks for a permit, which is a file in
+// /run.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "base/result.hpp"
+#include "model/config.hpp"
+
+namespace mainstay::runtime {
+
+struct lock_places {
+    std::string units = "/etc/systemd/system";
+    std::string permits = "/run/mainstay/package-runs-here";
+};
+
+// Returns the units of the failover packages that may run on `node`, each with the packages that name it.
+[[nodiscard]] std::map<std::string, std::set<std::string>> units_to_lock(const configuration& config,
+                                                                         const std::string& node);
+
+// For each unit: its real name and its parts.
+using unit_families = std::map<std::string, std::set<std::string>>;
+// Returns for each member of these families the unit whose permit opens it.
+[[nodiscard]] std::map<std::string, std::string> locks_for(const unit_families& families);
+
+// Writes these locks and removes all others. Returns true if something has changed. `trouble` gets the last error; the
+// other locks are written all the same.
+[[nodiscard]] bool write_locks(const lock_places& places, const std::map<std::string, std::string>& locks,
+                               std::string& trouble);
+
+[[nodiscard]] result<void> set_permit(const lock_places& places, const std::string& unit, bool given);
+
+[[nodiscard]] bool is_booted_by_systemd();
+// Like `systemctl daemon-reload`, but it does not wait.
+void reload_systemd();
+
+}  // namespace mainstay::runtime
