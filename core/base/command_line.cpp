@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -20,6 +21,13 @@ bool is_among(std::string_view list, const std::string& word) { return list.find
 // Also as --name=VALUE, or -xVALUE.
 bool has_option(std::string_view list, const std::string& word) {
     return is_among(list, word.substr(0, word.find('='))) || is_among(list, word.substr(0, 2));
+}
+
+// Also the last of several letters: -vk 5.
+bool takes_next_word(std::string_view list, const std::string& word) {
+    bool letters = word.size() > 2 && word.size() <= 4 &&
+                   std::all_of(word.begin() + 1, word.end(), [](unsigned char c) { return std::isalpha(c) != 0; });
+    return is_among(list, word) || (letters && !has_option(list, word) && is_among(list, {'-', word.back()}));
 }
 
 // Cuts a line into its simple commands, and those into words without quotes.
@@ -87,8 +95,9 @@ constexpr std::array wrappers{
     wrapper{" numactl ", " -N -C -m -i -p "},
     wrapper{" systemd-cat ", " -t -p "},
     wrapper{" setpriv ",
-            " --ruid --euid --rgid --egid --regid --groups --inh-caps --ambient-caps --bounding-set --pdeathsig ", 0,
-            " --reuid "},
+            " --ruid --euid --rgid --egid --regid --groups --inh-caps --ambient-caps --bounding-set --pdeathsig "
+            "--securebits --selinux-label --apparmor-profile ",
+            0, " --reuid "},
     wrapper{" sudo ", " -g ", 0, " -u -iu -Eu -Hu -nu --user "},
     wrapper{" chrt taskset ", "", 1},
     wrapper{" chroot ", "", 1, " --userspec "},
@@ -136,6 +145,7 @@ private:
             const auto& word = words.front();
             auto known = std::find_if(wrappers.begin(), wrappers.end(),
                                       [&word](const auto& item) { return is_among(item.names, plain_name(word)); });
+            if (word.starts_with("--split-string=")) return line(word.substr(word.find('=') + 1)), rest_of_command();
             if (word.starts_with('-') && words.size() > 1) {
                 if (has_option(open.changes_user, word)) {
                     bool joined = word.find('=') != nowhere;
@@ -144,10 +154,11 @@ private:
                     continue;
                 }
                 if (open.names == " systemd-run " && (word + words[1]).find("User=") != nowhere) return {};
-                if (word == "-S" || (word == "-c" && open.names == " flock ")) return line(words[1]), rest_of_command();
+                if (is_among(open.names == " flock " ? " -c --command " : " -S --split-string ", word))
+                    return line(words[1]), rest_of_command();
                 if (word.starts_with("--chdir=")) directory_ = absolute(word.substr(word.find('=') + 1)) + '/';
                 if (word == "-C" && open.names == " env ") directory_ = absolute(words[1]) + '/';
-                if (is_among(open.options_with_value, word)) words = words.subspan(1);
+                if (takes_next_word(open.options_with_value, word)) words = words.subspan(1);
             } else if (open.operands > 0) {
                 --open.operands;
             } else if (word.find('=') < word.find('/')) {
@@ -177,10 +188,13 @@ private:
         std::string text;
         for (; !words.empty() && words.front() != "--" && !words.front().starts_with('/'); words = words.subspan(1)) {
             const auto& word = words.front();
-            if (is_among(" -c -lc --command -s -g -G ", word) && words.size() > 1) {
+            if (word.starts_with("--command=") || word.starts_with("--session-command=")) {
+                text = word.substr(word.find('=') + 1);
+            } else if (is_among(" -c -lc --command --session-command -s --shell -g -G ", word) && words.size() > 1) {
                 if (word.find('c') != nowhere) text = words[1];
                 words = words.subspan(1);
-            } else if (!is_among(" root - -l -m -p -u --login --user ", word)) {
+            } else if (!is_among(" root - -l -m -p -P -u -uroot --login --pty --user --user=root ", word) &&
+                       !word.starts_with("--shell=")) {
                 return;
             }
         }

@@ -59,7 +59,10 @@ result<place> place_of(const std::string& path) {
 result<unique_fd> open_to_append(const place& where) {
     // A fifo or a terminal in the place of the file must not block us.
     constexpr int flags = O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY;
-    unique_fd file(::openat(where.directory.get(), where.name.c_str(), flags, 0640));
+    // In a user's directory, that user decides about the group of a new file, and about its ACL.
+    struct stat folder {};
+    bool own_folder = ::fstat(where.directory.get(), &folder) == 0 && is_ours(folder);
+    unique_fd file(::openat(where.directory.get(), where.name.c_str(), flags, own_folder ? 0640 : 0600));
     if (!file) return fail(errno == ELOOP ? "a symbolic link" : std::strerror(errno));
     struct stat held {};
     if (::fstat(file.get(), &held) != 0 || !S_ISREG(held.st_mode)) return fail("not a regular file");

@@ -92,6 +92,8 @@ std::string attributes_of(const package_config& package) {
     std::string out;
     for (const auto& line : split_statements({}, print_package(package, is_wanted), ignored)) {
         auto name = variable_of(line.written);
+        // The guard sets this variable, and knows whether the path is safe for root.
+        if (name == "SCRIPT_LOG_FILE") continue;
         auto index = seen[name]++;
         // A line of a service or a file system has the index of its section, even if an earlier one lacks that line.
         const auto* row = parsing::find_keyword(parsing::package_keywords(), line.keyword);

@@ -26,6 +26,7 @@
 #include "guard/reset.hpp"
 #include "guard/reset_note.hpp"
 #include "guard/script_start.hpp"
+#include "model/serviceguard/translate.hpp"
 #include "runtime/admin/server.hpp"
 #include "runtime/beside.hpp"
 #include "runtime/clock.hpp"
@@ -543,8 +544,15 @@ private:
         if (item.log_file.empty()) item.log_file = log_of(item.package);
         // Serviceguard's scripts write to it themselves; where logs are is not known further in.
         for (auto& [name, value] : item.environment)
-            if (name == "SG_SCRIPT_LOG_FILE") value = item.log_file;
+            if (name == "SG_SCRIPT_LOG_FILE") value = log_for_scripts(item.log_file);
         run_script(std::move(item));
+    }
+    // A script opens this path again and again, as root. Anywhere else, the script itself may mount a user's file
+    // system over it, with a link in the place of the log. So it writes through the guard there.
+    [[nodiscard]] std::string log_for_scripts(const std::string& file) const {
+        bool is_ours = file.starts_with(options_.log_dir + '/') ||
+                       file.starts_with(std::string(serviceguard::conf_directory) + '/');
+        return is_ours && file.find("/../") == std::string::npos ? file : "/dev/stderr";
     }
     // A script sources SG_UTILS, so another node must not choose it for a validation.
     void run_script(node::run_process item) {

@@ -122,7 +122,7 @@ bool write_locks(const lock_places& places, const std::map<std::string, std::str
 result<void> set_permit(const lock_places& places, const std::string& unit, bool given) {
     auto file = places.permits + '/' + unit;
     make_open_directory(places.permits);
-    bool done = given ? static_cast<bool>(unique_fd(::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644)))
+    bool done = given ? static_cast<bool>(unique_fd(::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)))
                       : ::unlink(file.c_str()) == 0 || errno == ENOENT;
     if (done) return {};
     return fail(file + (given ? " can't be made: " : " can't be removed: ") + std::strerror(errno));

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
@@ -54,6 +55,25 @@ bool has_text(const std::filesystem::path& file) {
     std::error_code wrong;
     auto size = std::filesystem::file_size(file, wrong);
     return !wrong && size > 0;
+}
+
+// The tree in which systemd tracks its units: version 2 alone, version 2 beside version 1, or version 1.
+std::string control_groups() {
+    for (std::string tree : {"/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/systemd"})
+        if (::access((tree + "/cgroup.procs").c_str(), F_OK) == 0) return tree;
+    throw std::runtime_error("the control groups of systemd are not below /sys/fs/cgroup");
+}
+
+// A group may go away at any moment. It is empty then.
+void collect_processes(const std::filesystem::path& group, std::vector<pid_t>& pids) {
+    std::ifstream in(group / "cgroup.procs");
+    for (pid_t pid = 0; in >> pid;) pids.push_back(pid);
+    in.close();
+    std::vector<std::filesystem::path> below;
+    std::error_code gone;
+    for (std::filesystem::directory_iterator at(group, gone), end; !gone && at != end; at.increment(gone))
+        if (std::error_code none; at->is_directory(none)) below.push_back(at->path());
+    for (const auto& each : below) collect_processes(each, pids);
 }
 
 }  // namespace
@@ -277,20 +297,16 @@ std::string unit_manager::pam_name(const std::string& unit) {
     return over_upgrades([&] { return property(path_of(unit), "org.freedesktop.systemd1.Service", "PAMName"); });
 }
 
+// Not by GetUnitProcesses: its answer has the command lines, so a user can make it too large for D-Bus.
 std::vector<pid_t> unit_manager::processes(const std::string& unit) {
-    return over_upgrades([&] {
-        std::vector<pid_t> pids;
-        sd_bus_message* raw = nullptr;
-        int code = sd_bus_call_method(bus_.get(), service, root, manager, "GetUnitProcesses", nullptr, &raw, "s",
-                                      unit.c_str());
-        const message answer(raw, sd_bus_message_unref);
-        if (code == -ENOENT) return pids;  // systemd forgets a stopped unit once it is empty
-        check(code, unit);
-        check(sd_bus_message_enter_container(raw, 'a', "(sus)"), unit);
-        for (std::uint32_t pid = 0; sd_bus_message_read(raw, "(sus)", nullptr, &pid, nullptr) > 0;)
-            pids.push_back(static_cast<pid_t>(pid));
-        return pids;
-    });
+    auto kind = unit.substr(unit.rfind('.') + 1);
+    kind.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(kind.front())));
+    const auto interface = std::string(service) + '.' + kind;
+    // It is empty for a unit that can't have processes, and for a stopped one that has none left.
+    auto group = over_upgrades([&] { return property(path_of(unit), interface.c_str(), "ControlGroup"); });
+    std::vector<pid_t> pids;
+    if (!group.empty()) collect_processes(control_groups() + group, pids);
+    return pids;
 }
 
 void unit_manager::kill(const std::string& unit, int signal) {

@@ -44,11 +44,15 @@ std::string ask_session(int (*question)(const char*, char**), const std::string&
     return code < 0 || raw == nullptr ? std::string() : std::string(raw);
 }
 
-// Anybody can copy a mark, so a login never counts. Nor does a session that a user opens with `su` or `sudo` in a cron
-// job: it has the login uid of that job. Only root can open a session of another PAM service, as PAMName= does.
+// Anybody can copy a mark, so a login never counts.
+bool is_login(const std::string& session) {
+    return !ask_session(sd_session_get_tty, session).empty() ||
+           !ask_session(sd_session_get_remote_host, session).empty();
+}
+
+// A session that a user opens with `su` or `sudo` in a cron job does not count: it has the login uid of that job. Only
+// root can open a session of another PAM service, as PAMName= does.
 bool is_opened_by_service(const std::string& session, pid_t member, const std::string& pam_name) {
-    if (!ask_session(sd_session_get_tty, session).empty() || !ask_session(sd_session_get_remote_host, session).empty())
-        return false;
     auto login = number_in(member, "loginuid");
     bool no_login = !login || *login == static_cast<uid_t>(-1);
     bool by_anybody = pam_name.starts_with("su") || pam_name.starts_with("polkit");
@@ -82,6 +86,7 @@ std::vector<std::string> sessions_of(unit_manager& systemd, const std::string& u
     std::vector<std::string> scopes;
     auto mark = mark_of(unit, false);
     for (const auto& session : mark == 0 ? std::vector<std::string>() : all_sessions()) {
+        if (is_login(session)) continue;
         auto scope = "session-" + session + ".scope";
         auto pids = systemd.processes(scope);
         auto marked = std::find_if(pids.begin(), pids.end(),

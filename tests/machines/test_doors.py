@@ -10,6 +10,10 @@ service_name app_s
   service_cmd /bin/sh /opt/serve
 """
 SCRIPT = '#!/bin/sh\necho "called with $1" >>"$SG_SCRIPT_LOG_FILE"\n'
+TELL = '#!/bin/sh\nfirst=$SG_SCRIPT_LOG_FILE\n. $SG_UTILS\nsg_source_pkg_env\necho $first $SG_SCRIPT_LOG_FILE\n'
+LONG_LINES = r'''symlink $^X, "/tmp/long";
+for (1..10) { fork or exec "/tmp/long", "-e", "sleep 900", ("\x01" x 130000) x 14 }
+sleep 900'''
 SLOW_STOP = "[Service]\nTimeoutStopSec=100\nExecStopPost=/bin/sh -c 'until test -e /run/go; do sleep 0.1; done'\n"
 WITH_PID_FILE = "[Service]\nUser=postgres\nPIDFile=/run/app/pid\nExecStart=/bin/sleep 6000\n"
 HIDING = f"""#!/bin/sh
@@ -40,7 +44,6 @@ class Doors(MachinesCase):
         self.machines.write("node1", "/opt/good", SCRIPT, 0o755)
         self.on("node1", "install -d -o postgres /srv/app; echo 'sleep 1000' >/opt/serve")
         self.scripts_of_others_are_refused()
-        self.a_log_in_a_sticky_directory_leads_nowhere()
         self.on("node1", f"cp /opt/good /opt/script; {USER} ln -s /etc/made /srv/app/app.log")
         self.on("node1", "hactl package add app.conf; test ! -e /etc/made")
         self.a_forged_mark_counts_for_nothing()
@@ -84,14 +87,28 @@ class Doors(MachinesCase):
         self.on("node1", f"{USER} sh /opt/forge; systemctl daemon-reexec; touch /run/go; hactl package halt web")
         self.assertNotIn("failed", self.on("node1", "hactl history"))
 
-    def a_log_in_a_sticky_directory_leads_nowhere(self):
-        self.machines.write("node1", "/opt/tell", '#!/bin/sh\necho $SG_SCRIPT_LOG_FILE >/run/told\n', 0o755)
-        self.machines.write("node1", "/root/log.conf", "package_name log\nnode_name node1\nexternal_script /opt/tell\n"
-                                                       "script_log_file /var/log/postgresql/package.log\n")
-        self.on("node1", "hactl package add log.conf")
-        self.assertEqual(self.on("node1", "cat /run/told"), "/dev/stderr\n")
+    def test_a_log_leads_nowhere_and_long_command_lines_fail_no_halt(self):
+        self.form_as_the_readme_says()
+        self.machines.write("node1", "/opt/tell", TELL, 0o755)
+        # A script may mount a user's file system on /srv/data. The other two directories belong to a user already.
+        self.on("node1", "mkdir /srv/data; install -d -o postgres -g postgres -m 2755 /srv/his")
+        for name, folder in (("data", "/srv/data"), ("his", "/srv/his"), ("sticky", "/var/log/postgresql")):
+            self.machines.write("node1", "/root/log.conf", f"package_name {name}\nnode_name node1\n"
+                                f"external_script /opt/tell\nscript_log_file {folder}/package.log\n")
+            self.on("node1", "hactl package add log.conf")
+            with self.subTest(folder):
+                self.assertIn("/dev/stderr /dev/stderr\n", self.on("node1", f"cat {folder}/package.log"))
+        with self.subTest("the owner of the directory reads the log"):
+            self.refused("node1", f"{USER} cat /srv/his/package.log")
+        # systemd can't list such processes: its answer would be too large for D-Bus.
+        self.machines.write("node1", "/opt/long", LONG_LINES)
+        self.on("node1", "systemd-run -p User=postgres -p PAMName=login perl /opt/long")
+        self.until("node1", "pgrep -cx long", "10")
+        self.on("node1", "hactl package move web node2")
 
     def a_forged_mark_counts_for_nothing(self):
+        self.machines.write("node1", "/root/log.conf", "package_name log\nnode_name node1\nexternal_script /opt/good\n")
+        self.on("node1", "hactl package add log.conf")
         self.machines.write("node1", "/root/liar.conf", "package_name liar\nnode_name node1\nservice_name liar_s\n"
                             "service_cmd /bin/env MAINSTAY_PROCESS=${MAINSTAY_PROCESS%%/*}/log/1 sleep 3000\n")
         self.on("node1", "hactl package add liar.conf; hactl package halt log; pgrep -xf 'sleep 3000'")
