@@ -23,6 +23,7 @@ node::node(const start_info& info, moment at)
                   [&](const auto& item) { return item.second.machine != self_.boot.machine || info.went_back; });
     packages_.recover(record.packages, info.record_lost);
     self_.joined = record.joined;
+    for (const auto& name : record.outlived_by) peers_.note_elsewhere(name, time_point::min(), false);
     // Write now, or the next daemon would find the older record, and no sign that it is old.
     if (info.went_back) journal_.write_record(out_);
     auto now = begin_turn();
@@ -71,7 +72,7 @@ void node::finish_turn(turn& now) {
     now.log.set_settled(now.settled());
     now.log.set_mute(foreign || now.raft.lost_end());
     now.log.set_narrow(narrow_peers(now));
-    now.log.set_barred(replica_.stopped_applying() || is_outlived(now) || foreign, now.at);
+    now.log.set_barred(note_outlived(now) || replica_.stopped_applying() || foreign, now.at);
     now.log.tick(now.at);
     replica_.judge_snapshot(now);
     for (const auto& fence : fencing_.pursue_ties(now, packages_.relied_on())) packages_.probe_addresses(now, fence);
@@ -179,6 +180,19 @@ void node::configuration_is_new(turn& now) {
 }
 
 // ---- between the owners --------------------------------------------------------------------------
+
+// After its next boot this node may not hear the other cluster in time. So it writes down whom it has heard.
+bool node::note_outlived(turn& now) {
+    bool outlived = is_outlived(now);
+    std::vector<std::string> names;
+    if (outlived)
+        for (const auto& [name, item] : peers_.elsewhere()) names.push_back(name);
+    if (names == journal_.record().outlived_by) return outlived;
+    if (outlived) out_.say("error", "former nodes of this cluster have made another one: this node runs no packages");
+    journal_.record().outlived_by = std::move(names);
+    journal_.write_record(out_);
+    return outlived;
+}
 
 void node::check_lease(turn& now) {
     auto news = lease_.check(now, packages_.any(journal_.record()));

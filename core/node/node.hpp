@@ -77,6 +77,7 @@ private:
     void configuration_is_new(turn& now);
     void times_are_new();
     void begin_log(const consensus::durable_state& stored);
+    [[nodiscard]] bool note_outlived(turn& now);
     void check_lease(turn& now);
     void lead(turn& now);
     [[nodiscard]] leader* as_leader();

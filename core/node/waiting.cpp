@@ -44,7 +44,7 @@ std::optional<std::string> waits_for_admin(const view& now, const std::string& j
                ") and start the service again";
     if (is_outlived(now)) {
         std::string others;
-        for (const auto& [name, when] : now.heard.elsewhere()) others += (others.empty() ? "" : ", ") + name;
+        for (const auto& [name, item] : now.heard.elsewhere()) others += (others.empty() ? "" : ", ") + name;
         return "an administrator: " + others +
                " made another cluster after this one was stopped, and its packages run there. To take this node into "
                "that cluster: its node_name section into the configuration there, and here systemctl stop mainstay, "

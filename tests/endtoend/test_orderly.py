@@ -70,9 +70,18 @@ class LastStopped(Services):
                       lambda: self.lab.hactl("node1", *apply, check=False).returncode == 0)
         self.lab.hactl("node1", "package", "enable", "batch", check=False)
         self.lab.wait("batch runs again", lambda: self.runs_on() == ["node1"])
+        # Its switch ports come up late, so it starts the package before it hears the others.
+        self.lab.cut("node3")
         self.lab.power_on("node3")
-        self.lab.wait("node3 says why it waits", lambda: "made another cluster" in (
+        self.lab.wait("batch runs twice", lambda: self.runs_on() == ["node1", "node3"])
+        self.lab.mend("node3")
+        self.lab.wait("node3 gives way", lambda: self.runs_on() == ["node1"])
+        self.lab.power_off("node3")
+        self.lab.cut("node3")
+        self.lab.power_on("node3")
+        self.lab.wait("node3 remembers why it waits", lambda: "made another cluster" in (
             (self.lab.status("node3") or {}).get("waiting") or ""))
+        self.lab.mend("node3")
         self.lab.wait("node1 says whom it hears", lambda: any(
             "node3 is heard and belongs to another cluster" in hint for hint in self.lab.status("node1")["hints"]))
         self.assertEqual(self.runs_on(), ["node1"])

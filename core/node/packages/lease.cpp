@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/mutation.hpp"
+#include "node/peers/hearing.hpp"
 #include "node/replica.hpp"
 
 namespace mainstay::node {
@@ -74,6 +75,7 @@ void node_lease::have_let_go(turn& now) {
 // before a stored entry is answered.
 bool lease_is_endless(const view& now) {
     if (now.replicated.foreign_lineage() != 0) return false;  // somebody did promise that
+    if (runs_packages_elsewhere(now) && is_outlived(now)) return false;
     const auto& active = now.raft.active();
     if (mutated(mutation::endless_lease_of_three)) return true;
     return now.raft.of_two_at_most(now.self.id) && std::all_of(active.begin(), active.end(), [&](const auto& item) {

@@ -133,12 +133,14 @@ bytes stored_form(const local_record& record) {
     codec::writer writer(out);
     writer.put(all.generations);
     writer.put(record.joined);
-    if (record.packages.empty()) return out;
-    writer.put(all.by_script);
-    writer.put(all.own);
-    writer.put(all.scripts);
-    writer.put(all.storage);
-    if (!all.newer.empty()) writer.put(all.newer);
+    if (!record.packages.empty()) {
+        writer.put(all.by_script);
+        writer.put(all.own);
+        writer.put(all.scripts);
+        writer.put(all.storage);
+        if (!all.newer.empty() || !record.outlived_by.empty()) writer.put(all.newer);
+    }
+    if (!record.outlived_by.empty()) writer.put(record.outlived_by);
     return out;
 }
 
@@ -155,6 +157,7 @@ std::optional<local_record> read_stored_form(std::string_view stored) {
         reader.get(all.storage);
         if (reader.ok() && !reader.at_end()) reader.get(all.newer);
     }
+    if (reader.ok() && !reader.at_end()) reader.get(record->outlived_by);
     if (!reader.ok() || !reader.at_end()) {
         record.reset();
         return record;

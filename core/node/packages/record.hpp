@@ -33,7 +33,8 @@ struct local_record {
     };
     std::map<std::string, active> packages;
     std::optional<cluster_membership> joined;
-    MAINSTAY_FIELDS(packages, joined)
+    std::vector<std::string> outlived_by;  // these nodes have made another cluster without this one
+    MAINSTAY_FIELDS(packages, joined, outlived_by)
 };
 
 // The form on disk. It stays readable for the version before, so that an upgrade can be taken back.

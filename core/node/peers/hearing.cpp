@@ -123,14 +123,22 @@ bool is_ignored(const view& now) {
     return ahead;
 }
 
+bool runs_packages_elsewhere(const view& now) {
+    const auto& all = now.heard.elsewhere();
+    return std::any_of(all.begin(), all.end(), [](const auto& item) { return item.second.has_packages; });
+}
+
 // Other nodes were reset while this one was off, and have made a new cluster that runs the packages. This node alone
-// may still have a quorum of the old cluster, and would start them a second time. A node that is settled was there when
-// the others went: it goes on.
+// may still have a quorum of the old cluster, and would start them a second time.
+//
+// It may be settled before it hears them, because its switch port came up late. It gives way then too, but only to a
+// cluster that has started packages. A node that was there when the others went goes on.
 bool is_outlived(const view& now) {
-    if (now.settled() || now.heard.elsewhere().empty()) return false;
+    if (now.heard.elsewhere().empty() || (now.settled() && !runs_packages_elsewhere(now))) return false;
     auto gone = std::count_if(now.heard.elsewhere().begin(), now.heard.elsewhere().end(), [&](const auto& item) {
         auto found = now.state.nodes.find(now.state.find_node(item.first));
-        return found != now.state.nodes.end() && found->second.status != cluster::node_status::unseen;
+        return found != now.state.nodes.end() && found->second.status != cluster::node_status::unseen &&
+               (!now.settled() || now.heard.find(found->first) == nullptr);
     });
     auto here = std::count_if(now.state.nodes.begin(), now.state.nodes.end(), [&](const auto& item) {
         return item.first == now.self.id || seems_there(now, item.first);
@@ -140,8 +148,8 @@ bool is_outlived(const view& now) {
 
 std::vector<std::string> heard_elsewhere(const view& now) {
     std::vector<std::string> names;
-    for (const auto& [name, when] : now.heard.elsewhere())
-        if (now.at - when <= 2 * now.times.member_timeout) names.push_back(name);
+    for (const auto& [name, item] : now.heard.elsewhere())
+        if (item.heard >= now.at - 2 * now.times.member_timeout) names.push_back(name);
     return names;
 }
 

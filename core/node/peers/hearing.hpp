@@ -25,6 +25,8 @@ namespace mainstay::node {
 [[nodiscard]] bool is_ignored(const view& now);
 // At least half of the nodes have formed another cluster while this node was away.
 [[nodiscard]] bool is_outlived(const view& now);
+// Another cluster is heard, or was, that has started packages.
+[[nodiscard]] bool runs_packages_elsewhere(const view& now);
 // The nodes that speak for another cluster.
 [[nodiscard]] std::vector<std::string> heard_elsewhere(const view& now);
 // This node leads with a quorum, or hears a leader that hears it. Then what it knows is up to date.

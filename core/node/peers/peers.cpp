@@ -51,13 +51,11 @@ bool peers::beat_heard(node_id from, const beat& item, time_point sent, time_poi
     return true;
 }
 
-void peers::note_cluster(const std::string& name, bool ours, time_point now) {
+void peers::note_elsewhere(const std::string& name, time_point now, bool has_packages) {
     constexpr std::size_t names_max = 64;
-    if (ours) {
-        elsewhere_.erase(name);
-    } else if (elsewhere_.size() < names_max || elsewhere_.contains(name)) {
-        elsewhere_[name] = now;
-    }
+    if (elsewhere_.size() >= names_max && !elsewhere_.contains(name)) return;
+    auto& known = elsewhere_[name];
+    known = {now, known.has_packages || has_packages, has_packages};
 }
 
 const peer* peers::find(node_id node) const {

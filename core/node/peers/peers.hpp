@@ -37,6 +37,13 @@ struct peer {
                     links, echo, echo_received, last, last_received, clock)
 };
 
+struct foreign_node {
+    time_point heard = time_point::min();  // min: only a former daemon has heard it
+    bool has_packages = false;             // it has led a cluster that has started packages
+    bool leads_with_packages = false;      // its newest beat says so
+    MAINSTAY_FIELDS(heard, has_packages, leads_with_packages)
+};
+
 // Link name under which relayed datagrams are heard.
 inline constexpr const char* relay_link = "relay";
 
@@ -72,16 +79,18 @@ public:
     [[nodiscard]] std::vector<heard_entry> entries(time_point now, duration direct_limit) const;
     [[nodiscard]] const std::map<node_id, peer>& all() const { return peers_; }
 
-    // A node of that name has spoken for another cluster, or for ours.
-    void note_cluster(const std::string& name, bool ours, time_point now);
-    // When each node that speaks for another cluster was heard last.
-    [[nodiscard]] const std::map<std::string, time_point>& elsewhere() const { return elsewhere_; }
+    // A node of that name has spoken for another cluster. `has_packages`: it leads there, and packages were started.
+    void note_elsewhere(const std::string& name, time_point now, bool has_packages);
+    // It has spoken for our cluster, or it has been reset and is in none.
+    void note_not_elsewhere(const std::string& name) { elsewhere_.erase(name); }
+    // The nodes that speak for another cluster.
+    [[nodiscard]] const std::map<std::string, foreign_node>& elsewhere() const { return elsewhere_; }
 
     MAINSTAY_FIELDS(peers_, elsewhere_)
 
 private:
     std::map<node_id, peer> peers_;
-    std::map<std::string, time_point> elsewhere_;
+    std::map<std::string, foreign_node> elsewhere_;
 };
 
 }  // namespace mainstay::node

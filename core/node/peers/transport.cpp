@@ -149,6 +149,13 @@ duration frame_of_serial(const view& now) {
     return frame;
 }
 
+void note_cluster_of(const view& now, peers& heard, const std::string& name, const envelope& said) {
+    if (said.cluster == now.state.cluster || std::holds_alternative<form_hello>(said.body))
+        return heard.note_not_elsewhere(name);
+    if (const auto* pulse = std::get_if<beat>(&said.body); pulse != nullptr && said.cluster)
+        heard.note_elsewhere(name, now.at, pulse->newest_package_entry.value > 0);
+}
+
 // This node's life is not in the log, or not as it is now.
 bool life_to_tell(const view& now) {
     if (!now.settled()) return true;
@@ -162,8 +169,7 @@ std::optional<received> transport::receive(turn& now, peers& heard, const datagr
     if (!whole) return now.out.drop(), std::nullopt;
     const auto& around = whole->message;
     if (!now.cluster_name() && !std::holds_alternative<form_hello>(around.body)) callers_[item.peer] = now.at;
-    if (now.state.formed() && around.cluster)
-        heard.note_cluster(item.peer, around.cluster == now.state.cluster, now.at);
+    if (now.state.formed()) note_cluster_of(now, heard, item.peer, around);
     if (around.cluster == now.cluster_name() && is_other_node(now.state, item.peer, around.from))
         return now.out.drop(), std::nullopt;
     return admit(now, heard, std::move(*whole), {item.link, std::min(item.arrived, now.at)});

@@ -55,8 +55,9 @@ public:
         for (const auto& name : heard_outside()) out["hints"].push_back(outside_hint(name));
         for (const auto& name : deaf()) out["hints"].push_back(deaf_hint(name));
         // Who was left behind must not tell those who serve to begin anew.
-        if (!is_outlived(core_.look()))
-            for (const auto& name : heard_elsewhere(core_.look(now_))) out["hints"].push_back(elsewhere_hint(name));
+        const bool outlived = is_outlived(core_.look(now_));
+        const auto foreign = outlived ? std::vector<std::string>() : heard_elsewhere(core_.look(now_));
+        for (const auto& name : foreign) out["hints"].push_back(elsewhere_hint(name));
         for (const auto& [id, item] : state_.nodes)
             if (has_other_history(core_.look(now_), id))
                 out["hints"].push_back(is_fresh() ? parted_hint(item.name) : left_hint(item.name));
@@ -86,6 +87,10 @@ public:
             if (((item["state"] == "waiting" && item["next"].is_null()) || item["state"] == "lost") && is_fresh() &&
                 !cluster::is_away(state_, item["name"]))
                 out["alarms"].push_back({{"severity", "critical"}, {"since", item["since"]}, {"text", item["reason"]}});
+        if (auto names = foreign_with_packages(foreign); !names.empty())
+            out["alarms"].push_back({{"severity", "critical"},
+                                     {"since", nullptr},
+                                     {"text", names + " leads another cluster, so packages may run twice"}});
         for (const auto& source : state_.config.cluster.event_sources)
             if (is_fresh() && state_.formed() && !state_.reader_of(source))
                 out["alarms"].push_back(
@@ -163,11 +168,20 @@ private:
                "time: copy /etc/mainstay/cluster.conf there, stop its service, hactl node reset there, and start it";
     }
 
-    static std::string elsewhere_hint(const std::string& name) {
-        return name +
-               " is heard and belongs to another cluster: it may run the same packages. To take it into this one: its "
-               "node_name section into the configuration, and there systemctl stop mainstay, hactl node reset, "
-               "systemctl start mainstay";
+    // A node that was once in this cluster has been reset since, so its cluster is the newer one.
+    [[nodiscard]] std::string elsewhere_hint(const std::string& name) const {
+        auto known = state_.nodes.find(state_.find_node(name));
+        bool newer = known != state_.nodes.end() && known->second.status != node_status::unseen;
+        return name + " is heard and belongs to another cluster: it may run the same packages. " +
+               (newer ? "That cluster is the newer one: look at hactl status there, and decide which of the two is to "
+                        "stay. On each node of the other: "
+                      : "To take it into this one: its node_name section into the configuration, and there ") +
+               "systemctl stop mainstay, hactl node reset, systemctl start mainstay";
+    }
+    [[nodiscard]] std::string foreign_with_packages(const std::vector<std::string>& names) const {
+        for (const auto& name : names)
+            if (core_.heard().elsewhere().at(name).leads_with_packages) return name;
+        return {};
     }
 
     static std::string silent_text(const std::string& name) {

@@ -39,6 +39,15 @@ TEST_CASE("every kind of part comes back from the record") {
     CHECK(read_stored_form(stored_form({})));
 }
 
+TEST_CASE("the nodes that have made another cluster come back from the record, with packages or without") {
+    for (auto record : {with_every_kind(), local_record{}}) {
+        record.outlived_by = {"n1", "n2"};
+        auto back = read_stored_form(stored_form(record));
+        REQUIRE(back);
+        CHECK(encode(*back) == encode(record));
+    }
+}
+
 TEST_CASE("a kind of part without a table of its own comes back too, behind all that older versions read") {
     auto record = with_every_kind();
     record.packages["db"].parts.push_back({{part_kind::resource, "nginx"}, false});
