@@ -2,6 +2,7 @@
 // the same value. Plain values with a byte form; the parsed configuration is derived from its text.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -284,6 +285,10 @@ inline constexpr const char* link_event = "link_down";
 inline constexpr const char* stray_event = "stray_part";
 // A node lacks a script or program of a package, and could not run it.
 inline constexpr const char* program_event = "program_missing";
+// A node could not lock the unit of a package, so systemd could start it there.
+inline constexpr const char* unlocked_event = "unit_unlocked";
+// What a node reports about one package. Each is an alarm with the subject "PACKAGE EVENT NODE".
+inline constexpr std::array package_findings{stray_event, program_event, unlocked_event};
 [[nodiscard]] std::string stray_alarm(const std::string& package, const std::string& node);
 // The clock of a node differs from the leader's.
 inline constexpr const char* clock_event = "clock_off";

@@ -68,7 +68,7 @@ result<void> take_files(const context& c, const json& files) {
 }
 
 // Until the others have taken this node in. After some seconds it shows what the node waits for.
-result<void> come_in(const context& c) {
+result<void> come_in(const context& c, const std::string& advice = {}) {
     using namespace std::chrono_literals;
     if (auto started = start_daemon(c); !started) return started;
     auto begin = std::chrono::steady_clock::now();
@@ -81,7 +81,8 @@ result<void> come_in(const context& c) {
         auto why = text_of(status, "waiting", joined(member(status, "hints"), "; ").c_str());
         if (why.find("kept running: restart the machine") != std::string::npos)
             return fail("this machine has the key and the configuration, and comes in after a reboot. " + why);
-        if (waited > 5s && told.empty() && !why.empty()) c.to.err("hactl: still waiting: " + (told = why) + '\n');
+        if (waited > 5s && told.empty() && !why.empty())
+            c.to.err("hactl: still waiting: " + (told = why) + advice + '\n');
         if (waited > 60s)
             return fail(
                 "this machine has the key and the configuration, but it is not in the cluster yet. It keeps "
@@ -104,7 +105,9 @@ exit_code join_again(const context& c, const std::string& found) {
         return refuse(c, fmt::format("{} is there already: this machine belongs to {}. {}", found,
                                      cluster.name.empty() ? "a cluster" : "cluster " + cluster.name, how_to_leave(c)));
     if (auto wrong = against_other_bmc(cluster, c.around.node, c.given.bmc); !wrong.empty()) return refuse(c, wrong);
-    if (auto in = come_in(c); !in) return refuse(c, in.error().message + ". " + how_to_leave(c));
+    auto advice = ". This machine still has the files and the store of an earlier join. If it was removed since: " +
+                  how_to_leave(c);
+    if (auto in = come_in(c, advice); !in) return refuse(c, in.error().message + ". " + how_to_leave(c));
     return say_done(c, c.around.node + " is a node of " + cluster.name + " already", false);
 }
 

@@ -42,9 +42,9 @@ bool meant(const context& c, const std::string& name) {
 // A machine that is in no cluster must be able to start the units of its former packages.
 void unlock_units(const context& c) {
     if (c.given.state_dir != runtime::options{}.state_dir || !runtime::is_booted_by_systemd()) return;
-    std::string trouble;
-    if (runtime::write_locks({}, {}, trouble)) runtime::reload_systemd();
-    if (!trouble.empty()) c.to.err("hactl: " + trouble + '\n');
+    std::map<std::string, std::string> troubles;
+    if (runtime::write_locks({}, {}, troubles)) runtime::reload_systemd();
+    for (const auto& [unit, trouble] : troubles) c.to.err("hactl: " + trouble + '\n');
 }
 
 }  // namespace

@@ -62,20 +62,33 @@ void write_own_files(const context& c, const one_change& change, bool changed) {
 }  // namespace
 
 std::string failed_packages(const context& c, const one_change& change, bool starts_service) {
-    // A service with a wrong command line ends at once. No event says that it will stay, so it gets a moment.
-    if (starts_service) std::this_thread::sleep_for(std::chrono::seconds(2));
+    std::map<std::string, json> generations;
+    if (starts_service) {
+        auto before = ask_daemon(c, "status", json::object()).value_or(json::object());
+        for (const auto& package : member(before, "packages"))
+            if (text_of(package, "state") == "running")
+                generations[text_of(package, "name")] = member(package, "generation");
+        // A service with a wrong command line ends at once. No event says that it will stay, so it gets a moment.
+        std::this_thread::sleep_for(std::chrono::seconds(2));
+    }
+    auto status = ask_daemon(c, "status", json::object());
+    if (!status) return ". Nobody has seen what runs now: " + status.error().message;
     std::string out;
-    auto status = ask_daemon(c, "status", json::object()).value_or(json::object());
-    for (const auto& package : member(status, "packages")) {
-        auto name = text_of(package, "name");
-        bool changed =
-            std::any_of(change.given.begin(), change.given.end(), [&](const auto& item) { return item.name == name; });
-        if (changed && text_of(package, "state") != "running" && is_set(package, "switching") &&
-            !member(package, "disabled_on").empty())
+    for (const auto& package : member(*status, "packages")) {
+        auto instance = text_of(package, "name");
+        auto name = instance.substr(0, instance.find('@'));
+        if (std::none_of(change.given.begin(), change.given.end(), [&](const auto& item) { return item.name == name; }))
+            continue;
+        auto state = text_of(package, "state");
+        auto ran = generations.find(instance);
+        if (state != "running" && is_set(package, "switching") && !member(package, "disabled_on").empty()) {
             out += fmt::format(
-                ". Package {0} does not run now: see hactl explain {0}. After a repair: hactl package enable {0} "
+                ". Package {0} does not run now: see hactl explain {1}. After a repair: hactl package enable {1} "
                 "--all-nodes",
-                name);
+                instance, name);
+        } else if (ran != generations.end() && (state != "running" || ran->second != member(package, "generation"))) {
+            out += fmt::format(". Package {} has not kept running: see hactl explain {}", instance, name);
+        }
     }
     return out;
 }

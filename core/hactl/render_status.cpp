@@ -300,11 +300,13 @@ std::string protection_note(const json& status, const console& to) {
     }
     if (open > shown) without += fmt::format(", and {} more (hactl status --json)", open - shown);
     auto survived = survived_text(faults);
-    // "node node3", not "2 nodes" or "node node3, 2 heartbeat links".
-    bool one = survived.find(',') == std::string::npos && survived.find_first_of("0123456789") != 0;
-    auto out = survived.empty()
-                   ? std::string("Protection: ")
-                   : std::string("Protection: survives the loss of ") + (one ? "" : "any one of ") + survived;
+    // The text is like "node node3", "2 nodes", or "node node3, 2 heartbeat links".
+    bool counts_first = survived.find_first_of("0123456789") == 0;
+    const char* any = counts_first                              ? "any one of "
+                      : survived.find(',') == std::string::npos ? ""
+                                                                : "any one of these: ";
+    auto out = survived.empty() ? std::string("Protection: ")
+                                : std::string("Protection: survives the loss of ") + any + survived;
     if (!without.empty())
         out += (survived.empty() ? "" : "; ") +
                to.paint((survived.empty() ? "does not survive the loss of " : "not of ") + without, tone::warn);

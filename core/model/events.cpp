@@ -101,6 +101,8 @@ constexpr std::array kinds{
                "a package ran on a node while another one had taken it over: compare the data that both have written"},
     event_kind{"program_missing", severity::alarm,
                "a node lacks a script or program of a package, and could not run it; or has it again"},
+    event_kind{"unit_unlocked", severity::alarm,
+               "a node could not lock the systemd unit of a package; or has locked it now"},
     event_kind{"clock_off", severity::alarm,
                "a node's clock differs from the leader's by more than 10 s; or it is right again"},
     event_kind{"stray_part", severity::alarm,

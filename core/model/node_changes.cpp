@@ -117,6 +117,10 @@ result<configuration> without_node(configuration config, const std::string& name
         take_node_out(package.resources, name, 0);
     }
     auto& cluster = config.cluster;
+    for (const auto& notifier : cluster.notifiers)
+        if (notifier.nodes == std::vector{name})
+            return fail("notifier " + notifier.name + " runs on " + name +
+                        " only. Give it another node, or take it out first (hactl edit)");
     std::erase_if(cluster.nodes, [&name](const auto& item) { return item.name == name; });
     take_node_out(cluster.heartbeats, name, 2);
     take_node_out(cluster.stonith, name, 1);

@@ -202,9 +202,10 @@ struct strays_seen {
     static constexpr const char* name_ = "strays_seen";
     std::map<std::string, std::string> parts;
     std::map<std::string, std::string> missing;
+    std::map<std::string, std::string> unlocked;  // why the unit of a package has no lock
     bool complete = true;  // false: this daemon has not looked often enough to say that something is gone
     bool operator==(const strays_seen&) const = default;
-    MAINSTAY_FIELDS(complete, parts, missing)
+    MAINSTAY_FIELDS(complete, parts, missing, unlocked)
 };
 
 // All heartbeat links of this node, each with its fault on this machine in words: device gone, set down, nothing can be

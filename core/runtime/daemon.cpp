@@ -355,7 +355,8 @@ private:
             feed(node::plugin_event{
                 .event = "key_offered", .severity = "info", .details = {{"by", from}, {"key", key}}});
         };
-        key_change_ = std::make_unique<key_change>(options_.config_dir, *links_, log_line, offered);
+        key_change_ =
+            std::make_unique<key_change>(options_.config_dir, secret::name_of(keys.key), *links_, log_line, offered);
     }
 
     void start_store() {
@@ -397,6 +398,8 @@ private:
         around.post = [this](node::plugin_event item) { take_event(std::move(item)); };
         around.call = [this](node::call_plugin item) { hosts_->call_apart(std::move(item)); };
         around.new_request = [this] { return new_host_request(); };
+        around.unlocked = [this] { return units_.unlocked(); };
+        around.key_in_use = [this] { return key_change_->key_in_use(); };
         machine_ = std::make_unique<machine_watch>(loop_, options_, std::move(around));
     }
 

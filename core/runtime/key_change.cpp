@@ -80,6 +80,7 @@ void key_change::spread(const key_spread_end& item) {
 result<void> key_change::keep() {
     if (::rename(next_file().c_str(), file_.c_str()) != 0)
         return fail(file_ + " can't be written: " + std::strerror(errno));
+    if (auto key = secret::read_key_file(file_)) in_use_ = secret::name_of(*key);
     log_("info", "the cluster has another key");
     return {};
 }

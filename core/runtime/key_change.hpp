@@ -20,8 +20,15 @@ public:
     // For the history: this node has taken that key from that node.
     using offer_handler = std::function<void(const std::string& from, const std::string& key)>;
 
-    key_change(const std::string& config_dir, links& to, log_line log, offer_handler tell)
-        : file_(config_dir + "/key"), links_(to), log_(std::move(log)), tell_(std::move(tell)) {}
+    key_change(const std::string& config_dir, std::string key_in_use, links& to, log_line log, offer_handler tell)
+        : file_(config_dir + "/key"),
+          in_use_(std::move(key_in_use)),
+          links_(to),
+          log_(std::move(log)),
+          tell_(std::move(tell)) {}
+
+    // The name of the key that this daemon has read from the file, or has written there last.
+    [[nodiscard]] const std::string& key_in_use() const { return in_use_; }
 
     // Gives a new key to these nodes. All other nodes are no longer heard afterwards.
     void begin(const std::vector<std::string>& nodes, done_handler done);
@@ -35,6 +42,7 @@ private:
     result<void> keep();
 
     std::string file_;
+    std::string in_use_;
     links& links_;
     log_line log_;
     offer_handler tell_;

@@ -5,6 +5,7 @@
 
 #include "runtime/stray_parts.hpp"
 #include "runtime/unit_files.hpp"
+#include "secret/box.hpp"
 #include "secret/key.hpp"
 
 namespace mainstay::runtime {
@@ -12,10 +13,16 @@ namespace mainstay::runtime {
 namespace {
 
 // This daemon has the key in its memory. The next one needs the file.
-std::vector<std::string> against_next_start(const options& places) {
+std::vector<std::string> against_next_start(const options& places, const std::string& key_in_use) {
     std::vector<std::string> found;
-    if (auto key = secret::read_key_file(places.config_dir + "/key"); !key)
-        found.push_back("the service of this node could not start again: " + key.error().message);
+    auto file = places.config_dir + "/key";
+    auto key = secret::read_key_file(file);
+    if (!key) found.push_back("the service of this node could not start again: " + key.error().message);
+    // service-steps looks for these words before an upgrade.
+    if (key && secret::name_of(*key) != key_in_use)
+        found.push_back(file +
+                        " is not the key that this daemon uses, and the next daemon takes it. If the cluster "
+                        "has the former key, copy that back from another node");
     if (places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service"))
         found.emplace_back("this node would not come back after a boot or a fence: systemctl enable mainstay");
     return found;
@@ -41,8 +48,11 @@ void machine_watch::look() {
                                   look_for_lost_addresses(*here);
                               });
     auto found = std::make_shared<std::vector<std::string>>();
-    (void)service_reader_.run([found, places = places_] { *found = against_next_start(places); },
-                              [this, found] { troubles_ = std::move(*found); });
+    auto key = around_.key_in_use();
+    (void)service_reader_.run([found, places = places_, key] { *found = against_next_start(places, key); },
+                              [this, found, key] {
+                                  if (key == around_.key_in_use()) troubles_ = std::move(*found);
+                              });
 }
 
 void machine_watch::halted(const std::string& package) {
@@ -103,6 +113,7 @@ void machine_watch::look_for_missing_programs() {
 void machine_watch::tell(node::strays_seen now) {
     // A server has to be seen twice, and each answer counts at the next look.
     now.complete = looks_ > 2;
+    now.unlocked = around_.unlocked();
     if (now == told_) return;
     told_ = now;
     around_.tell(std::move(now));

@@ -25,6 +25,8 @@ public:
         std::function<void(node::plugin_event)> post;
         std::function<void(node::call_plugin)> call;
         std::function<request_id()> new_request;
+        std::function<std::map<std::string, std::string>()> unlocked;
+        std::function<std::string()> key_in_use;  // its name
     };
     machine_watch(boost::asio::io_context& loop, options places, edge around);
 

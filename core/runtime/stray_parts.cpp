@@ -1,6 +1,7 @@
 #include "runtime/stray_parts.hpp"
 
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/sysmacros.h>
 
 #include <algorithm>
@@ -56,6 +57,12 @@ bool is_behind_a_link(std::filesystem::path path) {
     return false;
 }
 
+bool is_full(const char* directory) {
+    struct statvfs room {};
+    return ::statvfs(directory, &room) == 0 &&
+           ((room.f_blocks > 0 && room.f_bfree == 0) || (room.f_files > 0 && room.f_ffree == 0));
+}
+
 }  // namespace
 
 std::map<std::string, std::string> stray_parts(const configuration& config, const std::set<std::string>& begun,
@@ -100,6 +107,8 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
         bool runs = item.required || item.keyword.starts_with("service_") || item.keyword.starts_with("fs_");
         if (!here || !runs) continue;
         if (item.path.starts_with(unit_prefix)) {
+            if (is_full("/run"))
+                found[item.package] = "/run is full on " + node + ", and the start of a unit writes there";
             if (!has_scripts(config, item.package) && look_at_program(item.path).what != program_seen::kind::good)
                 found[item.package] =
                     item.path.substr(unit_prefix.size()) + " is missing or masked on " + node + ", or its program is";

@@ -114,6 +114,13 @@ std::vector<std::string> mounts_for(const std::vector<std::string>& paths) {
     return out;
 }
 
+// The unit that a socket, a timer or a path starts; else empty.
+std::string triggered_by(const std::string& unit) {
+    if (!unit.ends_with(".socket") && !unit.ends_with(".timer") && !unit.ends_with(".path")) return {};
+    auto named = named_by(unit, {"Unit", "Service"});
+    return real_name(named.empty() ? std::filesystem::path(unit).replace_extension(".service").string() : named.back());
+}
+
 // The real name of the unit, then those of the units that systemd starts with it; with a blank after each.
 std::string started_with(const std::string& unit) {
     std::string text;
@@ -126,8 +133,7 @@ std::string started_with(const std::string& unit) {
         for (auto& other : named_by(name, {"Wants", "Requires", "BindsTo", "Upholds"}))
             units.push_back(std::move(other));
         for (auto& other : mounts_for(named_by(name, {"RequiresMountsFor"}))) units.push_back(std::move(other));
-        if (name.ends_with(".socket") || name.ends_with(".timer") || name.ends_with(".path"))
-            units.push_back(std::filesystem::path(name).replace_extension(".service"));
+        if (auto other = triggered_by(name); !other.empty()) units.push_back(std::move(other));
         for (const char* list : {".wants", ".requires"})
             for (const auto& link : entries_in(name, list)) units.push_back(link.filename());
     }
@@ -168,7 +174,8 @@ bool lacks_its_program(const std::string& unit) {
            !std::filesystem::exists(program, unknown) && !unknown;
 }
 
-// The parts of a unit count as the unit does: Debian's postgresql.service is nothing but its parts.
+// The parts of a unit count as the unit does: Debian's postgresql.service is nothing but its parts. So does the
+// service behind a socket or a timer.
 std::set<std::string> family_among(const std::string& own, const std::string& started) {
     std::set<std::string> family{own};
     std::istringstream names(started);
@@ -176,6 +183,8 @@ std::set<std::string> family_among(const std::string& own, const std::string& st
         auto wholes = named_by(name, {"PartOf", "BindsTo"});
         if (std::count(wholes.begin(), wholes.end(), own) > 0) family.insert(name);
     }
+    for (const auto& name : std::set(family))
+        if (auto other = triggered_by(name); !other.empty()) family.insert(std::move(other));
     return family;
 }
 

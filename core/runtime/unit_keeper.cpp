@@ -53,7 +53,15 @@ void unit_keeper::look(const node::node& core) {
     bool failed = !std::exchange(permit_trouble_, {}).empty();
     for (auto& [name, unit] : units_)
         if (unit.permit && (*unit.permit || failed)) set(name, unit, *unit.permit);
-    if (active_ && (boot_now() >= due_ || !lock_trouble_.empty())) write(core);
+    if (active_ && (boot_now() >= due_ || !lock_troubles_.empty())) write(core);
+}
+
+std::map<std::string, std::string> unit_keeper::unlocked() const {
+    std::map<std::string, std::string> found;
+    for (const auto& [name, why] : lock_troubles_)
+        if (auto unit = units_.find(name); unit != units_.end())
+            for (const auto& package : unit->second.packages) found[package] = why;
+    return found;
 }
 
 void unit_keeper::set(const std::string& name, locked_unit& unit, bool permit) {
@@ -66,7 +74,7 @@ void unit_keeper::write(const node::node& core) {
     if (!core.settled()) return;
     struct reading {
         unit_families families;
-        std::string trouble;
+        std::map<std::string, std::string> troubles;
     };
     auto now = std::make_shared<reading>();
     for (const auto& [name, unit] : units_) now->families[name];
@@ -78,10 +86,10 @@ void unit_keeper::write(const node::node& core) {
             both[name] = family = family_of_unit(name);
             both[name].merge(last[name]);
         }
-        if (write_locks(places, locks_for(both), now->trouble)) reload_systemd();
+        if (write_locks(places, locks_for(both), now->troubles)) reload_systemd();
     };
     auto then = [this, now] {
-        lock_trouble_ = now->trouble;
+        lock_troubles_ = now->troubles;
         if (std::exchange(families_, now->families) != now->families) due_ = time_point::min();
     };
     if (beside_.run(std::move(work), std::move(then))) due_ = boot_now() + locks_every;

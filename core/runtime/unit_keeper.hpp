@@ -26,7 +26,11 @@ public:
     // Call it every few seconds. It mends what somebody has removed, and finds parts that were installed since.
     void look(const node::node& core);
     // Why a lock or a permit could not be written; or empty.
-    [[nodiscard]] std::string trouble() const { return permit_trouble_.empty() ? lock_trouble_ : permit_trouble_; }
+    [[nodiscard]] std::string trouble() const {
+        return lock_troubles_.empty() ? permit_trouble_ : lock_troubles_.begin()->second;
+    }
+    // For each package whose unit has no lock: why not.
+    [[nodiscard]] std::map<std::string, std::string> unlocked() const;
 
 private:
     struct locked_unit {
@@ -42,7 +46,7 @@ private:
     std::map<std::string, locked_unit> units_;
     unit_families families_;  // as they were read last
     time_point due_ = time_point::min();
-    std::string lock_trouble_;
+    std::map<std::string, std::string> lock_troubles_;  // by unit
     std::string permit_trouble_;
 };
 

@@ -20,7 +20,8 @@ namespace mainstay::runtime {
 
 namespace {
 
-constexpr const char* lock_name = "50-mainstay-lock.conf";
+// systemd reads it last, because an empty condition in a later drop-in would take ours away.
+constexpr const char* lock_name = "zz-mainstay-lock.conf";
 
 // The name goes into a path and into a unit file. A lock on a template would stop all its instances.
 bool can_be_locked(const std::string& unit) {
@@ -54,14 +55,14 @@ void make_open_directory(const std::string& path) {
 }
 
 bool remove_other_locks(const lock_places& places, const std::map<std::string, std::string>& kept,
-                        std::string& trouble) {
+                        std::map<std::string, std::string>& troubles) {
     bool changed = false;
     std::error_code wrong;
     for (std::filesystem::directory_iterator at(places.units, wrong), end; !wrong && at != end; at.increment(wrong)) {
         auto file = at->path() / lock_name;
         if (kept.contains(at->path().stem()) || ::access(file.c_str(), F_OK) != 0) continue;
         if (::unlink(file.c_str()) != 0) {
-            trouble = file.string() + " can't be removed: " + std::strerror(errno);
+            troubles[at->path().stem()] = file.string() + " can't be removed: " + std::strerror(errno);
             continue;
         }
         changed = true;
@@ -104,8 +105,9 @@ std::map<std::string, std::string> locks_for(const unit_families& families) {
     return locks;
 }
 
-bool write_locks(const lock_places& places, const std::map<std::string, std::string>& locks, std::string& trouble) {
-    bool changed = remove_other_locks(places, locks, trouble);
+bool write_locks(const lock_places& places, const std::map<std::string, std::string>& locks,
+                 std::map<std::string, std::string>& troubles) {
+    bool changed = remove_other_locks(places, locks, troubles);
     for (const auto& [unit, opener] : locks) {
         auto folder = places.units + '/' + unit + ".d";
         auto file = folder + '/' + lock_name;
@@ -113,7 +115,7 @@ bool write_locks(const lock_places& places, const std::map<std::string, std::str
         if (read_text(file).text == text) continue;
         make_open_directory(folder);
         auto written = replace_file(file, text, 0644);
-        if (!written) trouble = written.error().message;
+        if (!written) troubles[opener] = written.error().message;
         changed = changed || written;
     }
     return changed;

@@ -26,10 +26,10 @@ using unit_families = std::map<std::string, std::set<std::string>>;
 // Returns for each member of these families the unit whose permit opens it.
 [[nodiscard]] std::map<std::string, std::string> locks_for(const unit_families& families);
 
-// Writes these locks and removes all others. Returns true if something has changed. `trouble` gets the last error; the
-// other locks are written all the same.
+// Writes these locks and removes all others. Returns true if something has changed. `troubles` gets the errors, by the
+// unit whose permit opens the lock; the other locks are written all the same.
 [[nodiscard]] bool write_locks(const lock_places& places, const std::map<std::string, std::string>& locks,
-                               std::string& trouble);
+                               std::map<std::string, std::string>& troubles);
 
 [[nodiscard]] result<void> set_permit(const lock_places& places, const std::string& unit, bool given);
 

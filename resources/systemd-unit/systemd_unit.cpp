@@ -94,6 +94,9 @@ public:
         for (int round = 1;; ++round) {
             for (const auto& unit : family)
                 if (auto wrong = stop_one(systemd, unit); !wrong.empty()) return {sdk::outcome::failed, wrong};
+            // A socket may have taken a connection since the family was listed.
+            for (auto& unit : units_to_stop(systemd, unit_))
+                if (std::count(family.begin(), family.end(), unit) == 0) family.push_back(std::move(unit));
             auto back = std::find_if(family.begin(), family.end(),
                                      [&](const auto& unit) { return !systemd.is_down_for_good(unit); });
             if (back == family.end()) {
@@ -162,6 +165,9 @@ private:
     // resource is neither healthy nor halted.
     [[nodiscard]] std::string runs_without_unit(unit_manager& systemd,
                                                 const mainstay::systemd_unit::unit_state& now) const {
+        if (mainstay::systemd_unit::is_trigger(unit_))
+            for (const auto& name : systemd.related(unit_, {"Triggers"}))
+                if (systemd.look_at(name).active == "active") return "its service " + name + " is active";
         bool only_a_name = now.type == "oneshot" || unit_.ends_with(".target");
         for (const auto& name : only_a_name ? parts_of(systemd, unit_) : std::vector{unit_}) {
             auto part = only_a_name ? systemd.look_at(name) : now;

@@ -29,6 +29,8 @@ void collect(unit_manager& systemd, const std::string& unit, std::set<std::strin
     for (const auto& other :
          systemd.related(unit, {"TriggeredBy", "Triggers", "ConsistsOf", "BoundBy", "PropagatesStopTo"}))
         collect(systemd, other, seen, out);
+    if (unit.ends_with(".socket"))
+        for (const auto& other : systemd.connections_of(unit)) collect(systemd, other, seen, out);
     // A target such as local-fs.target would lead to the whole machine.
     for (const auto& other : systemd.related(unit, {"RequiredBy", "RequisiteOf"}))
         if (!other.ends_with(".target")) collect(systemd, other, seen, out);

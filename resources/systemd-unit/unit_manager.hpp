@@ -32,6 +32,8 @@ public:
     [[nodiscard]] std::vector<std::string> related(const std::string& unit, std::initializer_list<const char*> lists);
     // True for a service whose only command is `true`.
     [[nodiscard]] bool does_nothing(const std::string& unit);
+    // For a socket with Accept=yes: the services that serve its connections now.
+    [[nodiscard]] std::vector<std::string> connections_of(const std::string& socket);
     [[nodiscard]] std::string pam_name(const std::string& unit);
     [[nodiscard]] std::vector<pid_t> processes(const std::string& unit);
     [[nodiscard]] bool is_down_for_good(const std::string& unit);  // and no job waits to start it

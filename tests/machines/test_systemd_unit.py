@@ -154,6 +154,32 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "systemctl kill -s KILL postgresql@15-main")
         self.until("node1", "hactl history", "postgresql@15-main.service has failed")
 
+    def test_the_services_of_sockets_and_what_is_not_for_a_package(self):
+        self.form_as_the_readme_says()
+        self.assertIn("belongs to the machine itself", self.add_unit("sysinit.target", {}))
+        self.machines.write("node1", "/root/i.conf", "package_name i\nresource_name r\nresource_plugin init-script\n"
+                                                     "resource_param script nginx\n")
+        self.assertIn("are the same server", self.refused("node1", "hactl package add i.conf"))
+
+        files = {"z.socket": "[Socket]\nListenStream=7001\nService=y.service\n",
+                 "y.service": "[Service]\nExecStart=/bin/sleep 7001\n[Install]\nWantedBy=multi-user.target\n",
+                 "y.service.d/override.conf": "[Unit]\nConditionPathExists=\n",
+                 "k.socket": "[Socket]\nListenStream=7000\nAccept=yes\n",
+                 "k@.service": "[Service]\nExecStart=/bin/sleep 7000\nStandardInput=socket\n"}
+        self.add_unit("k.socket", files)
+        self.on("node1", "systemctl enable y; echo >/dev/tcp/127.0.0.1/7000")
+        self.until("node1", "pgrep -ax sleep", "7000")
+        self.on("node1", "systemctl daemon-reload; hactl package halt k")
+        self.refused("node1", "pgrep -x sleep")
+        self.assertIn("systemctl disable --now y.service", self.add_unit("z.socket", {}))
+        self.on("node1", "systemctl disable y; mount -o bind,ro /etc/systemd/system /etc/systemd/system")
+        self.on("node1", "hactl package add p.conf; hactl package halt z")
+        self.until("node2", "hactl status --check", "can't lock the unit of package z")
+        self.on("node1", "umount /etc/systemd/system")
+        self.wait_for_the_lock("node1", "y")
+        self.refused("node1", "systemctl start y; pgrep -x sleep")
+        self.until("node2", "hactl history", "has locked the unit of package z")
+
     def test_units_that_hide_their_server(self):
         self.form_as_the_readme_says()
         self.machines.write("node1", "/usr/local/bin/serve", "#!/bin/sh\nsetsid sleep $1 & wait\n", 0o755)
@@ -237,7 +263,7 @@ class SystemdUnit(MachinesCase):
         self.until("node2", "systemctl start nginx; systemctl is-active nginx && echo runs", "runs")
 
     def wait_for_the_lock(self, node, unit):
-        self.until(node, f"systemctl show -p DropInPaths {unit}", "50-mainstay-lock.conf")
+        self.until(node, f"systemctl show -p DropInPaths {unit}", "zz-mainstay-lock.conf")
 
     def only_the_node_of_the_package_starts_its_unit(self):
         self.wait_for_the_lock("node2", "nginx")

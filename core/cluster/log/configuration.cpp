@@ -140,7 +140,7 @@ void forget_devices(fold& at) {
                           entry.first == subject_of(alarm_kind::watchdog_failed, item.name);
                });
     });
-    for (const char* event : {stray_event, program_event})
+    for (const char* event : package_findings)
         std::erase_if(at.state.alarms, [&](const auto& entry) {
             auto end = entry.first.find(std::string(" ") + event + ' ');
             return end != std::string::npos && at.state.find_package(entry.first.substr(0, end)) == nullptr;

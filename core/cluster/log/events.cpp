@@ -34,6 +34,10 @@ std::string clock_text(const cluster_event& body) {
            " the leader's: let all nodes keep time by NTP";
 }
 
+bool is_package_finding(const cluster_event& body) {
+    return std::find(package_findings.begin(), package_findings.end(), body.event) != package_findings.end();
+}
+
 std::string stray_text(const cluster_event& body) {
     auto head = "node " + detail_of(body, "target");
     auto said = detail_of(body, "said");
@@ -41,6 +45,9 @@ std::string stray_text(const cluster_event& body) {
     if (body.event == program_event)
         return head + (well ? " has what package " + body.source + " needs"
                             : " could not run package " + body.source + ": " + said);
+    if (body.event == unlocked_event)
+        return head + (well ? " has locked the unit of package " + body.source
+                            : " can't lock the unit of package " + body.source + ", so it could start there: " + said);
     if (well) return head + " has nothing of package " + body.source + " by itself any more";
     head += " has a part of package " + body.source + " by itself, and the package does not run there: " + said;
     if (said.starts_with("resource ")) return head + ". Stop it there, and switch off its start at boot";
@@ -146,7 +153,7 @@ void apply(fold& at, const cluster_event& body) {
         at.raise(subject, "arbitrator " + body.source + " does not answer " + detail_of(body, "target"));
     } else if (body.event == link_event && body.severity == "alarm") {
         at.raise(subject, link_text(body));
-    } else if ((body.event == stray_event || body.event == program_event) && body.severity == "alarm") {
+    } else if (is_package_finding(body) && body.severity == "alarm") {
         at.raise(subject, stray_text(body));
     } else if (body.event == clock_event && body.severity == "alarm") {
         at.raise(subject, clock_text(body));
@@ -180,7 +187,7 @@ void describe(story& told, const cluster_event& body) {
         return told.say(body.event, body.severity, link_text(body));
     }
     if (body.event == clock_event) return told.say(body.event, body.severity, clock_text(body));
-    if (body.event == stray_event || body.event == program_event) {
+    if (is_package_finding(body)) {
         told.out.package = body.source;
         told.node(body.node);
         return told.say(body.event, body.severity, stray_text(body));

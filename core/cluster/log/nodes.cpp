@@ -93,8 +93,8 @@ bool runs_nothing(const state& current, node_id id) {
 
 // Forgets the node's reports about its own links and about what it has. It will report them again when it is back.
 void forget_words_of(state& current, const std::string& node) {
-    std::vector<std::string> ends{link_alarm("", node), stray_alarm("", node),
-                                  std::string(" ") + program_event + ' ' + node, arbitrator_alarm("", node)};
+    std::vector<std::string> ends{link_alarm("", node), arbitrator_alarm("", node)};
+    for (const char* event : package_findings) ends.push_back(std::string(" ") + event + ' ' + node);
     std::erase_if(current.alarms, [&ends](const auto& item) {
         return std::any_of(ends.begin(), ends.end(), [&](const auto& end) { return item.first.ends_with(end); });
     });

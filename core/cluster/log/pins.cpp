@@ -81,6 +81,9 @@ verdict done(const waiting& now, const package_pin& asked) {
     bool elsewhere = found != now.state.packages.end() && found->second.active() &&
                      found->second.owner != now.state.find_node(asked.node);
     if (!elsewhere) return verdict::done(text);
+    if (found->second.phase == package_phase::halt_failed)
+        return verdict::done(text + "; it has failed to halt on " + now.state.node_name(found->second.owner) +
+                             ", and starts nowhere until hactl package halt " + asked.package + " succeeds");
     return verdict::done(text + "; it runs on " + now.state.node_name(found->second.owner) +
                          " and stays there until it is halted or fails: hactl package move " + asked.package + " " +
                          asked.node);

@@ -189,6 +189,11 @@ void check_service(const package_config& package, const service_config& service,
     if (service.fail_fast && !service.restart_max) {
         add_warning(found, position(service.lines, "service_fail_fast_enabled", service.where),
                     "service_fail_fast_enabled", "has no effect: restarts are unlimited, so the service never fails");
+    } else if (service.fail_fast && package.failover_limit == 0 && !package.everywhere()) {
+        add_warning(found, position(service.lines, "service_fail_fast_enabled", service.where),
+                    "service_fail_fast_enabled",
+                    "a service that always fails resets one node after the other, without end: give the package a "
+                    "failover_limit");
     }
 }
 

@@ -221,7 +221,26 @@ void judge_address(const named_program& item, const program_looks& looks, proble
     checking::add_warning(found, item.where, item.keyword, std::move(text));
 }
 
+// The halt of such a unit would stop the machine's other services, or the machine.
+bool is_unit_of_the_machine(const std::string& unit) {
+    constexpr std::string_view targets =
+        " basic cryptsetup default emergency exit final getty graphical halt hibernate kexec local-fs local-fs-pre "
+        "mainstay-resources multi-user network network-online network-pre nss-lookup nss-user-lookup paths poweroff "
+        "reboot remote-fs remote-fs-pre rescue shutdown sleep slices sockets suspend swap sysinit time-set time-sync "
+        "timers umount ";
+    constexpr std::string_view others =
+        " mainstay.service dbus.service dbus.socket systemd-journald.service -.mount -.slice system.slice user.slice ";
+    bool is_target = unit.ends_with(".target");
+    auto word = ' ' + (is_target ? unit.substr(0, unit.rfind('.')) : unit) + ' ';
+    return (is_target ? targets : others).find(word) != std::string_view::npos;
+}
+
 void judge_unit(const named_program& item, const program_looks& looks, problems& found) {
+    if (auto unit = item.path.substr(unit_prefix.size()); is_unit_of_the_machine(unit))
+        return checking::add_error(found, item.where, item.keyword,
+                                   unit +
+                                       " belongs to the machine itself, so no package may start and stop it: name the "
+                                       "unit of your server");
     std::vector<std::string> missing;
     std::map<std::string, std::vector<std::string>> active;   // nodes, by the part that runs; empty = the unit
     std::map<std::string, std::vector<std::string>> enabled;  // nodes, by the unit to disable

@@ -75,6 +75,26 @@ void judge_tie(const configuration& config, const named_program& item, const std
                     part ? "UP" : "DOWN"));
 }
 
+// /etc/init.d/nginx and nginx.service are one server. The lock of the unit does not stop the script.
+void judge_init_scripts(const std::vector<named_program>& programs,
+                        const std::map<std::string, const named_program*>& owners, problems& found) {
+    constexpr std::string_view folder = "/etc/init.d/";
+    for (const auto& item : programs) {
+        if (item.keyword != "resource_param" || !item.path.starts_with(folder)) continue;
+        auto owner = owners.find(item.path.substr(folder.size()) + ".service");
+        if (owner == owners.end() || owner->second->package == item.package) continue;
+        auto text = fmt::format(
+            "{} and {} of package {} are the same server, which could then run on two nodes: give it "
+            "to one package only",
+            item.path, owner->first, owner->second->package);
+        if (item.required || owner->second->required) {
+            checking::add_error(found, item.where, item.keyword, std::move(text));
+        } else {
+            checking::add_warning(found, item.where, item.keyword, std::move(text));
+        }
+    }
+}
+
 }  // namespace
 
 void judge_shared_units(const configuration& config, const std::vector<named_program>& programs,
@@ -88,6 +108,7 @@ void judge_shared_units(const configuration& config, const std::vector<named_pro
     }
     for (const auto& [item, names] : units)
         for (const auto& name : names.parts) owners.emplace(name, item);
+    judge_init_scripts(programs, owners, found);
     for (const auto& [item, names] : units)
         for (const auto& name : names.all) {
             auto equals = name.find('=');

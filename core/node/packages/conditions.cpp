@@ -72,6 +72,7 @@ void conditions::report_strays(turn& now, const std::map<std::string, runner>& r
         bool here = runners.contains(package.name);
         report_of_package(now, package.name, cluster::stray_event, here ? "" : said(strays_.parts, package.name));
         report_of_package(now, package.name, cluster::program_event, said(strays_.missing, package.name));
+        report_of_package(now, package.name, cluster::unlocked_event, said(strays_.unlocked, package.name));
     }
 }
 

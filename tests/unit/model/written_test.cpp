@@ -78,4 +78,6 @@ TEST_CASE("a node comes and goes with its lines") {
     CHECK_THAT(without_node(two, "n1").error().message, Contains("package mail can run on n1 only"));
     two.cluster.stonith[0].nodes = {"n2"};
     CHECK(without_node(two, "n2").value().cluster.stonith.empty());
+    two.cluster.notifiers.emplace_back().nodes = {"n2"};
+    CHECK_THAT(without_node(two, "n2").error().message, Contains("runs on n2 only"));
 }

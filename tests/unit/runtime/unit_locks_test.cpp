@@ -44,19 +44,19 @@ TEST_CASE("locks are written once, and their removal leaves an administrator's d
     temp_dir dir;
     const runtime::lock_places places{dir.path, dir.path + "/permits"};
     const std::map<std::string, std::string> locks{{"a.service", "a.service"}, {"b.service", "a.service"}};
-    std::string trouble;
+    std::map<std::string, std::string> trouble;
     CHECK(runtime::write_locks(places, locks, trouble));
     CHECK_FALSE(runtime::write_locks(places, locks, trouble));
-    CHECK_THAT(runtime::read_text(dir.path + "/b.service.d/50-mainstay-lock.conf").text,
+    CHECK_THAT(runtime::read_text(dir.path + "/b.service.d/zz-mainstay-lock.conf").text,
                Catch::EndsWith("ConditionPathExists=" + places.permits + "/a.service\n"));
     std::ofstream(dir.path + "/b.service.d/override.conf") << "[Unit]\n";
     CHECK(runtime::write_locks(places, {}, trouble));
     CHECK_FALSE(std::filesystem::exists(dir.path + "/a.service.d"));
-    CHECK_FALSE(std::filesystem::exists(dir.path + "/b.service.d/50-mainstay-lock.conf"));
+    CHECK_FALSE(std::filesystem::exists(dir.path + "/b.service.d/zz-mainstay-lock.conf"));
     CHECK(std::filesystem::exists(dir.path + "/b.service.d/override.conf"));
     CHECK(trouble.empty());
 
     std::ofstream(dir.path + "/a.service.d") << "in the way";
     CHECK(runtime::write_locks(places, locks, trouble));
-    CHECK_THAT(trouble, Catch::Contains("a.service.d/50-mainstay-lock.conf can't be written"));
+    CHECK_THAT(trouble["a.service"], Catch::Contains("a.service.d/zz-mainstay-lock.conf can't be written"));
 }
