@@ -88,6 +88,10 @@ public:
         auto now = mounted();
         if (now && !started_ && is_ours(*now) == fs::same_source::yes && !fs::block_device_of(source_).empty())
             return {sdk::outcome::failed, mounted_by_others()};
+        // Every tmpfs looks like ours. The halt would destroy what somebody else keeps in it.
+        if (now && !started_ && type_ == "tmpfs")
+            return {sdk::outcome::failed,
+                    now->source + " is mounted on " + directory_ + " already, and not by this package"};
         if (now || (source_.front() == '/' && !std::filesystem::exists(source_, wrong))) return {sdk::outcome::ok, {}};
         if (auto text = check(); !text.empty()) return {sdk::outcome::failed, text};
         checked_ = true;
@@ -113,7 +117,8 @@ public:
                                               " elsewhere: give the directories above " + directory_ + " to root"};
         if (auto below = fs::mounted_below(point->path); !below.empty())
             return {sdk::outcome::failed, directory_ + " would hide what is mounted there: " + below};
-        if (auto wrong = checked ? std::string() : check(); !wrong.empty()) return {sdk::outcome::failed, wrong};
+        // Ask again after prepare(): another file system may have been mounted over the source since.
+        if (auto wrong = checked ? against_source() : check(); !wrong.empty()) return {sdk::outcome::failed, wrong};
         return mount_on(*point);
     }
 

@@ -302,6 +302,13 @@ TEST_CASE("filesystem: the owner of the directory above can't lead a mount or an
     CHECK(host.call(verb::status).outcome == outcome::not_running);
 }
 
+TEST_CASE("filesystem: somebody else's tmpfs is not taken for the package's") {
+    const test::scratch dir;
+    test::host_process host(mounting("tmpfs", dir.path(), "tmpfs"), nullptr, own_mounts);
+    in_sight_of(host, "mount -t tmpfs tmpfs " + dir.path());
+    CHECK_THAT(host.call(verb::prepare).text, Contains("not by this package"));
+}
+
 TEST_CASE("filesystem: an image that a user may write is not mounted") {
     const test::scratch dir;
     test::shell("cd " + dir.path() + "; mkdir data; install -o 4711 /dev/null image");
@@ -341,6 +348,16 @@ TEST_CASE("filesystem: root's link into a user's directory is no source of a bin
     test::shell("cd " + dir.path() + "; install -d -o 4711 his his/x; mkdir data; ln -s his/x link");
     test::host_process host(mounting(dir / "link", dir / "data", "none", {{"mount_options", "-o bind"}}), nullptr,
                             own_mounts);
+    CHECK_THAT(host.call(verb::start).text, Contains("uid 4711 may replace it"));
+}
+
+TEST_CASE("filesystem: a source that has become a user's since the preparation is not mounted") {
+    const test::scratch dir;
+    test::shell("cd " + dir.path() + "; mkdir -p first/share data private");
+    test::host_process host(mounting(dir / "first/share", dir / "data", "none", {{"mount_options", "-o bind"}}),
+                            nullptr, own_mounts);
+    REQUIRE(host.call(verb::prepare).outcome == outcome::ok);
+    in_sight_of(host, "mount -t tmpfs -o uid=4711,mode=755 his " + dir / "first" + " && mkdir " + dir / "first/share");
     CHECK_THAT(host.call(verb::start).text, Contains("uid 4711 may replace it"));
 }
 
