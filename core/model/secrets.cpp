@@ -86,6 +86,18 @@ std::string line_without_secrets(std::string_view line, const std::set<std::stri
     return out;
 }
 
+// Plugins write a byte that is not printable ASCII as \xNN when they quote a program.
+std::string as_plugins_quote(std::string_view value) {
+    constexpr std::string_view digits = "0123456789abcdef";
+    std::string out;
+    for (char c : value) {
+        auto byte = static_cast<unsigned char>(c);
+        out += byte >= ' ' && byte <= '~' ? std::string(1, c)
+                                          : std::string{'\\', 'x', digits[byte / 16], digits[byte % 16]};
+    }
+    return out;
+}
+
 }  // namespace
 
 std::set<std::string> secrets_in(const std::string& text) {
@@ -93,6 +105,7 @@ std::set<std::string> secrets_in(const std::string& text) {
     std::istringstream lines(text);
     for (std::string line; std::getline(lines, line);) line_without_secrets(line, {}, values);
     std::erase_if(values, [](const auto& value) { return value.size() < shortest_secret; });
+    for (const auto& value : std::set(values)) values.insert(as_plugins_quote(value));
     return values;
 }
 

@@ -624,7 +624,7 @@ void links::worker::note_unreadable(link& from, time_point now) {
 }
 
 void links::worker::greeted(link& from, std::string_view datagram, time_point now) {
-    auto heard = sealing.hear(datagram, now);
+    auto heard = sealing.hear(datagram, now, from.slow);
     if (!heard) return note_unreadable(from, now);
     if (std::find(from.names.begin(), from.names.end(), heard->sender) == from.names.end()) {
         unlisted[heard->sender] = now;
@@ -634,10 +634,12 @@ void links::worker::greeted(link& from, std::string_view datagram, time_point no
         use_next_key(now);
         tell.keys(next_key_used{});
     }
-    for (const auto& answer : heard->answers)
-        for (auto& item : list)
+    for (auto& item : list) {
+        if (item->slow && !heard->for_slow_links) continue;
+        for (const auto& answer : heard->answers)
             for (auto end : ends_of(*item, heard->sender))
                 give(*item, end, plugin::heartbeat_link::send_kind::log, answer);
+    }
 }
 
 void links::worker::use_next_key(time_point now) {

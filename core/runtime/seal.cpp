@@ -20,6 +20,7 @@ constexpr std::size_t challenged_max = 65536;
 constexpr std::size_t answered_max = 16384;
 constexpr duration echo_patience{5'000'000};  // a serial line is slow
 constexpr duration asked_again{50'000};
+constexpr duration slow_answer_pause{5'000'000};
 constexpr std::string_view of_greetings = "greeting";
 constexpr std::string_view for_one = "for one node";
 // The end of a session's id says that its daemon opens frames with an addressee, and reads the counter in an echo.
@@ -203,7 +204,7 @@ std::vector<bytes> seals::hello() const {
     return out;
 }
 
-std::optional<seals::greeted> seals::hear(std::string_view datagram, time_point now) {
+std::optional<seals::greeted> seals::hear(std::string_view datagram, time_point now, bool by_slow_link) {
     auto sealed = datagram.substr(std::min<std::size_t>(datagram.size(), 1));
     const auto* with = &keys_.key;
     auto text = secret::open(*with, of_greetings, sealed);
@@ -223,13 +224,17 @@ std::optional<seals::greeted> seals::hear(std::string_view datagram, time_point 
     auto add = [&out](std::optional<bytes> answer) {
         if (answer) out.answers.push_back(std::move(*answer));
     };
-    if (item->kind == says::challenge && is_to_answer(*item, now)) add(answer(*with, *item));
+    // A slow link limits itself. Copies on another link must not use up the turn of what comes over it.
+    auto pause = by_slow_link ? duration{0} : asked_again;
+    if (item->kind == says::challenge && is_to_answer(*item, now, pause / 2)) add(answer(*with, *item));
     if (item->kind == says::echo) trust(*with, *item, now);
-    add(ask(*with, *session, now));
+    add(ask(*with, *session, now, item->kind == says::hello ? pause : asked_again));
+    out.for_slow_links = by_slow_link || now >= slow_links_free_;
+    if (out.for_slow_links && !by_slow_link && !out.answers.empty()) slow_links_free_ = now + slow_answer_pause;
     return out;
 }
 
-std::optional<bytes> seals::ask(const seal_key& with, const session_id& who, time_point now) {
+std::optional<bytes> seals::ask(const seal_key& with, const session_id& who, time_point now, duration pause) {
     if (known_.contains(who)) return std::nullopt;
     if (!challenged_.contains(who) && challenged_.size() >= challenged_max) challenged_.erase(challenged_.begin());
     auto& asked = challenged_[who];
@@ -237,7 +242,7 @@ std::optional<bytes> seals::ask(const seal_key& with, const session_id& who, tim
         asked.random.resize(random_bytes);
         randombytes_buf(asked.random.data(), asked.random.size());
         asked.made = now;
-    } else if (now - asked.sent < asked_again) {
+    } else if (now - asked.sent < pause) {
         return std::nullopt;
     }
     asked.sent = now;
@@ -252,11 +257,11 @@ std::optional<bytes> seals::ask(const seal_key& with, const session_id& who, tim
 
 // An answer costs a key agreement, and anybody can send copies of a challenge. Its real sender repeats it slowly, and
 // only for echo_patience.
-bool seals::is_to_answer(const greeting& asked, time_point now) {
+bool seals::is_to_answer(const greeting& asked, time_point now, duration pause) {
     if (asked.asked != view_of(own_.id) && !(coming_ && asked.asked == view_of(coming_->id))) return false;
     if (answered_.size() >= answered_max && !answered_.contains(asked.random)) answered_.erase(answered_.begin());
     auto& known = answered_.try_emplace(asked.random, challenge{{}, now}).first->second;
-    if (now - known.made > echo_patience || known.sent > now - asked_again / 2) return false;
+    if (now - known.made > echo_patience || known.sent > now - pause) return false;
     known.sent = now;
     return true;
 }

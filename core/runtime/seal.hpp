@@ -97,9 +97,12 @@ public:
         std::string sender;
         std::vector<bytes> answers;  // whole datagrams for the sender
         bool by_next = false;        // the sender already uses the next key
+        // Anybody can replay greetings on a network, and the answers would fill a serial line. So few go there, unless
+        // the greeting has come over such a line.
+        bool for_slow_links = false;
     };
     // Returns nothing if none of our cluster keys has sealed the datagram.
-    [[nodiscard]] std::optional<greeted> hear(std::string_view datagram, time_point now);
+    [[nodiscard]] std::optional<greeted> hear(std::string_view datagram, time_point now, bool by_slow_link = false);
 
     // Seals for one node alone: other nodes that know this session can't open it. Returns nothing for an unknown node.
     [[nodiscard]] std::optional<bytes> seal_for(const std::string& node, std::string_view text) const;
@@ -143,9 +146,9 @@ private:
     struct greeting;
 
     [[nodiscard]] bytes write(const seal_key& with, greeting item) const;
-    [[nodiscard]] std::optional<bytes> ask(const seal_key& with, const session_id& who, time_point now);
+    [[nodiscard]] std::optional<bytes> ask(const seal_key& with, const session_id& who, time_point now, duration pause);
     [[nodiscard]] std::optional<bytes> answer(const seal_key& with, const greeting& asked) const;
-    [[nodiscard]] bool is_to_answer(const greeting& asked, time_point now);
+    [[nodiscard]] bool is_to_answer(const greeting& asked, time_point now, duration pause);
     void trust(const seal_key& with, const greeting& echo, time_point now);
 
     cluster_keys keys_;
@@ -154,6 +157,7 @@ private:
     time_point goes_over_ = never;
     time_point forgets_ = never;
     time_point ages_ = time_point::min();
+    time_point slow_links_free_ = time_point::min();
     secret::half half_;
     std::string name_;
     std::map<session_id, window> known_;

@@ -34,6 +34,11 @@ TEST_CASE("a password inside a value or a command is a secret") {
     }
 }
 
+TEST_CASE("a secret is found also in the form in which a plugin quotes it") {
+    auto secrets = secrets_in("resource_param arguments --password=Gr\xc3\xbc-2\n");
+    CHECK_THAT(without_values(R"(failed: --password=Gr\xc3\xbc-2)", secrets), !Catch::Contains("Gr"));
+}
+
 TEST_CASE("other scripts keep their shell") {
     for (const char* text :
          {"", "echo\n", "#!/bin/sh\nhalt() { :; }\n", "#!/bin/bash\ninteger i\n", "#!/usr/bin/ksh\nprint\n",

@@ -385,6 +385,25 @@ TEST_CASE("copies of a recorded challenge get few answers, and soon none") {
     CHECK(answers_in_a_second(now + duration{6'000'000}) == 0);
 }
 
+TEST_CASE("replays on a network neither fill a serial line nor keep a greeting on it from its answer") {
+    pair_of line;
+    auto hello = line.n2.sealing.hello().front();
+    std::size_t on_the_line = 0;
+    for (int i = 0; i <= 1000; ++i) {
+        auto heard = line.n1.sealing.hear(hello, now + duration{1000 * i});
+        on_the_line += heard->for_slow_links ? heard->answers.size() : 0;
+    }
+    CHECK(on_the_line == 1);
+    const auto later = now + duration{1'001'000};
+    auto challenge = line.n1.sealing.hear(hello, later, true);
+    REQUIRE((challenge->for_slow_links && challenge->answers.size() == 1));
+    REQUIRE(line.n2.sealing.hear(challenge->answers[0], later));
+    auto echo = line.n2.sealing.hear(challenge->answers[0], later, true);
+    REQUIRE(echo->for_slow_links);
+    REQUIRE(line.n1.sealing.hear(echo->answers.at(0), later, true));
+    CHECK(line.n1.open(line.n2.say("here")));
+}
+
 TEST_CASE("recorded hellos of former daemons do not push out the challenge for a daemon that starts") {
     pair_of line;
     auto challenge = line.n1.sealing.hear(line.n2.sealing.hello().front(), now)->answers.at(0);
