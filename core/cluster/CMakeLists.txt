@@ -12,6 +12,7 @@ mainstay_library(cluster
   needs.cpp
   newer_keywords.cpp
   plan_id.cpp
+  silent_subnet.cpp
   state.cpp
   staying.cpp
   tie_preference.cpp

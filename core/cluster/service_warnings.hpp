@@ -11,6 +11,9 @@ namespace mainstay::cluster {
 // The `part` of such an event. It differs from "service NAME", which is about restarts.
 [[nodiscard]] inline std::string answers_part(const std::string& service) { return "answers of " + service; }
 
+// In the warning about a check that was changed while its service ran.
+inline constexpr const char* never_passed = "has not passed its check since the package was changed";
+
 // The text of the warning, or empty. Without `service`: the first one of any service of the package.
 [[nodiscard]] std::string service_warning(const state& current, const std::string& instance,
                                           const std::string& service = {});

@@ -170,6 +170,13 @@ exit_code node_halt(context& c) {
     return act(c, "node.halt", std::move(params));
 }
 
+exit_code cluster_halt(context& c) {
+    bool asks = may_ask(c) && !c.given.plan && c.given.plan_id.empty();
+    if (asks && !says_yes(c, "This halts every package of the cluster. Go on?"))
+        return refuse(c, "nothing was changed");
+    return act(c, "cluster.halt", json::object());
+}
+
 template <const char* const& method>
 exit_code on_cluster(context& c) {
     return act(c, method, json::object());
@@ -180,7 +187,6 @@ constexpr const char* package_enable = "package.enable";
 constexpr const char* package_disable = "package.disable";
 constexpr const char* node_run = "node.run";
 constexpr const char* node_attach = "node.attach";
-constexpr const char* cluster_halt = "cluster.halt";
 constexpr const char* cluster_attach = "cluster.attach";
 
 exit_code plugin_list(context& c) {
@@ -312,8 +318,8 @@ constexpr std::array table_of_commands{
             cluster_key, "new"},
     command{"cluster run", "", "start the cluster again after cluster halt; without a quorum, use --certify-down", 0, 0,
             "wait plan plan-id certify-down abandon", cluster_run, ""},
-    command{"cluster halt", "", "halt all packages, then all nodes", 0, 0, "wait plan plan-id",
-            on_cluster<cluster_halt>, "--plan"},
+    command{"cluster halt", "", "halt all packages, then all nodes", 0, 0, "wait plan plan-id yes", cluster_halt,
+            "--plan"},
     command{"cluster detach", "",
             "leave all packages running without supervision, so that Mainstay can be stopped on all nodes", 0, 0,
             "reason wait plan plan-id", cluster_detach, "--reason upgrade"},

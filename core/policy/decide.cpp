@@ -104,6 +104,7 @@ private:
         auto due = when(seen_.fence_again, id, time_point::min());
         if (due > seen_.now) return at(due);
         if (!asked && !storm_allows()) return;
+        if (asked && node.status == node_status::up && is_other_test_under_way(id)) return;
         auto executor = choose_executor(id);
         if (!executor) return;
         cluster::fence_request request;
@@ -115,6 +116,16 @@ private:
         request.executor_boot = state_.nodes.at(executor).boot;
         request.reason = asked ? "asked for by " + node.fence_asked_by : "lost while it runs packages";
         add(request);
+    }
+
+    // If one test ended the node that carries out another, the device would be blamed for that.
+    [[nodiscard]] bool is_other_test_under_way(node_id target) const {
+        return fences_ > 0 || std::any_of(state_.fences.begin(), state_.fences.end(), [&](const auto& item) {
+                   auto node = state_.nodes.find(item.first);
+                   return item.first != target && !item.second.done && node != state_.nodes.end() &&
+                          node->second.boot.machine == item.second.request.boot.machine &&
+                          !node->second.fence_asked_by.empty();
+               });
     }
 
     // The node that was to switch `target` off is written down as lost in this same decision.
@@ -168,6 +179,13 @@ private:
                 !state_.too_old(id))
                 able.push_back(id);
         if (able.empty()) return {};
+        // A node that has reported a failing device would only use up the device's time limit.
+        const auto& devices = state_.config.cluster.stonith;
+        std::stable_partition(able.begin(), able.end(), [&](node_id id) {
+            return std::none_of(devices.begin(), devices.end(), [&](const auto& device) {
+                return cluster::device_fails(state_, device.name, state_.node_name(id), state_.node_name(target));
+            });
+        });
         auto tries = seen_.fence_tries.find(target);
         std::size_t turn = tries == seen_.fence_tries.end() ? 0 : tries->second;
         return able[turn % able.size()];
@@ -373,12 +391,21 @@ private:
             add(cluster::package_move_given_up{item.name(), "no node of its list can run it"});
     }
 
+    // The start itself may have shut the machine down, and would do that to one node after the other.
+    void end_request_at_shutdown(const subject& item) {
+        const auto& now = *item.now;
+        bool own = now.wish.node ? now.wish.node == now.owner : now.wish.anywhere && !now.wish.avoid;
+        if (own && !now.switching && now.phase == package_phase::starting &&
+            cluster::is_shutting_down(state_, now.owner))
+            add(cluster::package_move_given_up{item.name(), "the request ends, because its node is shut down"});
+    }
+
     void stay_or_go(const subject& item) {
         if (!item.here) return end_by_lease(item.name(), *item.now);  // its node is lost
         if (item.leaving) {
-            if (!waits_for_dependents(item))
-                add(cluster::package_halt{item.name(), item.now->generation, leaving_.at(item.name())});
-            return;
+            if (waits_for_dependents(item)) return;
+            end_request_at_shutdown(item);
+            return add(cluster::package_halt{item.name(), item.now->generation, leaving_.at(item.name())});
         }
         bool wish = item.now->wish.node || item.now->wish.avoid || item.now->wish.anywhere;
         if (wish && item.now->phase == package_phase::running && item.where == item.now->owner)

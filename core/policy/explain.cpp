@@ -174,7 +174,8 @@ std::string headline(const cluster::state& state, const plan& made, const std::s
         told += "; started partly: " + listed(partly->steps) + ", without " + listed(left_out);
     }
     if (now.active() && !now.switching && !now.maintained && now.phase != package_phase::halt_failed)
-        told += "; switching is off, set by " + flag_text(now.switching_by) + ": it starts nowhere else, " +
+        told += "; switching is off, set by " + flag_text(now.switching_by) +
+                (now.wish.to_run() ? ": after this request it starts nowhere else, " : ": it starts nowhere else, ") +
                 enabling(state, package) + " changes that";
     if (now.maintained)
         told += "; in maintenance by " + now.maintained->by.actor +

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/assert.hpp"
+#include "cluster/silent_subnet.hpp"
 #include "cluster/unfit_node.hpp"
 #include "policy/decide.hpp"
 
@@ -357,7 +358,9 @@ const std::vector<node_id>& plan::by_policy(std::size_t index, std::vector<node_
     const auto& item = *all_[index].of;
     auto site = all_[index].site;
     if (const auto* pinned = all_[index].pinned) return sorted = {pinned->node};
-    if (!item.balances && site == 0 && !any_battery_) return item.list;
+    auto is_reached = [&](node_id node) { return cluster::silent_link_of(*state_, *all_[index].config, node).empty(); };
+    bool any_silent = !state_->alarms.empty() && !std::all_of(item.list.begin(), item.list.end(), is_reached);
+    if (!item.balances && site == 0 && !any_battery_ && !any_silent) return item.list;
     sorted = item.list;
     if (site != 0)
         std::stable_partition(sorted.begin(), sorted.end(), [&](node_id node) { return layout_->site(node) == site; });
@@ -365,6 +368,7 @@ const std::vector<node_id>& plan::by_policy(std::size_t index, std::vector<node_
         std::stable_sort(sorted.begin(), sorted.end(),
                          [&](auto a, auto b) { return packages_on(a, index) < packages_on(b, index); });
     std::stable_partition(sorted.begin(), sorted.end(), [this](node_id node) { return !weak(node); });
+    if (any_silent) std::stable_partition(sorted.begin(), sorted.end(), is_reached);
     return sorted;
 }
 
@@ -393,6 +397,7 @@ bool plan::may_fail_back(std::size_t index) const {
     if (!item.of->fails_back || !item.now->switching || item.of->list.empty() || weak(item.of->list.front()))
         return false;
     if (item.pinned != nullptr || strays(item, item.of->list.front())) return false;
+    if (!cluster::silent_link_of(*state_, *item.config, item.of->list.front()).empty()) return false;
     // A package that serves is not halted for a start that is known to fail.
     if (item.here && item.here != item.of->list.front() &&
         cluster::is_unfit(*state_, item.name(), item.of->list.front()))

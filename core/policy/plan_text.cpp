@@ -1,6 +1,7 @@
 // What a plan found, in sentences.
 #include <algorithm>
 
+#include "cluster/silent_subnet.hpp"
 #include "model/value.hpp"
 #include "policy/decide.hpp"
 #include "policy/plan.hpp"
@@ -59,8 +60,11 @@ std::string plan::reason(const subject& item) const {
 std::string plan::by_list_text(const subject& item) const {
     if (item.pinned != nullptr && item.pinned->node == item.where) return pin_text(*state_, *item.pinned);
     std::string better;  // nodes that come last
-    for (auto node : item.of->list)
+    for (auto node : item.of->list) {
         if (weak(node)) better += "; " + state_->node_name(node) + ": on battery";
+        if (auto link = cluster::silent_link_of(*state_, *item.config, node); !link.empty())
+            better += "; " + state_->node_name(node) + ": link " + link + " is down";
+    }
     if (item.of->balances) return "fewest packages of the nodes of its list (min_package_node)" + better;
     if (item.site == 0 && item.now->wish.avoid)
         return "next of its node list that can run it: " + item.now->wish.by + " sent it away from " +

@@ -3,8 +3,11 @@
 #include <algorithm>
 
 #include "cluster/apply.hpp"
+#include "cluster/service_warnings.hpp"
+#include "cluster/silent_subnet.hpp"
 #include "cluster/unfit_node.hpp"
 #include "model/address.hpp"
+#include "model/mount_path.hpp"
 #include "model/parts.hpp"
 #include "model/syntax/print.hpp"
 #include "model/timing.hpp"
@@ -361,6 +364,8 @@ private:
             if (auto part = cluster::failed_to_add(state_, name); !part.empty())
                 return std::string(name).append(" did not take ").append(part) +=
                        " when it was added, and may not start elsewhere";
+            if (cluster::service_warning(state_, name).find(cluster::never_passed) != std::string::npos)
+                return name + " has a check that has never passed, and would fail at its next start";
             moving.insert(name);
         }
         cut_subnets(after, left, moving);
@@ -369,12 +374,29 @@ private:
         for (const auto& name : moving) {
             const auto* item = made.find(name);
             if (item != nullptr && !item->where) return name + " has nowhere to go";
+            if (auto why = item == nullptr ? "" : why_not_there(made, *item); !why.empty()) return why;
         }
         for (const auto& item : made.all())
             // This includes a package whose switching is off: it runs now, and would start nowhere else.
             if (item.may_stay() && !item.where && !moving.contains(item.name()))
                 return item.name() + " would have to make room, and has nowhere to go";
         return why_unreachable(made);
+    }
+
+    // The plan gives the package a node. This says why it might not serve there all the same.
+    [[nodiscard]] std::string why_not_there(const plan& made, const subject& item) const {
+        auto head = item.name() + " would go to " + state_.node_name(item.where);
+        if (auto link = cluster::silent_link_of(state_, *item.config, item.where); !link.empty())
+            return head + ", where link " + link + " in the network of its clients is down";
+        if (item.config->filesystems.empty()) return {};
+        for (const auto& other : made.all()) {
+            if (&other == &item || !other.now->active() || other.now->owner != item.where) continue;
+            for (const auto& outer : item.config->filesystems)
+                for (const auto& inner : other.config->filesystems)
+                    if (lies_in(plain_path(inner.directory), plain_path(outer.directory)))
+                        return head + ", and could not mount " + outer.directory + " over a mount of " + other.name();
+        }
+        return {};
     }
 
     // True if the node reaches this subnet over the failed switch.

@@ -156,7 +156,8 @@ class SystemdUnit(MachinesCase):
 
     def test_the_services_of_sockets_and_what_is_not_for_a_package(self):
         self.form_as_the_readme_says()
-        self.assertIn("belongs to the machine itself", self.add_unit("sysinit.target", {}))
+        for unit in ("sysinit.target", "runlevel3.target"):
+            self.assertIn("belongs to the machine itself", self.add_unit(unit, {}))
         self.machines.write("node1", "/root/i.conf", "package_name i\nresource_name r\nresource_plugin init-script\n"
                                                      "resource_param script nginx\n")
         self.assertIn("are the same server", self.refused("node1", "hactl package add i.conf"))

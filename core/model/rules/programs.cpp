@@ -229,16 +229,29 @@ bool is_unit_of_the_machine(const std::string& unit) {
         "reboot remote-fs remote-fs-pre rescue shutdown sleep slices sockets suspend swap sysinit time-set time-sync "
         "timers umount ";
     constexpr std::string_view others =
-        " mainstay.service dbus.service dbus.socket systemd-journald.service -.mount -.slice system.slice user.slice ";
+        " mainstay.service dbus.service dbus.socket systemd-journald.service systemd-reboot.service "
+        "systemd-halt.service "
+        "systemd-poweroff.service systemd-kexec.service systemd-exit.service systemd-suspend.service "
+        "systemd-hibernate.service emergency.service rescue.service -.mount -.slice system.slice user.slice ";
     bool is_target = unit.ends_with(".target");
     auto word = ' ' + (is_target ? unit.substr(0, unit.rfind('.')) : unit) + ' ';
     return (is_target ? targets : others).find(word) != std::string_view::npos;
 }
 
+// Its name as written, or the real name behind it on some node.
+bool names_unit_of_the_machine(const named_program& item, const program_looks& looks) {
+    return is_unit_of_the_machine(item.path.substr(unit_prefix.size())) ||
+           std::any_of(looks.begin(), looks.end(), [&item](const auto& look) {
+               auto seen = look.second.seen.find(item.path);
+               return seen != look.second.seen.end() && !seen->second.digest.empty() &&
+                      is_unit_of_the_machine(seen->second.digest.substr(0, seen->second.digest.find(' ')));
+           });
+}
+
 void judge_unit(const named_program& item, const program_looks& looks, problems& found) {
-    if (auto unit = item.path.substr(unit_prefix.size()); is_unit_of_the_machine(unit))
+    if (names_unit_of_the_machine(item, looks))
         return checking::add_error(found, item.where, item.keyword,
-                                   unit +
+                                   item.path.substr(unit_prefix.size()) +
                                        " belongs to the machine itself, so no package may start and stop it: name the "
                                        "unit of your server");
     std::vector<std::string> missing;

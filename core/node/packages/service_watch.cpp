@@ -22,7 +22,7 @@ constexpr std::uint32_t changes_told = 8;
 constexpr std::uint32_t steady_checks = 10;
 
 constexpr const char* flapping = "is well at some checks and not at others: the package's log has their output";
-constexpr const char* never_passed = "has not passed its check since the package was changed";
+using cluster::never_passed;
 
 bool ended_with(const process_exited& item, std::int32_t code) { return !item.timed_out && item.code == code; }
 

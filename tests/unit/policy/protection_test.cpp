@@ -1,5 +1,6 @@
 // Which single faults a small cluster survives, in one situation after the other.
 #include "policy/protection.hpp"
+#include "cluster/service_warnings.hpp"
 #include "policy/next_nodes.hpp"
 #include "policy_lab.hpp"
 
@@ -319,6 +320,38 @@ TEST_CASE("a standby that lacks a program of the package is no protection") {
     situation s(text(two_strips));
     s.lab.state.alarms["web program_missing n2"].text = "nginx.service is masked";
     CHECK(s.told().starts_with("n1: "));
+}
+
+TEST_CASE("a node that hears nobody in the network of the clients comes last, and is no protection") {
+    const std::string address = "  ip_subnet 10.77.0.0/24\n  ip_address 10.77.0.100\n";
+    auto fail_link_of_n2 = [](situation& s, const char* link) {
+        for (node_id node : {n1, n2, n3}) s.lab.state.subnets[node]["10.77.0.0/24"].up = true;
+        s.lab.state.alarms[cluster::link_alarm(link, "n2")].text = "down";
+    };
+    situation two(text(two_strips) + address);
+    fail_link_of_n2(two, "eth1");
+    CHECK(two.told().starts_with("n1 ok"));
+    fail_link_of_n2(two, "eth0");
+    CHECK(two.told().starts_with("n1: web would go to n2, where link eth0"));
+    situation three(text(two_strips) + "  node_name n3\n" + address);
+    fail_link_of_n2(three, "eth0");
+    CHECK(three.told().starts_with("n1 ok"));
+}
+
+TEST_CASE("a package that could not mount its directory over that of another one is not protected") {
+    auto mount = [](const std::string& place) {
+        return "  fs_name tmpfs\n  fs_type tmpfs\n  fs_directory " + place + "\n";
+    };
+    situation s(text(two_strips) + mount("/srv/a") + "package_name inner\n  node_name n2\n" + mount("/srv/a/b"));
+    CHECK(s.told().starts_with("n1 ok"));
+    s.lab.run("inner", n2);
+    CHECK(s.told().starts_with("n1: web would go to n2, and could not mount /srv/a"));
+}
+
+TEST_CASE("a package whose changed check has never passed is not protected") {
+    situation s(text(two_strips));
+    s.lab.state.alarms["part web/" + cluster::answers_part("s")].text = cluster::never_passed;
+    CHECK(s.told().starts_with("n1: web has a check that has never passed"));
 }
 
 TEST_CASE("a package whose address some node has by itself is not protected") {

@@ -1,0 +1,30 @@
+#include "cluster/silent_subnet.hpp"
+
+#include <algorithm>
+
+#include "model/address.hpp"
+
+namespace mainstay::cluster {
+
+std::string silent_link_of(const state& current, const package_config& package, node_id node) {
+    if (current.alarms.empty() || package.addresses.empty()) return {};
+    const auto name = current.node_name(node);
+    const auto end = link_alarm("", name);
+    auto is_about_a_link = [&end](const auto& item) { return item.first.ends_with(end); };
+    if (std::none_of(current.alarms.begin(), current.alarms.end(), is_about_a_link)) return {};
+    for (const auto& link : effective_links(current.config.cluster)) {
+        auto own = link.node_params.find(name);
+        if (own == link.node_params.end() || !current.alarms.contains(link_alarm(link.name, name))) continue;
+        for (const auto& param : own->second) {
+            auto address = parse_address(param.value);
+            auto shares = [&address](const auto& item) {
+                auto subnet = parse_subnet(item.subnet);
+                return address && subnet && contains(*subnet, *address);
+            };
+            if (std::any_of(package.addresses.begin(), package.addresses.end(), shares)) return link.name;
+        }
+    }
+    return {};
+}
+
+}  // namespace mainstay::cluster
