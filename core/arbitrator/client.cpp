@@ -67,13 +67,15 @@ std::vector<target> resolve(const server_place& where, std::string& problem) {
 // The reply to this question, if one is among what has arrived.
 std::optional<reply> take_reply(int fd, const secret::key& key, const question_id& id) {
     std::array<char, 2 * datagram_max> buffer{};
-    while (true) {
+    constexpr int datagrams_at_once = 256;  // so that a flood can't keep the caller from its deadline
+    for (int i = 0; i < datagrams_at_once; ++i) {
         auto size = ::recv(fd, buffer.data(), buffer.size(), 0);
         if (size < 0) return std::nullopt;
         auto body = unseal(key, direction::to_node, {buffer.data(), static_cast<std::size_t>(size)});
         auto read = body ? decode<reply>(*body) : std::nullopt;
         if (read && read->id == id) return read;
     }
+    return std::nullopt;
 }
 
 }  // namespace

@@ -274,7 +274,9 @@ private:
         if (errno == EAGAIN || errno == ENOBUFS || errno == EHOSTUNREACH) return false;
         to.last_error = errno;
         // The interface that the socket was bound to has been replaced, or the address is gone.
-        if (errno == ENODEV || errno == EADDRNOTAVAIL || errno == EINVAL || errno == ENXIO) {
+        // EINVAL also comes from a blackhole route to one peer, and that must not close the socket for all.
+        bool address_gone = errno == EADDRNOTAVAIL || (errno == EINVAL && carrier_.name.empty());
+        if (errno == ENODEV || errno == ENXIO || address_gone) {
             problem_ = "can't send: " + kit::error_text(errno);
             host_.log(sdk::severity::warning, problem_);
             socket_.reset();

@@ -279,3 +279,33 @@ TEST_CASE("relocatable-ip: a prefix that is announced on another network does no
     test::host_process one(address("fd00:98::100", "fd00:98::/64"), &node);
     CHECK_THAT(one.call(verb::start).text, Contains("is on clients"));
 }
+
+TEST_CASE("relocatable-ip: only an answer from the link itself says that an IPv6 address is in use") {
+    const segment net;
+    net.one.shell("ip link add e1 type veth peer name e1 netns " + net.client.path());
+    net.one.shell("sysctl -qw net.ipv6.conf.e1.accept_dad=0; ip link set e1 up");
+    net.client.shell("sysctl -qw net.ipv6.conf.e1.accept_dad=0; ip link set e1 up");
+    const std::string forge = R"(import socket as s, sys, time
+out = s.socket(s.AF_INET6, s.SOCK_RAW, 58)
+out.setsockopt(s.IPPROTO_IPV6, s.IPV6_MULTICAST_HOPS, int(sys.argv[2]))
+said = bytes([136] + 7 * [0]) + s.inet_pton(s.AF_INET6, "fd00:98::50") + bytes([2, 1, 2, 0, 0, 0, 0, 1])
+while True:
+    try:
+        out.sendto(said, ("ff02::1", 0, 0, s.if_nametoindex(sys.argv[1])))
+        open(sys.argv[3], "w").close()
+    except OSError:
+        pass
+    time.sleep(0.002)  # pace: the probe listens for a moment only
+)";
+    test::host_process one(address("fd00:98::50", "fd00:98::/64"), &net.one);
+    auto answer_while_forged = [&](const char* link, const char* hop_limit) {
+        const test::scratch dir;
+        const test::child forger(
+            {"nsenter", "--net=" + net.client.path(), "/usr/bin/python3", "-c", forge, link, hop_limit, dir / "sends"});
+        REQUIRE(test::eventually([&] { return ::access((dir / "sends").c_str(), F_OK) == 0; }));
+        return one.call(verb::prepare).outcome;
+    };
+    CHECK(answer_while_forged("e0", "7") == outcome::ok);
+    CHECK(answer_while_forged("e1", "255") == outcome::ok);
+    CHECK(test::eventually([&] { return answer_while_forged("e0", "255") == outcome::failed; }));
+}
