@@ -122,13 +122,16 @@ public:
         validations_->begin(scripts, left_out, std::move(done));
     }
     [[nodiscard]] std::vector<std::string> machine_troubles() const override {
-        auto all = machine_->troubles();
+        std::vector<std::string> all;
+        if (machine_->is_service_disabled())
+            all.emplace_back("this node would not come back after a boot or a fence: systemctl enable mainstay");
         if (!files_.trouble().empty())
             all.push_back("the files of this node are not what is in force: " + files_.trouble());
         if (!units_.trouble().empty())
             all.push_back("this node can't lock or unlock the unit of a package: " + units_.trouble());
         return all;
     }
+    [[nodiscard]] std::string key_trouble() const override { return machine_->key_trouble(); }
     [[nodiscard]] std::string initial_problem() const override { return initial_problem_; }
     void ask(node::admin_body body, const std::string& actor, duration patience, progress_handler progress,
              done_handler done) override {
@@ -573,7 +576,10 @@ private:
         if (item.log_file.empty()) item.log_file = log_of(item.package);
         guard_->write_log(item);
     }
-    void act(const node::call_plugin& item) { hosts_->call(item); }
+    void act(const node::call_plugin& item) {
+        units_.plugin_is_called(*node_, item);
+        hosts_->call(item);
+    }
     void act(const node::break_off_calls& item) { hosts_->break_off(item.instance); }
     void act(const node::run_event_sources& item) {
         hosts_->run_event_sources({item.instances.begin(), item.instances.end()});

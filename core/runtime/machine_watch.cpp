@@ -1,9 +1,10 @@
 #include "runtime/machine_watch.hpp"
 
+#include <algorithm>
 #include <memory>
+#include <tuple>
 #include <utility>
 
-#include "runtime/stray_parts.hpp"
 #include "runtime/unit_files.hpp"
 #include "secret/box.hpp"
 #include "secret/key.hpp"
@@ -13,19 +14,14 @@ namespace mainstay::runtime {
 namespace {
 
 // This daemon has the key in its memory. The next one needs the file.
-std::vector<std::string> against_next_start(const options& places, const std::string& key_in_use) {
-    std::vector<std::string> found;
-    auto file = places.config_dir + "/key";
+std::string against_key_file(const std::string& file, const std::string& key_in_use) {
     auto key = secret::read_key_file(file);
-    if (!key) found.push_back("the service of this node could not start again: " + key.error().message);
+    if (!key) return "the service of this node could not start again: " + key.error().message;
+    if (secret::name_of(*key) == key_in_use) return {};
     // service-steps looks for these words before an upgrade.
-    if (key && secret::name_of(*key) != key_in_use)
-        found.push_back(file +
-                        " is not the key that this daemon uses, and the next daemon takes it. If the cluster "
-                        "has the former key, copy that back from another node");
-    if (places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service"))
-        found.emplace_back("this node would not come back after a boot or a fence: systemctl enable mainstay");
-    return found;
+    return file +
+           " is not the key that this daemon uses, and the next daemon takes it. If the cluster has the former key, "
+           "copy that back from another node";
 }
 
 }  // namespace
@@ -34,6 +30,7 @@ machine_watch::machine_watch(boost::asio::io_context& loop, options places, edge
     : places_(std::move(places)),
       around_(std::move(around)),
       address_reader_(loop),
+      mount_reader_(loop),
       program_reader_(loop),
       service_reader_(loop) {}
 
@@ -43,16 +40,19 @@ void machine_watch::look() {
     auto here = std::make_shared<std::vector<host_address>>();
     (void)address_reader_.run([here] { *here = host_addresses(); },
                               [this, here] {
-                                  look_for_strays(*here);
                                   look_for_missing_programs();
                                   look_for_lost_addresses(*here);
+                                  read_mounts_then_look_for_strays(std::move(*here));
                               });
-    auto found = std::make_shared<std::vector<std::string>>();
+    auto found = std::make_shared<std::pair<std::string, bool>>();
     auto key = around_.key_in_use();
-    (void)service_reader_.run([found, places = places_, key] { *found = against_next_start(places, key); },
-                              [this, found, key] {
-                                  if (key == around_.key_in_use()) troubles_ = std::move(*found);
-                              });
+    auto read = [found, places = places_, key] {
+        *found = {against_key_file(places.config_dir + "/key", key),
+                  places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service")};
+    };
+    (void)service_reader_.run(std::move(read), [this, found, key] {
+        if (key == around_.key_in_use()) std::tie(key_trouble_, service_disabled_) = *found;
+    });
 }
 
 void machine_watch::halted(const std::string& package) {
@@ -73,11 +73,24 @@ std::set<std::string> machine_watch::packages_begun() const {
     return begun;
 }
 
+void machine_watch::read_mounts_then_look_for_strays(std::vector<host_address> here) {
+    const auto& packages = around_.core().state().config.packages;
+    if (std::all_of(packages.begin(), packages.end(), [](const auto& item) { return item.filesystems.empty(); }))
+        return look_for_strays(here, {});
+    if (reads_mounts_) return;
+    auto mounted = std::make_shared<mounted_devices>();
+    reads_mounts_ = mount_reader_.run([mounted] { *mounted = read_mounted_devices(); },
+                                      [this, mounted, here = std::move(here)] {
+                                          reads_mounts_ = false;
+                                          look_for_strays(here, *mounted);
+                                      });
+}
+
 // A part has to be seen twice in a row: what comes or goes with a package is nobody's mistake.
-void machine_watch::look_for_strays(const std::vector<host_address>& here) {
+void machine_watch::look_for_strays(const std::vector<host_address>& here, const mounted_devices& mounted) {
     const auto& config = around_.core().state().config;
     auto begun = packages_begun();
-    auto now = stray_parts(config, begun, here);
+    auto now = stray_parts(config, begun, here, mounted);
     auto both = now;
     std::erase_if(both, [this](const auto& item) { return !strays_.contains(item.first); });
     strays_ = std::move(now);

@@ -13,6 +13,7 @@
 #include "runtime/beside.hpp"
 #include "runtime/host_addresses.hpp"
 #include "runtime/options.hpp"
+#include "runtime/stray_parts.hpp"
 #include "runtime/stray_servers.hpp"
 
 namespace mainstay::runtime {
@@ -37,12 +38,13 @@ public:
     void halted(const std::string& package);
     // True when it is the answer to one of this class's calls.
     bool answered(const node::plugin_answer& item) { return servers_.answered(item); }
-    // Why the service would not come back after a crash or a boot; each is a sentence for the status.
-    [[nodiscard]] const std::vector<std::string>& troubles() const { return troubles_; }
+    [[nodiscard]] const std::string& key_trouble() const { return key_trouble_; }
+    [[nodiscard]] bool is_service_disabled() const { return service_disabled_; }
 
 private:
     [[nodiscard]] std::set<std::string> packages_begun() const;
-    void look_for_strays(const std::vector<host_address>& here);
+    void read_mounts_then_look_for_strays(std::vector<host_address> here);
+    void look_for_strays(const std::vector<host_address>& here, const mounted_devices& mounted);
     void look_for_lost_addresses(const std::vector<host_address>& here) const;
     void look_for_missing_programs();
     void tell(node::strays_seen now);
@@ -51,14 +53,17 @@ private:
     edge around_;
     // One thread for each, because each may wait for something else.
     beside address_reader_;
+    beside mount_reader_;
     beside program_reader_;
     beside service_reader_;
     std::uint64_t looks_ = 0;
+    bool reads_mounts_ = false;
     bool programs_changed_ = false;
     std::map<std::string, std::string> strays_;  // as the last look found them
     node::strays_seen told_{.complete = false};
     stray_servers servers_;
-    std::vector<std::string> troubles_;
+    std::string key_trouble_;
+    bool service_disabled_ = false;
 };
 
 }  // namespace mainstay::runtime

@@ -5,8 +5,10 @@
 #include <sys/sysmacros.h>
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <fstream>
+#include <limits>
 #include <sstream>
 #include <vector>
 
@@ -19,18 +21,6 @@
 namespace mainstay::runtime {
 
 namespace {
-
-// By the numbers of their devices, "8:17"; of several places the last.
-std::map<std::string, std::string> mounted_devices() {
-    std::map<std::string, std::string> out;
-    std::ifstream in("/proc/self/mountinfo");
-    for (std::string line; std::getline(in, line);) {
-        std::istringstream words(line);
-        std::string id, parent, device, root, directory;
-        if (words >> id >> parent >> device >> root >> directory) out[device] = directory;
-    }
-    return out;
-}
 
 // Empty when it is no device. Nothing outside of /dev is touched: it may lie on a server that does not answer.
 std::string number_of(const std::string& name) {
@@ -65,10 +55,23 @@ bool is_full(const char* directory) {
 
 }  // namespace
 
+mounted_devices read_mounted_devices(const std::string& mountinfo) {
+    mounted_devices out;
+    std::ifstream in(mountinfo);
+    std::array<char, 8192> line{};
+    while (in.get(line.data(), line.size())) {
+        in.ignore(std::numeric_limits<std::streamsize>::max(), '\n');
+        std::istringstream words(line.data());
+        std::string id, parent, device, root, directory;
+        if (words >> id >> parent >> device >> root >> directory) out[device] = directory;
+    }
+    return out;
+}
+
 std::map<std::string, std::string> stray_parts(const configuration& config, const std::set<std::string>& begun,
-                                               const std::vector<host_address>& addresses) {
+                                               const std::vector<host_address>& addresses,
+                                               const mounted_devices& mounted) {
     std::map<std::string, std::string> found;
-    auto mounted = mounted_devices();
     for (const auto& package : config.packages) {
         if (package.everywhere() || begun.contains(package.name)) continue;
         for (const auto& item : package.addresses) {

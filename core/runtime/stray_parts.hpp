@@ -12,11 +12,18 @@
 
 namespace mainstay::runtime {
 
+// The mount points by the numbers of their devices, "8:17"; of several places the last.
+using mounted_devices = std::map<std::string, std::string>;
+// Not for the loop's thread: a user who owns a directory above a mount can make its line hundreds of megabytes long.
+// Only the beginning of each line is kept.
+[[nodiscard]] mounted_devices read_mounted_devices(const std::string& mountinfo = "/proc/self/mountinfo");
+
 // Returns a description for each package: "10.77.0.100, on eth0". It leaves out multi-node packages, and the packages
 // in `begun`, which run, start or halt here.
 [[nodiscard]] std::map<std::string, std::string> stray_parts(const configuration& config,
                                                              const std::set<std::string>& begun,
-                                                             const std::vector<host_address>& addresses);
+                                                             const std::vector<host_address>& addresses,
+                                                             const mounted_devices& mounted);
 
 // Returns for each package why this node could not run it, judged by its scripts and programs. It looks at files, and
 // may have to wait for them.

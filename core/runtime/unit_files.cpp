@@ -39,9 +39,12 @@ std::filesystem::path file_of_unit(const std::string& unit) {
     return pattern.empty() ? std::filesystem::path() : file_of_unit(pattern);
 }
 
+// A link that leads out of systemd's folders is no alias: the unit has the name of the link.
 std::string real_name(const std::string& unit) {
     auto file = file_of_unit(unit);
-    return file.has_extension() && unit.find('@') == std::string::npos ? file.filename().string() : unit;
+    bool is_alias = file.has_extension() && unit.find('@') == std::string::npos &&
+                    std::count(unit_folders.begin(), unit_folders.end(), file.parent_path().string()) > 0;
+    return is_alias ? file.filename().string() : unit;
 }
 
 // The entries of "nginx.service.d" and the like, from all of systemd's folders. Those of its template count too.
@@ -181,7 +184,8 @@ std::set<std::string> family_among(const std::string& own, const std::string& st
     std::istringstream names(started);
     for (std::string name; names >> name;) {
         auto wholes = named_by(name, {"PartOf", "BindsTo"});
-        if (std::count(wholes.begin(), wholes.end(), own) > 0) family.insert(name);
+        if (std::find_first_of(wholes.begin(), wholes.end(), family.begin(), family.end()) != wholes.end())
+            family.insert(name);
     }
     for (const auto& name : std::set(family))
         if (auto other = triggered_by(name); !other.empty()) family.insert(std::move(other));

@@ -12,11 +12,15 @@ namespace {
 
 constexpr duration locks_every{60'000'000};
 
+bool is_starting(const node::node& core, const std::string& package) {
+    auto found = core.here().runners().find(package);
+    return found != core.here().runners().end() && found->second.phase() == node::runner_phase::starting;
+}
+
 // A detached package has no runner. It has ended if the machine has booted since.
-bool may_start_units(const node::node& core, const std::string& package) {
+bool runs_here(const node::node& core, const std::string& package) {
     if (auto found = core.here().runners().find(package); found != core.here().runners().end())
-        return found->second.phase() == node::runner_phase::starting ||
-               found->second.phase() == node::runner_phase::running;
+        return found->second.phase() == node::runner_phase::running;
     auto item = core.state().packages.find(package);
     return core.state().is_detached(core.self()) && item != core.state().packages.end() && item->second.active() &&
            item->second.owner == core.self() && item->second.owner_boot.machine == core.look().self.boot.machine;
@@ -33,20 +37,37 @@ void unit_keeper::configuration_changed(const node::node& core) {
     auto former = std::exchange(units_, {});
     for (auto& [name, packages] : units_to_lock(core.state().config, core.name()))
         units_[name] = {std::move(packages), former[name].permit};
+    unwritten_ = true;
     follow_packages(core);
-    due_ = time_point::min();
-    write(core);
+}
+
+// Not earlier: a socket or a timer could start the unit before its file systems are there, and the undoing of a start
+// stops only what that start has reached. All units of the package open together, because one may require another.
+void unit_keeper::plugin_is_called(const node::node& core, const node::call_plugin& call) {
+    if (units_.empty() || call.verb != "start") return;
+    auto name = call.instance.substr(0, call.instance.find('/'));
+    const auto* package = core.state().find_package(name);
+    if (package == nullptr) return;
+    auto is_called = [&](const auto& item) {
+        return item.plugin == "systemd-unit" && call.instance == name + '/' + item.name;
+    };
+    if (std::none_of(package->resources.begin(), package->resources.end(), is_called)) return;
+    reached_.insert(name);
+    follow_packages(core);
 }
 
 // A permit is taken away once. So one that an administrator makes by hand stays until the package has been here again.
 void unit_keeper::follow_packages(const node::node& core) {
+    std::erase_if(reached_, [&core](const auto& package) { return !is_starting(core, package); });
     for (auto& [name, unit] : units_) {
-        bool wanted = std::any_of(unit.packages.begin(), unit.packages.end(),
-                                  [&core](const auto& package) { return may_start_units(core, package); });
+        bool wanted = std::any_of(unit.packages.begin(), unit.packages.end(), [&](const auto& package) {
+            return reached_.contains(package) || runs_here(core, package);
+        });
         // A new daemon may not know yet what the former one has left running.
         bool known = wanted || unit.permit.has_value() || core.settled();
         if (known && unit.permit != wanted) set(name, unit, wanted);
     }
+    if (unwritten_) write(core);
 }
 
 void unit_keeper::look(const node::node& core) {
@@ -72,6 +93,7 @@ void unit_keeper::set(const std::string& name, locked_unit& unit, bool permit) {
 // Not while this node reads old entries: an old configuration would take the locks away.
 void unit_keeper::write(const node::node& core) {
     if (!core.settled()) return;
+    unwritten_ = false;
     struct reading {
         unit_families families;
         std::map<std::string, std::string> troubles;
@@ -92,7 +114,7 @@ void unit_keeper::write(const node::node& core) {
         lock_troubles_ = now->troubles;
         if (std::exchange(families_, now->families) != now->families) due_ = time_point::min();
     };
-    if (beside_.run(std::move(work), std::move(then))) due_ = boot_now() + locks_every;
+    due_ = beside_.run(std::move(work), std::move(then)) ? boot_now() + locks_every : time_point::min();
 }
 
 }  // namespace mainstay::runtime

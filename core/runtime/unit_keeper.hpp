@@ -20,8 +20,9 @@ public:
     unit_keeper(boost::asio::io_context& loop, const options& places);
 
     void configuration_changed(const node::node& core);
-    // Call it before the outputs of each turn. So a permit is there before the first step of a start, and gone before
-    // the first step of a halt.
+    // Call it before each call of a plugin. The permits of a package are given when its start reaches its first unit.
+    void plugin_is_called(const node::node& core, const node::call_plugin& call);
+    // Call it before the outputs of each turn. So a permit is gone before the first step of a halt.
     void follow_packages(const node::node& core);
     // Call it every few seconds. It mends what somebody has removed, and finds parts that were installed since.
     void look(const node::node& core);
@@ -44,7 +45,9 @@ private:
     bool active_;
     lock_places places_;
     std::map<std::string, locked_unit> units_;
-    unit_families families_;  // as they were read last
+    std::set<std::string> reached_;  // the packages whose start has reached a unit
+    unit_families families_;         // as they were read last
+    bool unwritten_ = false;         // the configuration has changed, and the locks have not followed yet
     time_point due_ = time_point::min();
     std::map<std::string, std::string> lock_troubles_;  // by unit
     std::string permit_trouble_;

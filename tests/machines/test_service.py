@@ -45,7 +45,7 @@ class Service(MachinesCase):
         self.on("node2", "chmod 644 /etc/mainstay/key")
         self.until("node2", "hactl status", "/etc/mainstay/key")
         self.on("node2", "chmod 600 /etc/mainstay/key; printf %064d 7 >/etc/mainstay/key")
-        self.until("node2", "hactl status --json", "is not the key that this daemon uses")
+        self.until("node2", "hactl status --check", "is not the key that this daemon uses")
         self.refused("node2", "systemctl reload mainstay")
         self.assertNotIn("detach node2", self.on("node1", "hactl history"))
 

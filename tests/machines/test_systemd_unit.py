@@ -1,7 +1,7 @@
 """The resource systemd-unit, with Debian's nginx and PostgreSQL."""
 import re
 
-from case import MachinesCase
+from case import INSTALL, MachinesCase
 
 DB = """package_name db
 node_name node1
@@ -181,6 +181,19 @@ class SystemdUnit(MachinesCase):
         self.refused("node1", "systemctl start y; pgrep -x sleep")
         self.until("node2", "hactl history", "has locked the unit of package z")
 
+    def test_a_linked_unit_stays_locked_until_its_turn(self):
+        self.form_as_the_readme_says()
+        self.machines.write("node1", "/opt/app-1.2.service", "[Service]\nExecStart=/bin/sleep 8001\n")
+        script = '#!/bin/sh\ntest "$1" = start || exit 0\nsystemctl start app\nexit 2\n'
+        self.machines.write("node1", "/opt/early", script, 0o755)
+        self.machines.write("node1", "/root/p.conf", "package_name app\nnode_name node1\nauto_run no\n"
+                            "external_pre_script /opt/early\nresource_name r\nresource_plugin systemd-unit\n"
+                            "resource_param unit app\n")
+        self.on("node1", "ln -s /opt/app-1.2.service /etc/systemd/system/app.service; hactl package add p.conf")
+        self.wait_for_the_lock("node1", "app")
+        self.refused("node1", "hactl package start app")
+        self.refused("node1", "pgrep -x sleep")
+
     def test_units_that_hide_their_server(self):
         self.form_as_the_readme_says()
         self.machines.write("node1", "/usr/local/bin/serve", "#!/bin/sh\nsetsid sleep $1 & wait\n", 0o755)
@@ -274,6 +287,7 @@ class SystemdUnit(MachinesCase):
         # So many starts in a row would use up the unit's start limit, if they counted.
         self.refused("node2", "for i in $(seq 8); do systemctl start nginx; done; pgrep nginx")
         self.assertIn(PERMIT, self.on("node2", "systemctl status --full nginx", check=False))
+        self.refused("node2", f"{INSTALL}; systemctl start nginx; pgrep nginx")
         self.on("node2", "systemctl disable nginx mainstay")
         self.until("node2", "hactl status", "systemctl enable mainstay")
         # In maintenance an administrator starts the server by hand, and so on a detached node.

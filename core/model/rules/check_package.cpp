@@ -117,12 +117,16 @@ void check_script(const package_config& package, const std::string& path, const 
 
 void check_log_file(const package_config& package, problems& found) {
     check_script(package, package.script_log_file, "script_log_file", found);
-    for (const char* ours : {"/var/lib/mainstay/", "/etc/mainstay/"})
-        if (package.script_log_file.starts_with(ours))
+    const auto path = package.script_log_file.empty() ? std::string() : plain_path(package.script_log_file);
+    if (path.find("/../") != std::string::npos)
+        add_error(found, position(package.lines, "script_log_file", package.where), "script_log_file",
+                  package.script_log_file + " goes up with ..", "the path as it is without ..");
+    for (const char* ours : {"/var/lib/mainstay/", "/etc/mainstay/", "/dev/", "/proc/", "/sys/"})
+        if (path.starts_with(ours) && path != "/dev/null" && !path.starts_with("/dev/shm/"))
             add_error(found, position(package.lines, "script_log_file", package.where), "script_log_file",
                       std::string(ours) + " has this node's own files", "a file elsewhere, such as in /var/log");
     bool by_name = package.script_log_file.empty() && package.name == "mainstayd";
-    if (by_name || package.script_log_file == "/var/log/mainstay/mainstayd.log")
+    if (by_name || path == "/var/log/mainstay/mainstayd.log")
         add_error(found, by_name ? package.where : position(package.lines, "script_log_file", package.where),
                   by_name ? "package_name" : "script_log_file",
                   "/var/log/mainstay/mainstayd.log is the log of this node's service",

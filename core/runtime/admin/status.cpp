@@ -87,6 +87,8 @@ public:
             if (((item["state"] == "waiting" && item["next"].is_null()) || item["state"] == "lost") && is_fresh() &&
                 !cluster::is_away(state_, item["name"]))
                 out["alarms"].push_back({{"severity", "critical"}, {"since", item["since"]}, {"text", item["reason"]}});
+        if (auto trouble = backend_.key_trouble(); !trouble.empty())
+            out["alarms"].push_back({{"severity", "warning"}, {"since", nullptr}, {"text", trouble}});
         if (auto names = foreign_with_packages(foreign); !names.empty())
             out["alarms"].push_back({{"severity", "critical"},
                                      {"since", nullptr},

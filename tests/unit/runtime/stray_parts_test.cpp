@@ -2,6 +2,9 @@
 #include "runtime/stray_parts.hpp"
 
 #include <catch2/catch.hpp>
+#include <fstream>
+
+#include "temp_dir.hpp"
 
 using namespace mainstay;
 using namespace mainstay::runtime;
@@ -12,13 +15,14 @@ TEST_CASE("an address that the machine has is no package's, unless it is at work
     web.name = "web";
     web.addresses.push_back({"127.0.0.1", "127.0.0.0/8", {}});
     config.packages.push_back(web);
-    CHECK(stray_parts(config, {}, host_addresses()) == std::map<std::string, std::string>{{"web", "127.0.0.1, on lo"}});
-    CHECK(stray_parts(config, {"web"}, host_addresses()).empty());
+    CHECK(stray_parts(config, {}, host_addresses(), {}) ==
+          std::map<std::string, std::string>{{"web", "127.0.0.1, on lo"}});
+    CHECK(stray_parts(config, {"web"}, host_addresses(), {}).empty());
     config.packages.front().type = package_config::kind::multi_node;
-    CHECK(stray_parts(config, {}, host_addresses()).empty());
+    CHECK(stray_parts(config, {}, host_addresses(), {}).empty());
     config.packages.front() = {};
     config.packages.front().addresses.push_back({"192.0.2.77", "192.0.2.0/24", {}});
-    CHECK(stray_parts(config, {}, host_addresses()).empty());
+    CHECK(stray_parts(config, {}, host_addresses(), {}).empty());
 }
 
 TEST_CASE("a service's program in $SGCONF is missed although the package has a script") {
@@ -32,4 +36,12 @@ TEST_CASE("a service's program in $SGCONF is missed although the package has a s
     CHECK(runtime::missing_programs(config, "n1").empty());
     service.command = "/etc/cmcluster/nowhere/mon.sh";
     CHECK_THAT(runtime::missing_programs(config, "n1")["web"], Catch::Contains("mon.sh is missing on n1"));
+}
+
+TEST_CASE("only the beginning of a very long mount point is kept, and the next line is read") {
+    temp_dir dir;
+    std::ofstream(dir.path + "/mounts") << "1 0 8:1 / /" << std::string(1'000'000, 'x') << " rw\n2 1 8:2 / /srv rw\n";
+    auto mounted = read_mounted_devices(dir.path + "/mounts");
+    CHECK(mounted["8:1"].size() < 10'000);
+    CHECK(mounted["8:2"] == "/srv");
 }
