@@ -1,6 +1,7 @@
 #include "guard/launch.hpp"
 
 #include <fcntl.h>
+#include <linux/keyctl.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -67,6 +68,10 @@ void be_ordinary_for_oom() {
     ::close(fd);
 }
 
+// A process keeps its session keyring when it changes its user. With ours, each service could read the keys of root's
+// scripts and of all other packages.
+void take_own_keyring() { (void)::syscall(SYS_keyctl, KEYCTL_JOIN_SESSION_KEYRING, nullptr); }
+
 struct child_ends {
     int output;
     int socket;  // or -1
@@ -129,6 +134,7 @@ void keep_log_variable_safe(char** environment) {
     for (int number = 1; number < NSIG; ++number) ::signal(number, SIG_DFL);
     ::umask(022);
     be_ordinary_for_oom();
+    take_own_keyring();
     join_group(request.group);
     take_brand(request.brand);
     if (request.open_files != 0) (void)limit_open_files(request.open_files);

@@ -3,9 +3,11 @@
 #include "guard/launch.hpp"
 
 #include <fcntl.h>
+#include <linux/keyctl.h>
 #include <poll.h>
 #include <sys/fanotify.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -57,4 +59,18 @@ TEST_CASE("a child that hangs in its exec holds nothing of the guard's") {
     REQUIRE(::write(watcher.get(), &answer, sizeof answer) == sizeof answer);
     CHECK(::waitpid(child->pid, nullptr, 0) == child->pid);
     std::filesystem::remove(program);
+}
+
+TEST_CASE("a child does not have the guard's session keyring") {
+    auto own = ::syscall(SYS_keyctl, KEYCTL_JOIN_SESSION_KEYRING, nullptr);
+    if (own < 0) return;  // some containers forbid keyrings
+    launch_request request;
+    request.argv = {"/usr/bin/perl", "-e",
+                    "exit(syscall(" + std::to_string(SYS_keyctl) + ", " + std::to_string(KEYCTL_GET_KEYRING_ID) + ", " +
+                        std::to_string(KEY_SPEC_SESSION_KEYRING) + ", 0) == " + std::to_string(own) + ")"};
+    auto child = launch(request);
+    REQUIRE(child);
+    int status = -1;
+    REQUIRE(::waitpid(child->pid, &status, 0) == child->pid);
+    CHECK(status == 0);
 }
