@@ -109,8 +109,8 @@ void machine_watch::look_for_lost_addresses(const std::vector<host_address>& her
         around_.post({std::move(instance), "resource_ended", "info", {}});
 }
 
-// At the start and once a minute. What is missing is looked for each time, so that its alarm goes soon after the
-// repair.
+// The programs are checked when the daemon starts, and then once a minute. While one is missing they are checked at
+// each look, so that the alarm ends soon after the repair.
 void machine_watch::look_for_missing_programs() {
     constexpr std::uint64_t programs_every = 12;
     bool due = std::exchange(programs_changed_, false) || looks_ % programs_every == 1;

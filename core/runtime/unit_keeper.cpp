@@ -41,8 +41,8 @@ void unit_keeper::configuration_changed(const node::node& core) {
     follow_packages(core);
 }
 
-// Not earlier: a socket or a timer could start the unit before its file systems are there, and the undoing of a start
-// stops only what that start has reached. All units of the package open together, because one may require another.
+// The permits are not given earlier, because a socket or a timer could then start the unit before its file systems are
+// mounted. An undone start would not stop it either. All units of a package open together: one may require another.
 void unit_keeper::plugin_is_called(const node::node& core, const node::call_plugin& call) {
     if (units_.empty() || call.verb != "start") return;
     auto name = call.instance.substr(0, call.instance.find('/'));
@@ -90,7 +90,7 @@ void unit_keeper::set(const std::string& name, locked_unit& unit, bool permit) {
     if (auto done = set_permit(places_, name, permit); !done) permit_trouble_ = done.error().message;
 }
 
-// Not while this node reads old entries: an old configuration would take the locks away.
+// This does nothing while the node reads old entries, because an old configuration would take the locks away.
 void unit_keeper::write(const node::node& core) {
     if (!core.settled()) return;
     unwritten_ = false;
