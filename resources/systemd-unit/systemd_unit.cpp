@@ -51,11 +51,11 @@ public:
         : params_(setup.params), host_(setup.host), unit_(params_.text("unit")) {
         if (unit_.find('/') != std::string::npos) throw sdk::refused("unit '" + unit_ + "' is a path, and no name");
         unit_ = mainstay::full_unit_name(unit_);
-        (void)unit_manager().look_at(unit_);  // a bad name, or a machine without systemd, is found before any start
+        (void)reach_systemd().look_at(unit_);  // a bad name, or a machine without systemd, is found before any start
     }
 
     sdk::answer start() {
-        unit_manager systemd;
+        auto systemd = reach_systemd();
         auto before = systemd.look_at(unit_);
         if (before.load != "loaded") return {sdk::outcome::not_running, unit_ + " is " + before.load + " on this node"};
         // After a boot of a node that does not run the package, the unit would run twice.
@@ -89,7 +89,7 @@ public:
     sdk::answer stop() {
         constexpr int rounds = 5;
         watch_.reset();
-        unit_manager systemd;
+        auto systemd = reach_systemd();
         auto family = units_to_stop(systemd, unit_);
         for (int round = 1;; ++round) {
             for (const auto& unit : family)
@@ -108,7 +108,7 @@ public:
     }
 
     sdk::answer status() {
-        unit_manager systemd;
+        auto systemd = reach_systemd();
         auto now = systemd.look_at(unit_);
         if (keeps_failing(now))
             return {sdk::outcome::failed, unit_ + " has ended, and systemd starts it again: journalctl -u " + unit_};
@@ -127,6 +127,10 @@ public:
     }
 
 private:
+    [[nodiscard]] unit_manager reach_systemd() const {
+        return unit_manager([this] { host_.log(sdk::severity::warning, "systemd does not answer; still waiting"); });
+    }
+
     // Returns what went wrong, if another round would not help.
     std::string stop_one(unit_manager& systemd, const std::string& unit) {
         auto now = systemd.look_at(unit);

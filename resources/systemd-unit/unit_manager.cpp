@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <cstdint>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
@@ -78,14 +79,20 @@ void collect_processes(const std::filesystem::path& group, std::vector<pid_t>& p
 
 }  // namespace
 
-unit_manager::unit_manager() : bus_(nullptr, sd_bus_flush_close_unref) {
-    // The socket is away for a moment while systemd replaces itself.
+unit_manager::unit_manager(const std::function<void()>& when_silent) : bus_(nullptr, sd_bus_flush_close_unref) {
     constexpr std::chrono::milliseconds pause{50};
-    auto end = clock::now() + std::chrono::seconds(5);
-    int code = 0;
-    while ((code = connect()) < 0 && ::access("/run/systemd/system", F_OK) == 0 && clock::now() < end)
-        std::this_thread::sleep_for(pause);
-    check(code, "systemd can't be asked");
+    constexpr std::chrono::seconds moment{5};  // the socket is away so long at most while systemd replaces itself
+    for (auto end = clock::now() + moment;; std::this_thread::sleep_for(pause)) {
+        auto begun = clock::now();
+        int code = connect();
+        if (code >= 0) return;
+        // libsystemd gives a connection up after 90 s without an answer, and does not say that this is the reason.
+        if (clock::now() - begun > moment) {
+            if (when_silent) when_silent();
+            end = clock::now() + moment;
+        }
+        if (clock::now() >= end || ::access("/run/systemd/system", F_OK) != 0) check(code, "systemd can't be asked");
+    }
 }
 
 // Only root can use this socket. On the system bus any user could send us signals in systemd's name, or flood us.
@@ -94,6 +101,7 @@ int unit_manager::connect() {
     int code = sd_bus_new(&bus);
     bus_.reset(bus);
     if (code >= 0) code = sd_bus_set_address(bus, "unix:path=/run/systemd/private");
+    if (code >= 0) code = sd_bus_set_method_call_timeout(bus, UINT64_MAX);
     if (code >= 0) code = sd_bus_start(bus);
     return code < 0 ? code : sd_bus_call_method(bus, service, root, manager, "Subscribe", nullptr, nullptr, "");
 }

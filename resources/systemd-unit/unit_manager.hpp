@@ -4,6 +4,7 @@
 #include <systemd/sd-bus.h>
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -25,7 +26,10 @@ struct unit_state {
 // Errors are exceptions with a sentence; the plugin boundary turns them into an answer.
 class unit_manager {
 public:
-    unit_manager();
+    // Any user can stall systemd for minutes. If a halt gave up then, its package could start nowhere. So each request
+    // waits as long as it takes, and the daemon's time limits apply. `when_silent` is called every 90 s of a wait for
+    // the connection.
+    explicit unit_manager(const std::function<void()>& when_silent = {});
 
     [[nodiscard]] unit_state look_at(const std::string& unit);
     // The units in these lists of its properties: "Wants", "ConsistsOf".
