@@ -14,6 +14,10 @@ namespace {
 // A server that hangs does not end by SIGTERM. After a failure it gets no more than this time.
 constexpr duration halt_after_failure_max{10'000'000};
 
+// After so many restarts in a row the status gets a warning. It goes when the service has stayed up for this time.
+constexpr std::uint32_t often = 5;
+constexpr duration steady_after{30'000'000};
+
 // A single program with plain arguments replaces the shell, so that its own exit is seen. The shell runs anything else,
 // and the whole tree ends with it.
 std::string for_shell(const std::string& command) {
@@ -151,6 +155,8 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
         now.log_step("service " + name + " is started again, which does not count: what the package needs restarts",
                      out);
         own.restart_at = at + again;
+        own.free_restarts = at < own.started + steady_after ? own.free_restarts + 1 : 1;
+        if (own.free_restarts >= often) warn_of_restarts(now, held, how);
         return;
     }
     bool healed = config.restart_heal && own.started != time_point::min() && at - own.started >= *config.restart_heal;
@@ -170,8 +176,6 @@ void services::restart(situation& now, held_part& held, const std::string& how, 
     constexpr duration young{1'000'000};
     constexpr duration shortest_wait{100'000};
     constexpr duration longest_wait{5'000'000};
-    constexpr std::uint32_t often = 5;
-    constexpr duration steady_after{30'000'000};
     auto& own = all_[held.what.name];
     ++own.restarts;
     if (by_script(held)) held.restarts = own.restarts;
@@ -184,8 +188,12 @@ void services::restart(situation& now, held_part& held, const std::string& how, 
     }
     own.back_off = std::clamp(own.back_off * 2, shortest_wait, longest_wait);
     own.restart_at = at + own.back_off;
-    if (own.restarts < often) return;
-    // The package is shown as running while nobody is served, so the status gets a warning.
+    if (own.restarts >= often) warn_of_restarts(now, held, how);
+}
+
+// The package is shown as running while nobody is served, so the status gets a warning.
+void services::warn_of_restarts(situation& now, const held_part& held, const std::string& how) {
+    auto& own = all_[held.what.name];
     auto name = name_of(held.what);
     if (own.steady_at == never)
         now.tell("service_unsteady", name + " ends again and again, soon after each start: " + how, name);

@@ -65,6 +65,7 @@ private:
     struct service {
         request_id process;  // 0 = not running
         std::uint32_t restarts = 0;
+        std::uint32_t free_restarts = 0;  // in a row, while a package that it needs restarts
         time_point started = time_point::min();
         time_point restart_at = never;  // a service that dies young waits before its restart
         duration back_off{0};
@@ -73,12 +74,13 @@ private:
         bool unjudged = false;               // it has ended while the log was behind
         time_point steady_at = never;        // the warning that it dies again and again is taken back then
         service_watch watch;
-        MAINSTAY_FIELDS(process, restarts, started, restart_at, back_off, ended_early, halters, unjudged, steady_at,
-                        watch)
+        MAINSTAY_FIELDS(process, restarts, free_restarts, started, restart_at, back_off, ended_early, halters, unjudged,
+                        steady_at, watch)
     };
 
     void ended(situation& now, held_part& held, const process_exited& exit, time_point at, effects& out);
     void restart(situation& now, held_part& held, const std::string& how, time_point at, effects& out);
+    void warn_of_restarts(situation& now, const held_part& held, const std::string& how);
     void act_on(situation& now, const held_part& held, service_watch::verdict verdict, time_point at, effects& out);
     void ended_in_maintenance(situation& now, const std::string& name, const std::string& how);
     void tell_watch(situation& now, const std::string& name);
