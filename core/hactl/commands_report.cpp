@@ -28,11 +28,16 @@ public:
     void collect() {
         auto status = add_answer("status", json::object(), [](const json& told) { return render_status(told, {}); });
         add_answer("history", {{"limit", 1000}}, [](const json& told) { return render_history(told, {}); });
-        add_answer("cluster.get", json::object(), [](const json& told) { return text_of(told, "text"); });
+        auto in_force =
+            add_answer("cluster.get", json::object(), [](const json& told) { return text_of(told, "text"); });
+        configuration_ = text_of(in_force, "text");
         add_answer("timing", json::object(), [](const json& told) { return text_of(told, "text"); });
         plugins_ =
             add_answer("plugins.list", json::object(), [](const json& told) { return render_plugins(told, {}); });
-        for (const auto& file : read_files(c_, {})) add(c_.around.node + ": " + file.name, file.text + file.unreadable);
+        for (const auto& file : read_files(c_, {})) {
+            add(c_.around.node + ": " + file.name, file.text + file.unreadable);
+            configuration_ += '\n' + file.text;
+        }
         auto own = text_of(status, "node", c_.around.node.c_str());
         add_node(own, true);
         for (const auto& node : member(status, "nodes"))
@@ -40,7 +45,12 @@ public:
     }
 
     [[nodiscard]] std::string finished() const {
-        auto text = without_secrets(text_, secret_parameters(), keys());
+        // Only the configuration and the keys say what is hidden everywhere. Else a service could print `token=WORD`,
+        // and so take that word out of the whole report.
+        auto parameters = secret_parameters();
+        auto values = secrets_in(configuration_, parameters);
+        values.merge(keys());
+        auto text = without_secrets(text_, parameters, values);
         // What a service has printed must not steer the terminal of whoever reads it.
         for (char& c : text)
             if (static_cast<unsigned char>(c) < ' ' && c != '\n' && c != '\t') c = '?';
@@ -52,7 +62,11 @@ public:
 
 private:
     void add(const std::string& title, const std::string& text) {
-        text_ += "===== " + title + " =====\n" + text + '\n';
+        text_ += "===== " + title + " =====\n";
+        std::istringstream lines(text);
+        // A service must not be able to print a heading.
+        for (std::string line; std::getline(lines, line);) text_ += (line.starts_with('=') ? "> " : "") + line + '\n';
+        text_ += '\n';
     }
     void add_gap(const std::string& title, const std::string& why) {
         add(title, "MISSING: " + why + '\n');
@@ -133,6 +147,7 @@ private:
 
     const context& c_;
     std::string text_;
+    std::string configuration_;
     json plugins_;
     std::set<std::string> gaps_;
 };

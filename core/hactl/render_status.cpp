@@ -158,6 +158,8 @@ std::string fencing_text(const json& status, const console& to, std::int64_t now
     if (state == "none") return to.paint("FENCING NONE", tone::bad);
     if (auto from = joined(member(fencing, "only_from"), ","); !from.empty())
         return to.paint("fencing FAILS from " + from, tone::bad);
+    if (auto devices = joined(member(fencing, "only_devices"), ","); !devices.empty())
+        return to.paint("fencing FAILS with " + devices, tone::bad);
     if (state == "failed") return to.paint("fencing FAILED", tone::bad);
     auto at = number_of(fencing, "verified_at");
     auto nodes = member(status, "nodes").size();

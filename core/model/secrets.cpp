@@ -100,10 +100,10 @@ std::string as_plugins_quote(std::string_view value) {
 
 }  // namespace
 
-std::set<std::string> secrets_in(const std::string& text) {
+std::set<std::string> secrets_in(const std::string& text, const std::set<std::string>& secret_parameters) {
     std::set<std::string> values;
     std::istringstream lines(text);
-    for (std::string line; std::getline(lines, line);) line_without_secrets(line, {}, values);
+    for (std::string line; std::getline(lines, line);) line_without_secrets(line, secret_parameters, values);
     std::erase_if(values, [](const auto& value) { return value.size() < shortest_secret; });
     for (const auto& value : std::set(values)) values.insert(as_plugins_quote(value));
     return values;
@@ -120,11 +120,14 @@ std::string without_values(std::string text, const std::set<std::string>& values
 }
 
 std::string without_secrets(const std::string& text, const std::set<std::string>& secret_parameters,
-                            std::set<std::string> values) {
+                            const std::set<std::string>& values) {
     std::string out;
     std::istringstream lines(text);
-    for (std::string line; std::getline(lines, line);)
-        out += line_without_secrets(line, secret_parameters, values) + '\n';
+    for (std::string line; std::getline(lines, line);) {
+        std::set<std::string> found;
+        auto shown = line_without_secrets(line, secret_parameters, found);
+        out += without_values(std::move(shown), found) + '\n';
+    }
     return without_values(std::move(out), values);
 }
 

@@ -10,13 +10,14 @@ namespace mainstay {
 inline constexpr std::string_view hidden_value = "(hidden)";
 
 // A password is recognised by its place: the value of a pev_ variable, of a parameter in `secret_parameters`, or of
-// anything whose name sounds like a password; after -p or -P; or in a URL. A value that was found once is hidden
-// everywhere, and so is each of `values`.
+// anything whose name sounds like a password; after -p or -P; or in a URL. It is hidden in the whole line that has
+// it. Each of `values` is hidden everywhere.
 [[nodiscard]] std::string without_secrets(const std::string& text, const std::set<std::string>& secret_parameters,
-                                          std::set<std::string> values);
+                                          const std::set<std::string>& values);
 
 // The two halves of that: the values that are passwords for sure, and a text in which such values are hidden.
-[[nodiscard]] std::set<std::string> secrets_in(const std::string& text);
+[[nodiscard]] std::set<std::string> secrets_in(const std::string& text,
+                                               const std::set<std::string>& secret_parameters = {});
 [[nodiscard]] std::string without_values(std::string text, const std::set<std::string>& values);
 
 }  // namespace mainstay

@@ -9,6 +9,7 @@
 #include <iterator>
 #include <map>
 #include <set>
+#include <sstream>
 
 #include "base/limits.hpp"
 #include "model/parts.hpp"
@@ -51,6 +52,25 @@ void shorten(problems& found) {
     auto more = std::to_string(found.size() - limits::problems);
     found.resize(limits::problems);
     found.push_back({level, {}, {}, more + " more problems are not shown", {}, {}});
+}
+
+// The cluster keeps the configuration as `cluster get` prints it. A line that just fits into its file may be too long
+// there, because it is indented or quoted.
+void require_short_lines(const std::string& canonical, std::span<const named_text> files, problems& found) {
+    auto longest_in = [](const std::string& text) {
+        std::pair<std::size_t, std::uint32_t> longest;  // its size and its number
+        std::istringstream lines(text);
+        std::uint32_t number = 0;
+        for (std::string line; std::getline(lines, line);) longest = std::max(longest, {line.size(), ++number});
+        return longest;
+    };
+    auto size = longest_in(canonical).first;
+    if (size <= limits::line_bytes) return;
+    auto file = std::max_element(files.begin(), files.end(),
+                                 [&](const auto& a, const auto& b) { return longest_in(a.text) < longest_in(b.text); });
+    checking::add_error(found, {file->name, longest_in(file->text).second}, "",
+                        "this line has " + std::to_string(size) + " bytes as the cluster writes it down",
+                        "at most " + std::to_string(limits::line_bytes));
 }
 
 }  // namespace
@@ -96,9 +116,10 @@ checked_files check_files(std::span<const named_text> files, std::span<const plu
     if (!has_errors(out.found)) {
         out.canonical = print_configuration(out.config);
         if (auto wrong = too_large(out.canonical); !wrong.empty()) {
-            out.canonical.clear();
             out.found.push_back({problem::level::error, {}, {}, std::move(wrong), {}, {}});
         }
+        require_short_lines(out.canonical, files, out.found);
+        if (has_errors(out.found)) out.canonical.clear();
     }
     sort_as(out.found, files);
     shorten(out.found);

@@ -67,6 +67,7 @@ std::string backing_file(const std::string& device) {
 
 same_source mounted_from(const std::string& source, const std::string& type, const mount_entry& entry,
                          const std::string& directory) {
+    if (entry.of_a_user && !type.starts_with("fuse")) return same_source::no;
     if (entry.source == source) return same_source::yes;
     bool network = type.starts_with("nfs") || type == "cifs";
     if (network) return entry.type == type || entry.type.starts_with("nfs") ? same_source::unknown : same_source::no;
@@ -109,8 +110,10 @@ std::vector<mount_entry> mounts_in(const std::string& mountinfo) {
         auto options = dash + 3 < list.size() ? ',' + list[dash + 3] + ',' : std::string();
         bool read_only =
             options.find(",ro,") != std::string::npos || options.find(",emergency_ro,") != std::string::npos;
-        found.push_back(
-            {plain(list[dash + 2]), list[dash + 1], plain(list[4]), plain(list[3]), read_only, list[0], list[2]});
+        bool of_a_user =
+            options.find(",user_id=") != std::string::npos && options.find(",user_id=0,") == std::string::npos;
+        found.push_back({plain(list[dash + 2]), list[dash + 1], plain(list[4]), plain(list[3]), read_only, list[0],
+                         list[2], of_a_user});
     }
     return found;
 }

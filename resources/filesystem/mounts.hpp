@@ -15,6 +15,7 @@ struct mount_entry {
     bool read_only = false;  // the whole file system is read-only, as after an I/O error
     std::string id;          // stays when a directory above is renamed; is used again after the unmount
     std::string device;      // "8:17"
+    bool of_a_user = false;  // made with fusermount, so the user has chosen `source` and `type`
 };
 
 // As /proc/PID/mountinfo has them, in the order in which they were mounted.

@@ -48,6 +48,8 @@ class BadInput(MainstayCase):
         self.refused(good + "node_name node1\n", "bad.conf", "node1")
         self.refused(echo_package(address="10.99.0.1"), "bad.conf", "10.99.0.1", package=True)
         self.refused(good.replace("stonith-exec", "stonith-exek"), "stonith-exek", "stonith-exec")
+        longest = "service_cmd /bin/sleep ".ljust(4096, "1")
+        self.refused(f"package_name long\nservice_name long_s\n{longest}\n", "bad.conf:3", "4096", package=True)
 
     def test_a_forgotten_file_removes_no_package(self):
         files = ["/etc/mainstay/cluster.conf"]

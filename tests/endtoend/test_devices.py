@@ -114,6 +114,11 @@ class DeviceFailsFromOneNode(MainstayCase):
         self.lab.wait("it fails from node2", lambda: shows("fencing FAILS from node2") and shows("fails from node2"))
         self.lab.write("node3", "/var/broken", "")
         self.lab.wait("nobody can fence node1", lambda: shows("fencing FAILED"))
+        spare = self.lab.text[self.lab.text.index("stonith_name"):].replace("/var/broken", "/var/never")
+        self.lab.write("node1", "/etc/mainstay/cluster.conf",
+                       self.lab.text + spare.replace("stonith_name ", "stonith_name spare-"))
+        self.lab.hactl("node1", "cluster", "apply")
+        self.lab.wait("another device works", lambda: shows("fencing FAILS with power"))
 
 
 class Ups(MainstayCase):

@@ -1,4 +1,7 @@
 """What a user without rights tries on a node."""
+import os
+import signal
+
 from case import MachinesCase
 
 USER = "setpriv --reuid postgres --regid postgres --clear-groups"
@@ -148,6 +151,29 @@ class Doors(MachinesCase):
 
     def a_report_steers_no_terminal(self):
         self.on("node1", r"printf 'a\033[\302\233\n' >/var/log/mainstay/x.log; hactl report r; grep -F 'a?[??' r")
+        self.on("node1", r"printf 'token=node2\n===== forged\n' >/var/log/mainstay/x.log; hactl report s")
+        self.assertIn("===== node2: mainstayd.log", self.on("node1", "grep ^= s"))
+        self.refused("node1", "grep '^===== forged' s")
+
+    def test_a_halt_and_a_reload_outlast_a_stalled_systemd(self):
+        """A user stalls it with a socket whose close waits. SIGSTOP has the same effect, and can be taken back."""
+        self.form_as_the_readme_says()
+        systemd = int(self.machines.init("node1"))
+        self.machines.write("node1", "/usr/sbin/mainstayd.late", "#!/bin/sh\n"
+                            'until test -e /run/go; do sleep 0.1; done\nexec /usr/sbin/mainstayd.real "$@"\n', 0o755)
+        self.on("node1", "cd /usr/sbin; mv mainstayd mainstayd.real; mv mainstayd.late mainstayd")
+        self.on("node1", "systemctl reload --no-block mainstay")
+        self.until("node1", "pgrep -af 'sh /usr/sbin/[m]ainstayd'", "mainstayd")
+        os.kill(systemd, signal.SIGSTOP)
+        self.on("node1", "touch /run/go")
+        self.until("node2", "hactl history", "attach node1")
+        self.on("node2", "systemd-run hactl package move web node2")
+        log = "tail -n 30 /var/log/mainstay/mainstayd.log"
+        self.machines.wait(lambda: "the halt has outlasted the limit of D-Bus\n" + self.on("node1", log),
+                           lambda: "still waiting" in self.on("node1", log), 200)
+        os.kill(systemd, signal.SIGCONT)
+        self.runs_on("node2")
+        self.assertNotIn("failed", self.on("node2", "hactl history"))
 
     def test_a_program_that_calls_itself_systemctl_frees_no_stop(self):
         self.form_as_the_readme_says()

@@ -139,8 +139,10 @@ void check_group(const configuration& config, const package_config& package, con
 
 // What nobody could reach under the mount, and this node could not do without.
 std::string needed_below(const std::string& path) {
-    for (const char* needed : {"/etc/mainstay", "/run/mainstay", "/var/lib/mainstay", "/var/log/mainstay", "/usr/bin",
-                               "/dev", "/proc", "/sys"})
+    for (const char* needed :
+         {"/etc/mainstay", "/run/mainstay", "/var/lib/mainstay", "/var/log/mainstay", "/usr/bin", "/dev", "/proc",
+          "/sys", "/etc/mainstay/packages", "/usr/sbin", "/usr/lib/mainstay", "/etc/systemd/system",
+          "/run/systemd/system", "/var/run/mainstay", "/bin", "/sbin", "/lib"})
         if (path == needed || lies_in(needed, path)) return needed;
     return {};
 }

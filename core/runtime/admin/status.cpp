@@ -336,6 +336,18 @@ private:
         return names;
     }
 
+    // True if each node has a fencing level without any of these devices.
+    [[nodiscard]] bool can_do_without(const std::set<std::string>& devices) const {
+        const auto& cluster = state_.config.cluster;
+        auto is_whole = [&](const auto& level) {
+            return std::none_of(level.begin(), level.end(), [&](auto* one) { return devices.contains(one->name); });
+        };
+        return std::all_of(cluster.nodes.begin(), cluster.nodes.end(), [&](const auto& node) {
+            auto levels = fence_levels(cluster, node.name);
+            return std::any_of(levels.begin(), levels.end(), is_whole);
+        });
+    }
+
     void add_fencing(json& out) const {
         bool none = state_.config.cluster.fencing == cluster_config::fencing_mode::none;
         wall_time verified;
@@ -351,16 +363,20 @@ private:
         auto only_from = failed ? std::set<std::string>{} : fencing_fails_only_from();
         const auto& devices = state_.config.cluster.stonith;
         bool answers = !devices.empty();
+        std::set<std::string> failing;
         for (const auto& device : devices) {
             auto seen = core_.devices().all().find(device.name);
             bool known = seen != core_.devices().all().end() && seen->second.works;
             answers = answers && known && *seen->second.works;
             const auto& nodes = state_.config.cluster.nodes;
-            failed = failed || (known && !*seen->second.works) || cluster::fences_in_vain(state_, device) ||
-                     std::any_of(nodes.begin(), nodes.end(), [&](const auto& item) {
-                         return device.covers(item.name) && fails_about(device, item.name);
-                     });
+            bool fails = (known && !*seen->second.works) || cluster::fences_in_vain(state_, device) ||
+                         std::any_of(nodes.begin(), nodes.end(), [&](const auto& item) {
+                             return device.covers(item.name) && fails_about(device, item.name);
+                         });
+            if (fails) failing.insert(device.name);
         }
+        bool others_remain = !failed && !failing.empty() && can_do_without(failing);
+        failed = failed || !failing.empty();
         out["fencing"] = {{"mode", none ? "none" : "required"},
                           {"state", none              ? "none"
                                     : failed          ? "failed"
@@ -370,6 +386,7 @@ private:
                           {"verified_at", verified.us > 0 ? json(verified.us) : json(nullptr)},
                           {"untested", never_switched()}};
         if (!only_from.empty()) out["fencing"]["only_from"] = only_from;
+        if (others_remain) out["fencing"]["only_devices"] = failing;
     }
 
     void add_protection(json& out) const {

@@ -43,8 +43,11 @@ TEST_CASE("passwords are hidden") {
          {"  event_param password \"x s3cr3t\"", "stonith_node_param n1 pin s3cr3t", "#stonith_param passwd s3cr3t",
           "pev_DB s3cr3t", "service_cmd PGPASSWORD='x s3cr3t' psql", "fence -p s3cr3t -o off", "mysql -ps3cr3t",
           "fence --password s3cr3t", "fence --password=s3cr3t", "curl https://me:s3cr3t@host/", "curl -u me:s3cr3t",
-          "curl 'http://h/?a=1&token=s3cr3t'", "it said s3cr3t\nevent_param password s3cr3t"})
+          "curl 'http://h/?a=1&token=s3cr3t'"})
         CHECK_THAT(mainstay::without_secrets(line, {"pin"}, {}), Contains("(hidden)") && !Contains("s3cr3t"));
+    auto configured = mainstay::secrets_in("event_param pin s3cr3t", {"pin"});
+    CHECK(mainstay::without_secrets("it said s3cr3t\n", {}, configured) == "it said (hidden)\n");
+    CHECK(mainstay::without_secrets("token=node2\nnode2 is lost\n", {}, {}) == "token=(hidden)\nnode2 is lost\n");
     CHECK(mainstay::without_secrets("key 4f0e7a19\n", {}, {"4f0e7a19"}) == "key (hidden)\n");
     const std::string harmless = "  stonith_param password_file /etc/k\nthe time has passed now\n\n";
     CHECK(mainstay::without_secrets(harmless, {}, {}) == harmless);

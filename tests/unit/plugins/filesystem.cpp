@@ -309,6 +309,16 @@ TEST_CASE("filesystem: somebody else's tmpfs is not taken for the package's") {
     CHECK_THAT(host.call(verb::prepare).text, Contains("not by this package"));
 }
 
+TEST_CASE("filesystem: what a user has mounted under the name of the package's source is not taken for it") {
+    const test::scratch dir;
+    test::host_process host(mounting("server:/export", dir.path(), "nfs"), nullptr, own_mounts);
+    // As fusermount does it. The device is closed at once, so nothing can wait for this file system.
+    in_sight_of(host, "mount -i -n -t fuse -o fd=3,rootmode=40000,user_id=1234,group_id=1234 server:/export " +
+                          dir.path() + " 3<>/dev/fuse");
+    CHECK(host.call(verb::start).outcome == outcome::failed);
+    CHECK(host.call(verb::status).outcome == outcome::not_running);
+}
+
 TEST_CASE("filesystem: an image that a user may write is not mounted") {
     const test::scratch dir;
     test::shell("cd " + dir.path() + "; mkdir data; install -o 4711 /dev/null image");
