@@ -2,9 +2,91 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "cluster/alarms.hpp"
 
 namespace mainstay::cluster {
+
+namespace {
+
+constexpr std::string_view asked_for = "asked for by ";
+constexpr std::string_view not_heard = ", while it was not heard";
+
+// Null also if the device has been changed since, because the result does not name it any more.
+const fence_state* confirmed_fence(const state& now, node_id target) {
+    auto found = now.fences.find(target);
+    if (found == now.fences.end() || !found->second.done || !now.nodes.contains(target)) return nullptr;
+    const auto& result = found->second.result;
+    return result.outcome == fence_outcome::off_confirmed && !result.device.empty() ? &found->second : nullptr;
+}
+
+cluster_event lived_on(const state& now, node_id self, const fence_state& fence, const std::string& sign) {
+    auto said = "power off confirmed by " + fence.result.device + ", but " + sign;
+    return {self, "", lived_on_event, "alarm", {{"target", now.node_name(self)}, {"said", std::move(said)}}};
+}
+
+bool rests_on(const state& now, const package_state& item, const fence_state& fence) {
+    auto started = item.start_by.when;
+    if (item.proof != proof_kind::fenced || started < fence.confirmed) return false;
+    return std::none_of(now.fences.begin(), now.fences.end(), [&](const auto& other) {
+        return other.second.done && other.second.confirmed > fence.confirmed && other.second.confirmed <= started;
+    });
+}
+
+}  // namespace
+
+std::string reason_of_asked_fence(const node_state& target) {
+    return std::string(asked_for)
+        .append(target.fence_asked_by)
+        .append(target.status == node_status::up ? "" : not_heard);
+}
+
+bool is_blind(const fence_request& request) { return request.reason.ends_with(not_heard); }
+
+// The device may have switched another machine. So this one must have booted since. If it had failed before the fence,
+// that boot says something only where the device has switched it on.
+bool has_hit(const state& now, node_id target) {
+    const auto* fence = confirmed_fence(now, target);
+    if (fence == nullptr || is_blind(fence->request) || ran_on(now, target)) return false;
+    bool switches_on = now.config.cluster.fence_action == cluster_config::after_off::cycle;
+    return (switches_on || fence->request.reason.starts_with(asked_for)) &&
+           now.nodes.at(target).boot.machine > fence->request.boot.machine;
+}
+
+// If the same daemon is heard again, the leader notices that itself (proof_broken).
+std::vector<cluster_event> alarms_without_boot(const state& now, node_id self) {
+    const auto* fence = confirmed_fence(now, self);
+    if (fence == nullptr || ran_on(now, self)) return {};
+    const auto& node = now.nodes.at(self);
+    bool is_back = node.status == node_status::up && node.boot > fence->request.boot;
+    if (!is_back || node.boot.machine != fence->request.boot.machine) return {};
+    return {lived_on(now, self, *fence, "the machine has not booted since")};
+}
+
+// A reset shortly before a fence is usual, and the two times come from two clocks. So a small difference is no sign.
+std::vector<cluster_event> alarms_after_reset(const state& now, node_id self, wall_time reset) {
+    constexpr std::int64_t clocks_differ_us = 500'000;
+    const auto* fence = confirmed_fence(now, self);
+    if (fence == nullptr || now.nodes.at(self).boot.machine != fence->request.boot.machine + 1) return {};
+    auto late_us = reset.us - fence->confirmed.us;
+    auto name = now.node_name(self);
+    if (late_us < clocks_differ_us || now.alarms.contains(subject_of(alarm_kind::clock_off, name))) return {};
+    auto sign = fmt::format("it reset itself {:.1f} s later by its own clock", static_cast<double>(late_us) / 1e6);
+    std::vector<cluster_event> alarms{lived_on(now, self, *fence, sign)};
+    for (const auto& [package, item] : now.packages)
+        if (item.owner != self && item.start_by.when < reset && rests_on(now, item, *fence))
+            alarms.push_back(active_twice(now, self, package));
+    return alarms;
+}
+
+cluster_event active_twice(const state& now, node_id self, const std::string& package) {
+    auto text = fmt::format(
+        "it still ran on {} when {} had taken it over: compare what both have written. Then hactl "
+        "package enable {} ends this alarm",
+        now.node_name(self), now.node_name(now.packages.at(package).owner), package_of(package));
+    return {self, package, "active_twice", "alarm", {{"said", std::move(text)}}};
+}
 
 node_id fence_test_of(const state& now, node_id executor) {
     auto life = now.nodes.find(executor);
@@ -12,7 +94,7 @@ node_id fence_test_of(const state& now, node_id executor) {
     for (const auto& [target, fence] : now.fences) {
         const auto& request = fence.request;
         // off_times names the newest request against a node that was up.
-        bool is_test = !fence.done && request.id == now.off_times.request && request.reason.starts_with("asked for");
+        bool is_test = !fence.done && request.id == now.off_times.request && request.reason.starts_with(asked_for);
         if (is_test && request.executor == executor && request.executor_boot == life->second.boot) return target;
     }
     return {};

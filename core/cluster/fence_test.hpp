@@ -3,13 +3,30 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
+#include "cluster/log/commands.hpp"
 #include "cluster/state.hpp"
 
 namespace mainstay::cluster {
 
 // The node that the present life of `executor` is to switch off in a fence test; or none.
 [[nodiscard]] node_id fence_test_of(const state& now, node_id executor);
+
+// The reason of a request that an administrator has asked for. It records whether the request is a test.
+[[nodiscard]] std::string reason_of_asked_fence(const node_state& target);
+// An administrator has asked for the fence of a node that was silent already. So its silence says nothing.
+[[nodiscard]] bool is_blind(const fence_request& request);
+
+// The last fence of this node has shown that the device switches this very machine.
+[[nodiscard]] bool has_hit(const state& now, node_id target);
+
+// The alarms for a node that has noticed a sign of its own life after its power-off was confirmed: its machine has not
+// booted, or has reset itself later. Both are empty if there is no such sign.
+[[nodiscard]] std::vector<cluster_event> alarms_without_boot(const state& now, node_id self);
+[[nodiscard]] std::vector<cluster_event> alarms_after_reset(const state& now, node_id self, wall_time reset);
+
+[[nodiscard]] cluster_event active_twice(const state& now, node_id self, const std::string& package);
 
 // The node has said that it still ran after its last fence.
 [[nodiscard]] bool ran_on(const state& now, node_id target);

@@ -17,6 +17,9 @@ bool preferred_in_tie(const state& now, const std::vector<node_id>& half, const 
         return sum;
     };
     if (half.empty() || silent.empty()) return false;
+    auto is_halted = [&now](node_id id) { return now.nodes.contains(id) && now.nodes.at(id).halted; };
+    bool we_end = std::all_of(half.begin(), half.end(), is_halted);
+    if (we_end != std::all_of(silent.begin(), silent.end(), is_halted)) return !we_end;
     auto ours = runs(half);
     auto theirs = runs(silent);
     return ours != theirs ? ours > theirs : half.front() < silent.front();

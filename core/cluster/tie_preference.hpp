@@ -9,8 +9,8 @@
 
 namespace mainstay::cluster {
 
-// The half that runs more package weight is preferred, then the half with the lowest node number. Both lists are
-// ascending and have no node in common.
+// A half of halted nodes comes last, because it would run nothing afterwards. Else the half that runs more package
+// weight is preferred, then the half with the lowest node number. Both lists are ascending and have no node in common.
 [[nodiscard]] bool preferred_in_tie(const state& now, const std::vector<node_id>& half,
                                     const std::vector<node_id>& silent);
 

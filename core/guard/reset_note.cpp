@@ -47,7 +47,7 @@ std::optional<reset_note> read_reset_note(const std::string& state_dir) {
     struct stat info {};
     if (::lstat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode)) return std::nullopt;
     reset_note note;
-    note.when = info.st_mtime;
+    note.when_us = std::int64_t{info.st_mtim.tv_sec} * 1'000'000 + info.st_mtim.tv_nsec / 1'000;
     std::ifstream file(path);
     if (!std::getline(file, note.kernel) || !std::getline(file, note.reason) || file.eof()) return std::nullopt;
     return note;

@@ -2,7 +2,7 @@
 // most often the node has no quorum.
 #pragma once
 
-#include <ctime>
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -11,7 +11,7 @@ namespace mainstay::guard {
 struct reset_note {
     std::string kernel;  // the boot id of the life that wrote it
     std::string reason;
-    std::time_t when = 0;
+    std::int64_t when_us = 0;  // since 1970
 };
 
 // Waits only a moment for the disk, because the reset matters more than its reason.

@@ -105,8 +105,10 @@ exit_code join_again(const context& c, const std::string& found) {
         return refuse(c, fmt::format("{} is there already: this machine belongs to {}. {}", found,
                                      cluster.name.empty() ? "a cluster" : "cluster " + cluster.name, how_to_leave(c)));
     if (auto wrong = against_other_bmc(cluster, c.around.node, c.given.bmc); !wrong.empty()) return refuse(c, wrong);
-    auto advice = ". This machine still has the files and the store of an earlier join. If it was removed since: " +
-                  how_to_leave(c);
+    auto advice =
+        ". This machine still has the files and the store of an earlier join. If it was removed since, this join waits "
+        "in vain. " +
+        how_to_leave(c);
     if (auto in = come_in(c, advice); !in) return refuse(c, in.error().message + ". " + how_to_leave(c));
     return say_done(c, c.around.node + " is a node of " + cluster.name + " already", false);
 }

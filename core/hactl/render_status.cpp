@@ -30,7 +30,8 @@ table::cell links_cell(const json& node) {
         if (!out.empty()) out.push_back({"  "});
         auto name = text_of(link, "name", "-");
         if (!is_set(link, "up")) {
-            out.push_back({name + " DOWN", tone::bad});
+            bool alone = is_set(link, "alone");
+            out.push_back({name + (alone ? " hears nobody" : " DOWN"), alone ? tone::warn : tone::bad});
             continue;
         }
         auto rtt = number_of(link, "rtt_us");

@@ -200,8 +200,10 @@ void node::on(turn& now, const plugin_answer& item) {
 }
 
 void node::on_events(turn& now, std::span<const plugin_event> events) {
-    for (const auto& event : events)
+    for (const auto& event : events) {
+        alarms_.note_reset(event);
         if (!packages_.takes_event(now, event)) requests_.post(event, now.at);
+    }
     requests_.write_events(now);
 }
 

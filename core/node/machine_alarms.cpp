@@ -1,7 +1,9 @@
 #include "node/machine_alarms.hpp"
 
 #include <algorithm>
+#include <charconv>
 
+#include "cluster/fence_test.hpp"
 #include "node/requests.hpp"
 
 namespace mainstay::node {
@@ -36,6 +38,22 @@ void machine_alarms::tell_of_store(turn& now) {
     if (counted_on) return;
     store_well_told_ = true;
     tell("info", "it has caught up");
+}
+
+void machine_alarms::tell_of_false_proof(turn& now) {
+    if (!now.settled()) return;
+    if (!std::exchange(proof_checked_, true))
+        for (auto& alarm : cluster::alarms_without_boot(now.state, now.self.id)) now.submit(std::move(alarm));
+    if (auto reset = std::exchange(reset_at_, std::nullopt))
+        for (auto& alarm : cluster::alarms_after_reset(now.state, now.self.id, *reset)) now.submit(std::move(alarm));
+}
+
+void machine_alarms::note_reset(const plugin_event& event) {
+    if (event.event != "self_reset" || !event.instance.empty()) return;
+    for (const auto& [name, text] : event.details)
+        if (wall_time at;
+            name == "at_us" && std::from_chars(text.data(), text.data() + text.size(), at.us).ec == std::errc{})
+            reset_at_ = at;
 }
 
 void machine_alarms::tell_of_watchdog(turn& now, const watchdog_armed& item) {

@@ -95,6 +95,7 @@ void node::finish_turn(turn& now) {
             report_clocks(now);
         }
         alarms_.tell_of_store(now);
+        alarms_.tell_of_false_proof(now);
         collect_results(now);
         send_requests(now);
         again = journal_.write_log(now.log, out_) || again;

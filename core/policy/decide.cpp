@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "cluster/fence_limit.hpp"
 #include "cluster/fence_test.hpp"
 #include "cluster/staying.hpp"
 #include "policy/replaced_links.hpp"
@@ -30,6 +31,7 @@ public:
         if (auto back = take_links_back(state_, seen_, out_.look_again)) add(std::move(*back));
         power();
         for (const auto& [id, node] : state_.nodes) fence(id, node);
+        tell_of_fence_limit();
         for (const auto& [name, pin] : state_.pins) end_pin(name, pin);
         if (brake()) return std::move(out_);
         place();  // in the order of the configuration, so that the start order is the administrator's
@@ -103,7 +105,7 @@ private:
         if (pending || (asked && test_fails_now(id))) return;
         auto due = when(seen_.fence_again, id, time_point::min());
         if (due > seen_.now) return at(due);
-        if (!asked && !storm_allows()) return;
+        if (!asked && cluster::fencing_pause(state_, seen_.wall, fences_)) return void(fence_held_back_ = true);
         if (asked && node.status == node_status::up && is_other_test_under_way(id)) return;
         auto executor = choose_executor(id);
         if (!executor) return;
@@ -114,7 +116,7 @@ private:
         request.boot = node.boot;
         request.executor = executor;
         request.executor_boot = state_.nodes.at(executor).boot;
-        request.reason = asked ? "asked for by " + node.fence_asked_by : "lost while it runs packages";
+        request.reason = asked ? cluster::reason_of_asked_fence(node) : "lost while it runs packages";
         add(request);
     }
 
@@ -140,26 +142,13 @@ private:
         return state_.is_detached(id) && !mutated(mutation::detached_by_lease);
     }
 
-    // fence_limit: many fences in a short time mean that something else is wrong.
-    bool storm_allows() {
-        auto limit = state_.config.cluster.fence_limit;
-        if (limit == 0) return true;
-        auto span = state_.config.cluster.fence_limit_time.count();
-        std::size_t count = fences_;
-        std::int64_t oldest = seen_.wall.us;
-        for (const auto& when : state_.fence_times) {
-            if (seen_.wall.us - when.us > span) continue;
-            ++count;
-            oldest = std::min(oldest, when.us);
-        }
-        bool braked = state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::fence_limit));
-        if (count < limit) {
-            if (braked) add(cluster::cluster_event{seen_.self, "", "fence_limit", "info", {}});
-            return true;
-        }
-        at(seen_.now + duration{std::max<std::int64_t>(span - (seen_.wall.us - oldest), 1'000)});
-        if (!braked) add(cluster::cluster_event{seen_.self, "", "fence_limit", "alarm", {}});
-        return false;
+    // The alarm comes when fence_limit holds a fence back, and stays as long as it would hold the next one back.
+    void tell_of_fence_limit() {
+        auto pause = cluster::fencing_pause(state_, seen_.wall, fences_);
+        bool stands = state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::fence_limit));
+        if (pause && (stands || fence_held_back_)) at(seen_.now + *pause);
+        if (stands && !pause) add(cluster::cluster_event{seen_.self, "", "fence_limit", "info", {}});
+        if (!stands && fence_held_back_) add(cluster::cluster_event{seen_.self, "", "fence_limit", "alarm", {}});
     }
 
     [[nodiscard]] bool executor_lives(const cluster::fence_request& request) const {
@@ -219,23 +208,26 @@ private:
 
     // Raises an alarm when a package should run but has had no node for a while, so that a notifier calls somebody.
     void tell_stranded(const subject& item) {
+        constexpr const char* no_proof_yet = "nothing proves yet that ";
         auto alarm = item.name() + " package_down";
         bool missed = item.wanted && !item.held && !item.now->maintained && !cluster::is_away(state_, item.name());
         bool unproven = item.now->active() && !plan_->alive(item.now->owner) && !state_.is_detached(item.now->owner);
         bool stranded = missed && (unproven || (item.now->phase == package_phase::down && !item.where));
         bool told = !state_.alarms.empty() && state_.alarms.contains(alarm);
-        if (stranded == told) return;
+        // The alarm still waits for a proof that has come meanwhile.
+        bool outdated = told && !unproven && state_.alarms.at(alarm).text.find(no_proof_yet) != std::string::npos;
+        if (stranded == told && !outdated) return;
         constexpr duration patience{10'000'000};
         const auto& since = unproven ? state_.nodes.at(item.now->owner).status_by.when : item.now->phase_by.when;
         auto left = std::min(patience, patience - duration{seen_.wall.us - since.us});
-        if (stranded && left.count() > 0) return at(seen_.now + left);
+        if (stranded && !told && left.count() > 0) return at(seen_.now + left);
         add(cluster::cluster_event{
             seen_.self,
             item.name(),
             "package_down",
             stranded ? "alarm" : "info",
             {{"said", !stranded  ? std::string()
-                      : unproven ? "nothing proves yet that " + state_.node_name(item.now->owner) + " is dead"
+                      : unproven ? no_proof_yet + state_.node_name(item.now->owner) + " is dead"
                                  : plan_->reason(item)},
              {"lost", stranded && unproven ? state_.node_name(item.now->owner) : std::string()}}});
     }
@@ -574,6 +566,7 @@ private:
     int starts_ = 0;
     bool detours_ = false;
     bool proof_broken_ = false;
+    bool fence_held_back_ = false;
 };
 
 }  // namespace

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "cluster/apply.hpp"
+#include "cluster/fence_limit.hpp"
+#include "cluster/fence_test.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/silent_subnet.hpp"
 #include "cluster/unfit_node.hpp"
@@ -310,6 +312,7 @@ private:
     [[nodiscard]] bool can_switch_off(const std::string& name) const {
         const auto& cluster = state_.config.cluster;
         auto id = state_.find_node(name);
+        if (id && cluster::ran_on(state_, id)) return false;
         auto tried = state_.fences.find(id);
         bool failing = tried != state_.fences.end() && tried->second.done &&
                        tried->second.result.outcome != cluster::fence_outcome::off_confirmed &&
@@ -339,6 +342,15 @@ private:
         return std::to_string(here) + " of " + std::to_string(all) + " voters would be left";
     }
 
+    // Neither a tie-break nor a watchdog would give the proof sooner.
+    [[nodiscard]] bool waits_for_fence_limit(node_id lost, const std::set<node_id>& left) const {
+        if (state_.config.cluster.fencing == cluster_config::fencing_mode::none) return false;
+        auto here = std::count_if(left.begin(), left.end(), [this](node_id id) { return now_.voters.contains(id); });
+        bool by_tie =
+            now_.tie == cluster_config::tie::proof && 2 * static_cast<std::size_t>(here) == now_.voters.size();
+        return !by_tie && state_.nodes.at(lost).watchdog.count() == 0 && cluster::fencing_pause(state_, now_.at);
+    }
+
     // Says which package that now runs on another node could not go on with only the nodes in `left`.
     [[nodiscard]] std::string why_packages_stay(const std::set<node_id>& left) const {
         auto after = state_;
@@ -358,6 +370,7 @@ private:
             if (!provable(owner))
                 return std::string("nothing could prove that ").append(owner).append(" is dead, ").append(name) +
                        " would wait";
+            if (waits_for_fence_limit(item.owner, left)) return "fence_limit is used up, " + name + " would wait";
             const auto* config = state_.find_package(name);
             if (config != nullptr && cluster::state::has_spent_failovers(*config, item, now_.at))
                 return name + " has used up its failover_limit and would stay down";
@@ -493,7 +506,7 @@ private:
         std::erase_if(rest, [&name](const auto& link) { return link.name == name; });
         auto why = why_split(rest);
         if (why.empty()) return why;
-        if (now_.present.size() > 2 && reached_from(now_.self, rest, now_.present).size() == 1)
+        if (!rest.empty() && now_.present.size() > 2 && reached_from(now_.self, rest, now_.present).size() == 1)
             return state_.node_name(now_.self) +
                    " hears nobody over the other links, and can't tell whether the others do";
         return "the only one that joins the nodes: " + why;

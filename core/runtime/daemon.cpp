@@ -446,11 +446,14 @@ private:
         // If the machine has not booted since, the reset has failed.
         if (kernel.starts_with(note->kernel) || !node_->state().formed())
             return guard::forget_reset_note(options_.state_dir);
+        const std::time_t seconds = note->when_us / 1'000'000;
         std::tm parts{};
         char at[32];
-        std::string when(at, std::strftime(at, sizeof at, "%F %T UTC", ::gmtime_r(&note->when, &parts)));
+        std::string when(at, std::strftime(at, sizeof at, "%F %T UTC", ::gmtime_r(&seconds, &parts)));
         feed(node::plugin_event{
-            .event = "self_reset", .severity = "warning", .details = {{"at", when}, {"said", note->reason}}});
+            .event = "self_reset",
+            .severity = "warning",
+            .details = {{"at", when}, {"said", note->reason}, {"at_us", std::to_string(note->when_us)}}});
     }
 
     // Nothing else tells a node that is in no cluster yet where the others are.

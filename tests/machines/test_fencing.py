@@ -58,3 +58,12 @@ class Fencing(MachinesCase):
         self.assertNotIn("verified", self.on("node1", "hactl status"))
         self.machines.boot("node2")
         self.until("node1", "hactl status", "verified for 1 of 2")
+        # As if the BMC had switched another machine, and node2 had run on until its lease ended.
+        self.on("node1", "hactl node fence node2")
+        self.machines.write("node2", "/var/lib/mainstay/last-reset", "another boot\nlease ended\n", 0o600)
+        self.machines.boot("node2")
+        self.until("node1", "hactl status | tr -s ' \\n' ' '", "node node2 ran on")
+        self.assertNotIn("verified", self.on("node1", "hactl status", check=False))
+        self.on("node2", "systemctl stop mainstay")
+        self.until("node1", "hactl status", "eth0 hears nobody")
+        self.assertIn("systemctl start mainstay", self.refused("node1", "hactl node run node2"))

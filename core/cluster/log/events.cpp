@@ -78,6 +78,12 @@ std::string lived_on_text(const cluster_event& body) {
            "): mend what said so, and try it: hactl node fence " + node;
 }
 
+std::string fence_limit_text(const cluster_event& body) {
+    if (body.severity != "alarm") return "fence_limit holds no fence back any more";
+    return "fence_limit is used up: lost nodes are not fenced until fence_limit_time has passed, and their packages "
+           "wait. To fence one now: hactl node fence NODE";
+}
+
 // A plugin may give each alarm a new name, and each stands until it is taken back. So the oldest ones are dropped.
 void make_room_for_alarm(fold& at, const std::string& source) {
     constexpr std::size_t alarms_max = 16;
@@ -162,6 +168,8 @@ void apply(fold& at, const cluster_event& body) {
     } else if (body.event == lived_on_event) {
         distrust_device(at, at.state.find_node(detail_of(body, "target")));
         at.raise(subject, lived_on_text(body));
+    } else if (subject == subject_of(alarm_kind::fence_limit) && body.severity == "alarm") {
+        at.raise(subject, fence_limit_text(body));
     } else if (body.event == power_on_failed_event) {
         at.raise(subject, power_text(body));
     } else if (body.severity == "alarm") {
@@ -187,6 +195,8 @@ void describe(story& told, const cluster_event& body) {
         return told.say(body.event, body.severity, link_text(body));
     }
     if (body.event == clock_event) return told.say(body.event, body.severity, clock_text(body));
+    if (body.event == "fence_limit" && body.source.empty())
+        return told.say(body.event, body.severity, fence_limit_text(body));
     if (is_package_finding(body)) {
         told.out.package = body.source;
         told.node(body.node);

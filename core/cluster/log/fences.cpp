@@ -1,6 +1,7 @@
 // Proofs of death: fence requests and their results, and promises of an administrator (D5).
 #include <algorithm>
 
+#include "cluster/fence_test.hpp"
 #include "cluster/log/fold.hpp"
 
 namespace mainstay::cluster {
@@ -192,12 +193,16 @@ verdict done(const waiting& now, const fence_node& asked) {
     auto id = now.state.find_node(asked.node);
     auto found = now.state.nodes.find(id);
     if (found == now.state.nodes.end()) return verdict::failed("node " + asked.node + " was removed");
-    if (found->second.status == node_status::fenced) return verdict::done("node " + asked.node + " was switched off");
-    if (!found->second.fence_asked_by.empty()) return {};
     auto fence = now.state.fences.find(id);
+    auto is_off = fence != now.state.fences.end() && is_blind(fence->second.request)
+                      ? "the fencing device says that node " + asked.node +
+                            " is off. The node was not heard before, so this is no test of the device"
+                      : "node " + asked.node + " was switched off";
+    if (found->second.status == node_status::fenced) return verdict::done(is_off);
+    if (!found->second.fence_asked_by.empty()) return {};
     bool off = fence != now.state.fences.end() && fence->second.done &&
                fence->second.result.outcome == fence_outcome::off_confirmed;
-    if (off) return verdict::done("node " + asked.node + " was switched off");
+    if (off) return verdict::done(is_off);
     if (fence != now.state.fences.end() && fence->second.request.boot.machine < found->second.boot.machine &&
         !fence->second.done)
         return verdict::done("node " + asked.node + " has booted again; hactl history shows what the device says");

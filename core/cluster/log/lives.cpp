@@ -30,6 +30,9 @@ void note_tie_fence(state& current, const consensus::voter_set& body) {
         if (took && current.off_times.request == asked.request.id)
             current.off_times.longest = std::max(current.off_times.longest, *took);
     }
+    // The reason says whether the fence was a test.
+    bool hit = !asked.done || asked.result.outcome == fence_outcome::off_confirmed;
+    if (hit && asked.request.boot == proof.boot) off.request.reason = asked.request.reason;
     asked = std::move(off);
 }
 

@@ -243,7 +243,7 @@ verdict done(const waiting& now, const node_admin& asked) {
     if (!down.empty()) down = "; no other node can run " + down + ": hactl explain says why";
     if (!off.empty()) down += "; " + off + " stays down, because switching is off: hactl package enable";
     if (!failed_elsewhere.empty())
-        down += "; " + failed_elsewhere + " failed to start elsewhere and is down: hactl explain says why";
+        down += "; " + failed_elsewhere + " failed on another node and is down: hactl explain says why";
     return verdict::done("node " + asked.node + " is halted" + down + waits);
 }
 

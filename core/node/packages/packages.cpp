@@ -4,6 +4,7 @@
 
 #include "base/assert.hpp"
 #include "base/mutation.hpp"
+#include "cluster/fence_test.hpp"
 #include "cluster/plan_id.hpp"
 #include "model/address.hpp"
 #include "model/events.hpp"
@@ -321,9 +322,7 @@ void packages::say_active_twice(turn& now, const std::string& name) {
     const auto& item = runners_.at(name);
     const auto& other = now.state.packages.at(name);
     if (!now.settled() || item.phase() != runner_phase::running || other.owner == now.self.id) return;
-    auto text = "it still ran on " + now.self.name + " when " + now.state.node_name(other.owner) +
-                " had taken it over: compare what both have written";
-    now.submit(cluster::cluster_event{now.self.id, name, "active_twice", "alarm", {{"said", std::move(text)}}});
+    now.submit(cluster::active_twice(now.state, now.self.id, name));
 }
 
 bool packages::is_over(const std::string& name, generation number) const {

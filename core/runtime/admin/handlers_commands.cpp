@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "cluster/staying.hpp"
 #include "model/problem.hpp"
 #include "runtime/admin/handlers.hpp"
 #include "runtime/admin/json_text.hpp"
@@ -76,6 +77,14 @@ void package_maintenance(admin_request& r) {
     r.backend().ask(
         cluster::command_body{cluster::parts_look{name, {}}}, r.actor(), r.patience(), [](const auto&) {},
         [self = r.shared_from_this(), asked](const node::admin_done&) { submit(*self, asked); });
+}
+
+void node_run(admin_request& r) {
+    auto name = r.text("node");
+    auto id = r.state().find_node(name);
+    if (cluster::has_left(r.state(), id) && cluster::is_shutting_down(r.state(), id))
+        return r.error(refused, "the service of node " + name + " is stopped. There: systemctl start mainstay");
+    submit(r, cluster::node_admin{name, true});
 }
 
 // Without `confirm` it only shows what the administrator has to see first (R5).

@@ -56,7 +56,7 @@ const std::vector<admin_method> table{
     {"resource.list", reads, monitor, {}, handlers::resource_list},
 
     {"node.run", changes, full_admin, {text("node").required()},
-     [](request& r) { submit(r, cluster::node_admin{r.text("node"), true}); }},
+     handlers::node_run},
     {"node.halt", changes, full_admin, {text("node").required()},
      [](request& r) { submit(r, cluster::node_admin{r.text("node"), false}); }},
     {"node.detach", changes, root, {text("node").required(), text("reason")},

@@ -34,7 +34,7 @@ const cluster::fence_state* fence_behind(const cluster::state& state, const clus
                                          bool waiting) {
     const cluster::fence_state* found = nullptr;
     for (const auto& [target, fence] : state.fences) {
-        if (waiting && target == item.owner) return &fence;
+        if (waiting && target == item.owner && fence.request.boot.machine >= item.owner_boot.machine) return &fence;
         bool before = !waiting && item.proof == cluster::proof_kind::fenced && fence.done &&
                       fence.confirmed.us <= item.start_by.when.us;
         if (before && (found == nullptr || fence.confirmed.us > found->confirmed.us)) found = &fence;

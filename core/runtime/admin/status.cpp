@@ -317,22 +317,11 @@ private:
         return failing;
     }
 
-    // The device may have switched another machine. Only the new boot of this one shows that it was hit.
-    [[nodiscard]] bool has_hit(node_id id) const {
-        auto fence = state_.fences.find(id);
-        auto node = state_.nodes.find(id);
-        if (fence == state_.fences.end() || !fence->second.done || node == state_.nodes.end()) return false;
-        // A device that has been changed since is not named any more.
-        const auto& result = fence->second.result;
-        return !result.device.empty() && result.outcome == cluster::fence_outcome::off_confirmed &&
-               node->second.boot.machine > fence->second.request.boot.machine && !cluster::ran_on(state_, id);
-    }
-
     // A test of one node says nothing about the address or the outlet of another.
     [[nodiscard]] std::vector<std::string> never_switched() const {
         std::vector<std::string> names;
         for (const auto& [id, item] : state_.nodes)
-            if (!has_hit(id)) names.push_back(item.name);
+            if (!cluster::has_hit(state_, id)) names.push_back(item.name);
         return names;
     }
 
@@ -354,7 +343,7 @@ private:
         bool failed = false;
         for (const auto& [target, fence] : state_.fences) {
             if (!fence.done) continue;
-            if (has_hit(target)) verified.us = std::max(verified.us, fence.confirmed.us);
+            if (cluster::has_hit(state_, target)) verified.us = std::max(verified.us, fence.confirmed.us);
             bool bad = fence.result.outcome == cluster::fence_outcome::failed ||
                        fence.result.outcome == cluster::fence_outcome::unknown;
             // A node outside the cluster has not learnt of later repairs, and may not have asked the devices itself.
@@ -510,6 +499,10 @@ private:
                         {"rtt_us", round_trip.count() > 0 ? json(round_trip.count()) : json(nullptr)},
                         {"loss_percent", loss}});
         if (own && link.local_fault) list.back()["text"] = link.text;
+        auto is_up = [](const auto& node) { return node.second.status == node_status::up; };
+        if (own && !up && !link.local_fault && is_fresh() &&
+            std::count_if(state_.nodes.begin(), state_.nodes.end(), is_up) == 1)
+            list.back()["alone"] = true;
     }
 
     // D7: for quorum and leases; a slow link only vetoes fencing.

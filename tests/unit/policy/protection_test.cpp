@@ -1,5 +1,6 @@
 // Which single faults a small cluster survives, in one situation after the other.
 #include "policy/protection.hpp"
+#include "cluster/fence_test.hpp"
 #include "cluster/service_warnings.hpp"
 #include "policy/next_nodes.hpp"
 #include "policy_lab.hpp"
@@ -167,6 +168,49 @@ TEST_CASE("a package that may not fail over once more would stay down") {
     s.now.at = wall_time{900'000'000};
     CHECK(s.told().find("n1 ok\n") == 0);
     CHECK(policy::next_nodes(s.lab.state, made, s.now.at).of("web") == n2);
+}
+
+TEST_CASE("while fence_limit is used up, the packages of a lost node would wait") {
+    situation s(text(two_strips, "fence_limit 1"));
+    s.now.at = wall_time{700'000'000};
+    s.lab.state.fence_times = {wall_time{200'000'000}};
+    CHECK(s.told().find("n1: fence_limit is used up, web would wait\n") == 0);
+    SECTION("until its time has passed") { s.now.at = wall_time{900'000'000}; }
+    SECTION("but not for a tie-break") {
+        s.gone(n3);
+        s.now.voters.erase(n3);
+        s.now.tie = cluster_config::tie::proof;
+    }
+    CHECK(s.told().find("n1 ok\n") == 0);
+}
+
+TEST_CASE("a fence verifies its device only if nothing else explains the silence and the boot") {
+    situation s(text(strip));
+    auto& state = s.lab.state;
+    s.fence_came_to(n1, cluster::fence_outcome::off_confirmed);
+    auto& fence = state.fences.at(n1);
+    fence.result.device = "strip";
+    CHECK_FALSE(cluster::has_hit(state, n1));
+    auto node = state.nodes.at(n1);
+    ++state.nodes.at(n1).boot.machine;
+    CHECK(cluster::has_hit(state, n1));
+    SECTION("after a failure, the device has to switch the machine on") {
+        fence.request.reason = "tie-break";
+        state.config.cluster.fence_action = cluster_config::after_off::off;
+    }
+    SECTION("a node that has left is silent anyway") {
+        node.status = cluster::node_status::lost;
+        fence.request.reason = cluster::reason_of_asked_fence(node);
+    }
+    SECTION("it has reset itself after its package was started elsewhere") {
+        s.lab.run("web", n2);
+        state.packages.at("web").proof = cluster::proof_kind::fenced;
+        CHECK(cluster::alarms_after_reset(state, n1, wall_time{fence.confirmed.us + 100'000}).empty());
+        for (const auto& alarm : cluster::alarms_after_reset(state, n1, wall_time{fence.confirmed.us + 80'000'000}))
+            CHECK(s.lab.say(alarm).accepted);
+        CHECK(state.alarms.contains("web active_twice"));
+    }
+    CHECK_FALSE(cluster::has_hit(state, n1));
 }
 
 TEST_CASE("arbitrators are asked about only where they break ties") {
