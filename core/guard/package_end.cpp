@@ -19,7 +19,8 @@ void guard::handle(const clear_package& message) {
 std::optional<std::vector<process_info>> guard::look_at_processes(bool with_marks) {
     auto all = with_marks ? table_.look() : table_.look_at_states();
     if (!all && !std::exchange(blind_, true))
-        log(std::string("can't see which processes live, and takes none for ended: /proc: ") + std::strerror(errno));
+        log("can't see which processes live, and takes none for ended: /proc is slow, or descriptors or memory are "
+            "short");
     if (all && std::exchange(blind_, false)) log("sees again which processes live");
     return all;
 }

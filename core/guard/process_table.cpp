@@ -56,22 +56,59 @@ std::optional<std::vector<pid_t>> numbers_in(const std::string& directory) {
     return out;
 }
 
+// The guard's memory is locked, and there may be many thousands of processes.
+std::string only_state(std::string_view status) {
+    std::string kept;
+    while (!status.empty()) {
+        auto line = status.substr(0, status.find('\n'));
+        status.remove_prefix(std::min(line.size() + 1, status.size()));
+        for (const char* name : {"Name:", "State:", "Threads:", "Pid:", "PPid:", "NSpgid:", "NSsid:"})
+            if (line.starts_with(name)) kept.append(line).push_back('\n');
+    }
+    return kept;
+}
+
+// Reads `status` of these processes or threads, and leaves out those that are gone. Not `stat`: since Linux 6.18 that
+// waits for an exec that somebody holds up. And not in our own thread: the reader holds the memory of the process. If
+// that ends meanwhile, the reader closes the files that it had mapped, and a user can make such a close wait.
+std::vector<process_info> read_states(const std::string& directory, const std::vector<pid_t>& pids, bool& blind) {
+    constexpr std::size_t status_bytes_max = 4096;
+    std::vector<std::string> paths;
+    paths.reserve(pids.size());
+    for (auto pid : pids) paths.push_back(path_of(directory, pid, "status"));
+    auto files = timely_reader::read_all(std::move(paths), status_bytes_max, only_state);
+    blind = blind || !files;
+    std::vector<process_info> out;
+    for (const auto& file : std::move(files).value_or(std::vector<timely_reader::answer>{})) {
+        blind = blind || is_our_trouble(file.error);
+        if (process_info info; parse_status(file.text, info)) out.push_back(std::move(info));
+    }
+    return out;
+}
+
 // A thread that is missing now may have started another one that is not in the list, so it counts as alive.
 bool all_threads_ended(const std::string& proc, pid_t pid, bool& blind) {
     auto tasks = path_of(proc, pid, "task");
     auto threads = numbers_in(tasks);
-    auto is_dead = [&](pid_t thread) {
-        process_info info;
-        return parse_status(read_short(path_of(tasks, thread, "status"), blind), info) && info.first_thread_ended;
-    };
-    return threads && std::all_of(threads->begin(), threads->end(), is_dead) && threads == numbers_in(tasks);
+    if (!threads) return false;
+    auto seen = read_states(tasks, *threads, blind);
+    auto is_dead = [](const process_info& thread) { return thread.first_thread_ended; };
+    return seen.size() == threads->size() && std::all_of(seen.begin(), seen.end(), is_dead) &&
+           threads == numbers_in(tasks);
 }
 
-// Not from `stat`: since Linux 6.18 that waits, as the environment does, for an exec that somebody holds up.
+std::vector<process_info> read_processes(const std::string& proc, const std::vector<pid_t>& pids, bool& blind) {
+    auto all = read_states(proc, pids, blind);
+    for (auto& each : all)
+        if (!blind && each.first_thread_ended && each.has_threads)
+            each.zombie = all_threads_ended(proc, each.pid, blind);
+    return all;
+}
+
 bool read_process(const std::string& proc, pid_t pid, process_info& out, bool& blind) {
-    if (!parse_status(read_short(path_of(proc, pid, "status"), blind), out)) return false;
-    if (out.first_thread_ended && out.has_threads) out.zombie = all_threads_ended(proc, pid, blind);
-    return true;
+    auto found = read_processes(proc, {pid}, blind);
+    if (!found.empty()) out = std::move(found.front());
+    return !found.empty();
 }
 
 std::string_view unified_group(std::string_view cgroups) {
@@ -189,26 +226,18 @@ std::uint64_t parse_start(std::string_view line) {
 }
 
 std::optional<std::vector<process_info>> process_table::look_at_states() const {
-    std::vector<process_info> out;
     auto pids = numbers_in(proc_);
-    if (!pids) return std::nullopt;
-    bool blind = false;
-    for (auto pid : *pids) {
-        process_info info;
-        bool known = read_process(proc_, pid, info, blind);
-        if (blind) return std::nullopt;
-        if (known) out.push_back(std::move(info));
-    }
-    return out;
+    bool blind = !pids;
+    auto all = read_processes(proc_, pids.value_or(std::vector<pid_t>{}), blind);
+    return blind ? std::nullopt : std::optional(std::move(all));
 }
 
 // A process whose parent is not among `all` lost it while we looked, or came since: both are looked at once more. Whose
 // parent stays unknown counts as ours, because one that is overlooked may run twice.
-std::vector<process_info*> process_table::ours(std::vector<process_info>& all) const {
+std::vector<process_info*> process_table::ours(std::vector<process_info>& all, bool& blind) const {
     constexpr int rounds_max = 4;
     std::map<pid_t, process_info> known;
     for (auto& process : all) known.emplace(process.pid, std::move(process));
-    bool blind = false;
     bool complete = false;
     for (int round = 0; round < rounds_max && !complete; ++round) {
         complete = true;
@@ -218,6 +247,7 @@ std::vector<process_info*> process_table::ours(std::vector<process_info>& all) c
             complete = complete && fits;
             process_info parent;
             bool lives = true;
+            if (blind) return {};
             if (!fits && read_process(proc_, process.parent, parent, blind)) {
                 known.emplace(parent.pid, std::move(parent));
             } else if (!fits) {
@@ -259,8 +289,9 @@ bool process_table::read_environments(const std::vector<process_info*>& processe
 std::optional<std::vector<process_info>> process_table::look() {
     auto all = look_at_states();
     if (!all) return std::nullopt;
-    auto own = ours(*all);
     bool blind = false;
+    auto own = ours(*all, blind);
+    if (blind) return std::nullopt;
     auto read_its_brand = [&](process_info& process) {
         if (!process.zombie && process.parent != kernel_threads)
             process.brand = read_brand(read_short(path_of(proc_, process.pid, "limits"), blind));
@@ -297,9 +328,7 @@ std::optional<std::vector<process_info>> process_table::look() {
 
 bool signal_process(const process_info& process, int signal) {
     unique_fd handle(static_cast<int>(::syscall(SYS_pidfd_open, process.pid, 0)));
-    process_info now;
-    bool blind = false;
-    if (!handle || !read_process("/proc", process.pid, now, blind) || now.session != process.session) return false;
+    if (!handle || ::getsid(process.pid) != process.session) return false;
     return ::syscall(SYS_pidfd_send_signal, handle.get(), signal, nullptr, 0) == 0;
 }
 

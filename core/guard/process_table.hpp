@@ -22,14 +22,14 @@ public:
     // unless their control group shows that they belong to somebody else.
     void take_over() { took_over_ = true; }
 
-    // Returns all living processes with their marks. Returns nothing if we ran out of descriptors or memory; that says
-    // nothing about which processes live.
+    // Returns all living processes with their marks. Returns nothing if we ran out of descriptors, memory or time; that
+    // says nothing about which processes live.
     [[nodiscard]] std::optional<std::vector<process_info>> look();
     // Like look(), but without marks, which is cheaper.
     [[nodiscard]] std::optional<std::vector<process_info>> look_at_states() const;
 
 private:
-    [[nodiscard]] std::vector<process_info*> ours(std::vector<process_info>& all) const;
+    [[nodiscard]] std::vector<process_info*> ours(std::vector<process_info>& all, bool& blind) const;
     [[nodiscard]] bool read_environments(const std::vector<process_info*>& processes);
 
     std::string proc_;

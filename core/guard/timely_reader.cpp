@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <condition_variable>
+#include <iterator>
 #include <mutex>
 #include <optional>
 
@@ -111,6 +112,20 @@ std::optional<std::vector<timely_reader::answer>> timely_reader::read(const std:
         wanted.erase(wanted.begin(), wanted.begin() + static_cast<std::ptrdiff_t>(came.size()) + 1);
     }
     return out;
+}
+
+std::optional<std::vector<timely_reader::answer>> timely_reader::read_all(std::vector<std::string> paths,
+                                                                          std::size_t bytes_max, excerpt keep) {
+    std::vector<answer> out;
+    for (std::size_t held = 0; held < left_at_once; ++held) {
+        auto walk = std::make_shared<errand>(paths, bytes_max, keep);
+        if (!run_beside([walk] { walk->run(); })) walk->run();
+        auto came = walk->wait();
+        paths.erase(paths.begin(), paths.begin() + static_cast<std::ptrdiff_t>(came.size()));
+        std::move(came.begin(), came.end(), std::back_inserter(out));
+        if (paths.empty()) return out;
+    }
+    return std::nullopt;
 }
 
 }  // namespace mainstay::guard

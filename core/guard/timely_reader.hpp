@@ -23,6 +23,10 @@ public:
     // if too many files blocked just now; the next call knows those files.
     [[nodiscard]] std::optional<std::vector<answer>> read(const std::vector<std::string>& paths, std::size_t bytes_max,
                                                           excerpt keep = nullptr);
+    // For files that hold up one reader, but not the next: such a file is read again. Returns nothing if that happens
+    // too often.
+    [[nodiscard]] static std::optional<std::vector<answer>> read_all(std::vector<std::string> paths,
+                                                                     std::size_t bytes_max, excerpt keep);
 
 private:
     class errand;

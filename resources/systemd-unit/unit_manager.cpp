@@ -95,7 +95,7 @@ unit_manager::unit_manager(const std::function<void()>& when_silent) : bus_(null
     }
 }
 
-// Only root can use this socket. On the system bus any user could send us signals in systemd's name, or flood us.
+// Only root can use this socket. On the system bus any user could send us signals in systemd's name.
 int unit_manager::connect() {
     sd_bus* bus = nullptr;
     int code = sd_bus_new(&bus);
@@ -155,7 +155,7 @@ std::string unit_manager::run(const char* method, const std::string& unit, const
         auto now = clock::now();
         if (now >= end) return {};
         if (now >= look_at_cluster) {
-            if (waits_for_cluster(unit)) return "Mainstay is being stopped";
+            if (waits_for_cluster(unit) && item.result.empty()) return "Mainstay is being stopped";
             look_at_cluster = now + cluster_look_period;
             continue;
         }
@@ -222,7 +222,14 @@ std::string unit_manager::stop(const std::string& unit, std::chrono::millisecond
     return over_upgrades([&] { return run("StopUnit", unit, "ignore-dependencies", limit); });
 }
 
+// systemd sends us a signal for each unit that any user loads. Those that come during a request wait in our memory.
+void unit_manager::take_signals() {
+    while (sd_bus_process(bus_.get(), nullptr) > 0) {
+    }
+}
+
 std::string unit_manager::property(const std::string& path, const char* interface, const char* name) {
+    take_signals();
     char* text = nullptr;
     error_holder error;
     int code = sd_bus_get_property_string(bus_.get(), service, path.c_str(), interface, name, &error.value, &text);
@@ -232,6 +239,7 @@ std::string unit_manager::property(const std::string& path, const char* interfac
 }
 
 std::string unit_manager::path_of(const std::string& unit) {
+    take_signals();
     error_holder error;
     sd_bus_message* raw = nullptr;
     int code =

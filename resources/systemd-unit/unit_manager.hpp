@@ -58,6 +58,7 @@ public:
 private:
     [[nodiscard]] int connect();
     void reload();
+    void take_signals();
     template <class Work>
     auto over_upgrades(Work work);
     [[nodiscard]] std::string path_of(const std::string& unit);

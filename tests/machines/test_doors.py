@@ -26,6 +26,11 @@ stop) rm -f /run/hide ;;
 status) test -e /run/hide || exit 3 ;;
 esac
 """
+FLOOD = """for round in $(seq 25); do
+  busctl -q call org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager \\
+    ListUnitsByNames as 3000 $(seq -f u%g.service 3000)
+done
+"""
 FORGE = """job=$(systemctl list-jobs | awk '/nginx/ {print $1}')
 for name in $(busctl list --unique | awk '/mainstay-plugin/ {print $1}'); do
   busctl emit --destination $name /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager JobRemoved \\
@@ -42,6 +47,7 @@ class Doors(MachinesCase):
         self.a_package_file_of_a_user_is_not_applied()
         self.neither_a_lock_nor_a_descriptor_holds_a_mount_up()
         self.a_report_steers_no_terminal()
+        self.a_flood_of_signals_does_not_pile_up()
         self.a_forged_signal_ends_no_job()
         self.machines.write("node1", "/root/app.conf", APP)
         self.machines.write("node1", "/opt/good", SCRIPT, 0o755)
@@ -79,6 +85,12 @@ class Doors(MachinesCase):
         self.on("node1", f"systemd-run -u his -p Type=exec -p User=postgres -p LimitLOCKS={brand} sleep 2000")
         self.on("node1", "hactl package halt app; systemctl is-active his")
         self.refused("node1", "pgrep -xf 'sleep 1000'")
+
+    def a_flood_of_signals_does_not_pile_up(self):
+        self.machines.write("node1", "/opt/flood", FLOOD)
+        self.on("node1", f"{USER} sh /opt/flood")
+        peaks = self.on("node1", "for p in $(pgrep mainstay-plugin); do awk '/VmHWM/ {print $2}' /proc/$p/status; done")
+        self.assertLess(max(map(int, peaks.split())), 100_000)  # in KiB
 
     def a_forged_signal_ends_no_job(self):
         self.on("node1", "mkdir -p /etc/systemd/system/nginx.service.d")

@@ -36,8 +36,8 @@ public:
         std::ofstream(path_ + '/' + std::to_string(pid) + "/loginuid") << login;
     }
     // Whoever reads it waits for ever.
-    void hold(pid_t pid) const {
-        auto file = path_ + '/' + std::to_string(pid) + "/environ";
+    void hold(pid_t pid, const char* name = "environ") const {
+        auto file = path_ + '/' + std::to_string(pid) + '/' + name;
         std::filesystem::remove(file);
         REQUIRE(::mkfifo(file.c_str(), 0600) == 0);
     }
@@ -125,6 +125,16 @@ TEST_CASE("an environment that is held up holds up nobody: the brand stands for 
     CHECK(of(*all, 11).brand == 77);
     CHECK(of(*all, 30).mark == "g/web/7");
     for (pid_t pid = 11; pid < 11 + held; ++pid) proc.let_go(pid);
+}
+
+TEST_CASE("a status that is held up holds up nobody, and its process is not taken for gone") {
+    made_up_proc proc;
+    proc.add(10, 0, "");
+    proc.add(11, 10, "");
+    proc.hold(11, "status");
+    process_table table(proc.path(), 10);
+    CHECK_FALSE(table.look_at_states());
+    std::ofstream(proc.path() + "/11/status").close();  // ends the waiting
 }
 
 TEST_CASE("a process whose first thread has ended is alive while another thread runs") {
