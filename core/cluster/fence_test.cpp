@@ -44,6 +44,17 @@ std::string reason_of_asked_fence(const node_state& target) {
 
 bool is_blind(const fence_request& request) { return request.reason.ends_with(not_heard); }
 
+bool failed_by_executor(const state& now, node_id target) {
+    auto fence = now.fences.find(target);
+    if (fence == now.fences.end() || !fence->second.request.executor) return false;
+    auto name = now.node_name(target);
+    const auto& devices = now.config.cluster.stonith;
+    return std::all_of(devices.begin(), devices.end(), [&](const auto& device) {
+        return !device.covers(name) ||
+               device_fails(now, device.name, now.node_name(fence->second.request.executor), name);
+    });
+}
+
 // The device may have switched another machine. So this one must have booted since. If it had failed before the fence,
 // that boot says something only where the device has switched it on.
 bool has_hit(const state& now, node_id target) {

@@ -18,6 +18,10 @@ namespace mainstay::cluster {
 // An administrator has asked for the fence of a node that was silent already. So its silence says nothing.
 [[nodiscard]] bool is_blind(const fence_request& request);
 
+// The last fence of this node has failed, but the node that tried can't reach the devices anyway, and has said so. So
+// the failure says nothing about a fence by another node.
+[[nodiscard]] bool failed_by_executor(const state& now, node_id target);
+
 // The last fence of this node has shown that the device switches this very machine.
 [[nodiscard]] bool has_hit(const state& now, node_id target);
 

@@ -286,6 +286,7 @@ private:
         return std::any_of(state_.ids.begin(), state_.ids.end(), [&](const auto& node) {
             auto alarm = state_.alarms.find(cluster::subject_of(cluster::alarm_kind::fence_failed, node.first));
             return device.covers(node.first) && alarm != state_.alarms.end() &&
+                   !cluster::failed_by_executor(state_, node.second) &&
                    (seen == now_.devices_seen.end() || seen->second.us <= alarm->second.since.us);
         });
     }
@@ -317,7 +318,8 @@ private:
         bool failing = tried != state_.fences.end() && tried->second.done &&
                        tried->second.result.outcome != cluster::fence_outcome::off_confirmed &&
                        tried->second.result.outcome != cluster::fence_outcome::cancelled;
-        if (failing && !seen_since(name, tried->second.confirmed)) return false;
+        if (failing && !cluster::failed_by_executor(state_, id) && !seen_since(name, tried->second.confirmed))
+            return false;
         auto levels = fence_levels(cluster, name);
         return std::any_of(levels.begin(), levels.end(), [&](const auto& level) {
             return std::none_of(level.begin(), level.end(), [&](const auto* device) {

@@ -93,6 +93,8 @@ std::map<std::string, std::string> fencing::device_troubles(const view& now) con
 
 void fencing::look_at_devices(turn& now) {
     if (!probes_devices_ || !now.settled() || now.self.leaves || now.replicated.stopped_applying()) return;
+    // The guard starts nothing while it resets the node, so every question would fail.
+    if (now.out.resets_node()) return;
     devices_.tick(now.state, now.self.name, fencer_.is_busy(), now.at, now.out);
     auto troubles = device_troubles(now);
     for (const auto& [device, seen] : devices_.all()) {

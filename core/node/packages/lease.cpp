@@ -8,6 +8,18 @@
 
 namespace mainstay::node {
 
+namespace {
+
+// Such a package outlasts a stop of the service. The next start of the service then finds that the lease has ended.
+std::string failed_halt_here(const view& now) {
+    for (const auto& [name, item] : now.state.packages)
+        if (item.owner == now.self.id && item.phase == cluster::package_phase::halt_failed)
+            return ", and package " + name + " had failed to halt here";
+    return {};
+}
+
+}  // namespace
+
 void node_lease::guard_says(const view& now, const guard_hello& hello) {
     guard_known_ = true;
     guard_detached_ = hello.detached;
@@ -36,7 +48,7 @@ lease_news node_lease::check(turn& now, bool has_packages) {
         if (has_packages && !std::exchange(lost_, true)) {
             now.out.say("error", "the lease has ended: no quorate leader acknowledged this node in time");
             if (now.state.config.cluster.on_quorum_loss == cluster_config::quorum_loss::reset)
-                now.out.reset_node("lease ended");
+                now.out.reset_node("lease ended" + failed_halt_here(now));
             if (!now.out.resets_node()) news = lease_news::halt;
         }
     }

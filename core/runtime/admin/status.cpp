@@ -346,6 +346,7 @@ private:
             if (cluster::has_hit(state_, target)) verified.us = std::max(verified.us, fence.confirmed.us);
             bool bad = fence.result.outcome == cluster::fence_outcome::failed ||
                        fence.result.outcome == cluster::fence_outcome::unknown;
+            bad = bad && !(is_fresh() && cluster::failed_by_executor(state_, target));
             // A node outside the cluster has not learnt of later repairs, and may not have asked the devices itself.
             failed = failed || (bad && !seen_since(fence.confirmed) && (is_fresh() || core_.settled()));
         }

@@ -157,6 +157,16 @@ TEST_CASE("a package that has nowhere to go, or whose node can't be proven dead"
     CHECK(failed.told().find("strip: the only one of n2, n3\n") != std::string::npos);
 }
 
+TEST_CASE("a fence that failed because one node can't reach the device leaves the other nodes able to fence") {
+    situation s(text(strip));
+    s.fence_came_to(n1, cluster::fence_outcome::failed);
+    s.lab.state.fences.at(n1).request.executor = n2;
+    s.lab.state.alarms[cluster::device_alarm("strip", "n2", "n1")] = {};
+    CHECK(s.told().find("n1 ok\nn2 ok\nn3 ok\n") == 0);
+    s.lab.state.alarms[cluster::device_alarm("strip", "n3", "n1")] = {};
+    CHECK(s.told().find("n1: nothing could prove") == 0);
+}
+
 TEST_CASE("a package that may not fail over once more would stay down") {
     situation s(text(two_strips, "", "") + "  failover_limit 1\n  failover_limit_time 10m\n");
     s.now.at = wall_time{700'000'000};
