@@ -175,9 +175,16 @@ void requests::hand_in(turn& now, const admin_call& item, const std::string& wai
     }
     if (auto slow = slow_over_serial(now, encode(body).size()); !slow.empty())
         now.out.add(admin_progress{item.id, std::move(slow)});
-    if (!is_led(now)) now.out.add(admin_progress{item.id, "nobody decides now; this node waits for: " + waits_for});
+    auto patience = item.patience;
+    if (!is_led(now)) {
+        // A fence waits only for an election. Later the quorum may come back by the very node that it would switch off.
+        if (std::holds_alternative<cluster::fence_node>(asked)) patience = std::min(patience, now.times.member_timeout);
+        auto seconds = std::chrono::ceil<std::chrono::seconds>(patience).count();
+        now.out.add(admin_progress{item.id, "nobody decides now. The request is kept for " + std::to_string(seconds) +
+                                                " s, also if you break off. This node waits for: " + waits_for});
+    }
     auto serial = submit(now, body, item.actor);
-    operations_.add(item.id, serial, std::move(asked), now.at + item.patience, now.self.id);
+    operations_.add(item.id, serial, std::move(asked), now.at + patience, now.self.id);
 }
 
 // A change that removes a node whose service is just ending waits until that node has left.

@@ -57,7 +57,7 @@ class Tie(MainstayCase):
                       is False)
         self.assertEqual(self.lab.processes("node2", "echo_service"), [])
         asked = self.lab.hactl("node2", "package", "enable", "web", "--wait", "1s", check=False)
-        self.assertIn("nobody decides now; this node waits for: ", asked.stdout + asked.stderr)
+        self.assertIn("This node waits for: ", asked.stdout + asked.stderr)
         self.lab.power_on("node1")
         self.lab.wait_nodes({"node1": "running", "node2": "running"})
         self.lab.wait_running("web")

@@ -134,17 +134,15 @@ bool vote_is_awaited(const view& now, time_point quiet_since) {
             return now.raft.is_voter(item.first) && !now.is_silent(item.first);
         });
     if (somebody_may_be_gone(now, quiet_since)) return true;
-    if (now.raft.leads()) {
-        auto own = own_stay(now);
-        for (const auto& [id, known] : now.heard.all()) {
-            auto found = now.state.nodes.find(id);
-            if (found == now.state.nodes.end() || now.is_silent(id)) continue;
-            // A node that has just come has not been taken in yet.
-            bool comes = known.boot > found->second.boot;
-            if (comes || cluster::stay_of(now.state, id) < own) return true;
-        }
-        return false;
+    for (const auto& [id, known] : now.heard.all()) {
+        auto found = now.state.nodes.find(id);
+        if (found == now.state.nodes.end() || now.is_silent(id)) continue;
+        // A node that has just come has not been taken in yet. If it leads already, it needs our vote for that.
+        bool comes = known.boot > found->second.boot;
+        if (comes && (now.raft.leads() || now.raft.is_voter(id))) return true;
+        if (now.raft.leads() && cluster::stay_of(now.state, id) < own_stay(now)) return true;
     }
+    if (now.raft.leads()) return false;
     auto next = consensus::next_voters(now.raft.active().back().set, voter_wish(now, {}));
     return now.raft.active().size() > 1 || (next && !next->contains(now.self.id));
 }
