@@ -109,14 +109,20 @@ std::set<std::string> secrets_in(const std::string& text, const std::set<std::st
     return values;
 }
 
-std::string without_values(std::string text, const std::set<std::string>& values) {
-    // Backwards, so that a value comes before those that it begins with.
-    for (auto value = values.rbegin(); value != values.rend(); ++value) {
-        if (value->size() < shortest_secret) continue;
-        for (auto at = text.find(*value); at != nowhere; at = text.find(*value, at + hidden_value.size()))
-            text.replace(at, value->size(), hidden_value);
+std::string without_values(const std::string& text, const std::set<std::string>& values) {
+    // One value may lie inside another, or overlap it. So all are found before the first is replaced.
+    std::vector<bool> secret(text.size());
+    for (const auto& value : values) {
+        if (value.size() < shortest_secret) continue;
+        for (auto at = text.find(value); at != nowhere; at = text.find(value, at + 1))
+            std::fill_n(secret.begin() + static_cast<std::ptrdiff_t>(at), value.size(), true);
     }
-    return text;
+    std::string out;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        if (!secret[i]) out += text[i];
+        if (secret[i] && (i == 0 || !secret[i - 1])) out += hidden_value;
+    }
+    return out;
 }
 
 std::string without_secrets(const std::string& text, const std::set<std::string>& secret_parameters,
@@ -126,9 +132,9 @@ std::string without_secrets(const std::string& text, const std::set<std::string>
     for (std::string line; std::getline(lines, line);) {
         std::set<std::string> found;
         auto shown = line_without_secrets(line, secret_parameters, found);
-        out += without_values(std::move(shown), found) + '\n';
+        out += without_values(shown, found) + '\n';
     }
-    return without_values(std::move(out), values);
+    return without_values(out, values);
 }
 
 }  // namespace mainstay

@@ -18,6 +18,6 @@ inline constexpr std::string_view hidden_value = "(hidden)";
 // The two halves of that: the values that are passwords for sure, and a text in which such values are hidden.
 [[nodiscard]] std::set<std::string> secrets_in(const std::string& text,
                                                const std::set<std::string>& secret_parameters = {});
-[[nodiscard]] std::string without_values(std::string text, const std::set<std::string>& values);
+[[nodiscard]] std::string without_values(const std::string& text, const std::set<std::string>& values);
 
 }  // namespace mainstay

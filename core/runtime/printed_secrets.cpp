@@ -15,7 +15,7 @@ void printed_secrets::follow(const cluster::state& state) {
 }
 
 void printed_secrets::hide_in(node::input& item) const {
-    auto hide = [this](std::string& text) { text = without_values(std::move(text), values_); };
+    auto hide = [this](std::string& text) { text = without_values(text, values_); };
     if (auto* exit = std::get_if<node::process_exited>(&item)) hide(exit->tail);
     if (auto* answer = std::get_if<node::plugin_answer>(&item)) hide(answer->text);
     if (auto* events = std::get_if<node::plugin_events>(&item))

@@ -1,14 +1,19 @@
 #include "common/processes.hpp"
 
 #include <dirent.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cctype>
+#include <cerrno>
 #include <csignal>
 #include <fstream>
 #include <memory>
+#include <sstream>
 #include <thread>
+
+#include "common/unique_fd.hpp"
 
 namespace mainstay::kit {
 
@@ -36,6 +41,31 @@ bool is_ours(const std::string& process) {
     program.erase(0, program.rfind('/') + 1);
     program.erase(std::min(program.find(' '), program.size()));
     return program == "mainstay-guard" || program == "mainstayd" || program == "mainstay-plugin-host";
+}
+
+// The time of its start, in the words of the kernel. Empty for a process that is gone.
+std::string start_of(const std::string& process) {
+    std::ifstream in(process + "/stat");
+    std::string text;
+    std::getline(in, text, '\0');
+    // The name may contain any character. The field after it is number 3, and the start is number 22.
+    std::istringstream fields(text.substr(text.rfind(')') + 1));
+    std::string word;
+    for (int field = 3; field <= 22; ++field)
+        if (!(fields >> word)) return {};
+    return word;
+}
+
+unique_fd handle_of(pid_t pid) { return unique_fd(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0))); }
+
+bool send(const unique_fd& handle, int signal) {
+    return ::syscall(SYS_pidfd_send_signal, handle.get(), signal, nullptr, 0) == 0;
+}
+
+// A search takes seconds. A user can end a listed process meanwhile, and arrange that the guard gets its pid.
+void signal_same_process(const process& item, int signal) {
+    auto handle = handle_of(item.pid);
+    if (handle && start_of("/proc/" + std::to_string(item.pid)) == item.start) (void)send(handle, signal);
 }
 
 }  // namespace
@@ -72,9 +102,12 @@ std::vector<process> processes_that(const std::function<bool(const std::string&)
         auto pid = static_cast<pid_t>(std::stol(name));
         auto place = "/proc/" + name;
         if (pid == ::getpid() || pid == 1) continue;
+        auto handle = handle_of(pid);
         bool of_root = is_of_root(place);
         if ((!of_root && std::chrono::steady_clock::now() > users_until) || !holds(place)) continue;
-        list.push_back({pid, name_of(place), of_root && is_ours(place), of_root});
+        process found{pid, name_of(place), of_root && is_ours(place), of_root, start_of(place)};
+        // If it has ended, some of that may be of another process.
+        if (send(handle, 0) || errno != ESRCH) list.push_back(std::move(found));
     }
     return list;
 }
@@ -82,7 +115,7 @@ std::vector<process> processes_that(const std::function<bool(const std::string&)
 void end_processes(const std::function<std::vector<process>()>& find, std::chrono::milliseconds patience) {
     for (int signal : {SIGTERM, SIGKILL}) {
         for (const auto& item : find())
-            if (!item.ours) ::kill(item.pid, signal);
+            if (!item.ours) signal_same_process(item, signal);
         const auto deadline = std::chrono::steady_clock::now() + patience;
         while (!find().empty()) {
             if (std::chrono::steady_clock::now() >= deadline) break;

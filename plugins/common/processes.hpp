@@ -15,6 +15,7 @@ struct process {
     std::string name;   // of the program
     bool ours = false;  // part of Mainstay; ending the guard would reset the node
     bool of_root = false;
+    std::string start;  // tells it from a later process with the same pid
 };
 
 // True if the real user of the process ("/proc/4711") is root.

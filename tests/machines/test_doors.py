@@ -31,6 +31,12 @@ FLOOD = """for round in $(seq 25); do
     ListUnitsByNames as 3000 $(seq -f u%g.service 3000)
 done
 """
+# clone3 with set_tid, until the pid is free.
+SQUAT = """$wanted = pack "i", shift;
+$how = pack "Q8 P Q2", 0, 0, 0, 0, 17, 0, 0, 0, $wanted, 1, 0;
+select undef, undef, undef, 0.001 while ($got = syscall 435, $how, length $how) < 0;
+$got ? wait : exec "sleep", 8000;
+"""
 FORGE = """job=$(systemctl list-jobs | awk '/nginx/ {print $1}')
 for name in $(busctl list --unique | awk '/mainstay-plugin/ {print $1}'); do
   busctl emit --destination $name /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager JobRemoved \\
@@ -186,6 +192,16 @@ class Doors(MachinesCase):
         os.kill(systemd, signal.SIGCONT)
         self.runs_on("node2")
         self.assertNotIn("failed", self.on("node2", "hactl history"))
+
+    def test_a_user_who_gets_the_pid_of_a_former_process(self):
+        """A user forks until the pid is theirs. Here root asks for that pid, which is faster."""
+        self.form_as_the_readme_says()
+        self.machines.write("node1", "/opt/squat", SQUAT)
+        for program, command in (("mainstayd", "reload"), ("mainstay-guard", "stop")):
+            self.on("node1", f"systemd-run perl /opt/squat $(pgrep -xo {program})")
+            self.on("node1", f"systemctl {command} mainstay")
+            self.until("node1", "pgrep -ax sleep", "8000")
+            self.on("node1", "pkill -xf 'sleep 8000'")
 
     def test_a_program_that_calls_itself_systemctl_frees_no_stop(self):
         self.form_as_the_readme_says()

@@ -6,8 +6,10 @@
 #include <unistd.h>
 
 #include <catch2/catch.hpp>
+#include <csignal>
 #include <optional>
 
+#include "common/processes.hpp"
 #include "host_process.hpp"
 
 using namespace mainstay;
@@ -87,6 +89,17 @@ TEST_CASE("filesystem: what keeps it busy is named, and ended when it may be") {
     INFO(stopped.text);
     CHECK(stopped.outcome == outcome::ok);
     CHECK(host.call(verb::status).outcome == outcome::not_running);
+}
+
+TEST_CASE("filesystem: a process that has got the pid of a holder is not ended") {
+    test::child other({"sleep", "1000"});
+    auto listed =
+        kit::processes_that([&](const auto& place) { return place == "/proc/" + std::to_string(other.pid()); });
+    REQUIRE(listed.size() == 1);
+    listed.front().start = "1";  // the holder was older
+    kit::end_processes([&] { return listed; }, std::chrono::milliseconds(0));
+    other.kill(SIGUSR1);
+    CHECK(other.wait() == 128 + SIGUSR1);
 }
 
 TEST_CASE("filesystem: what can't be mounted says why") {
