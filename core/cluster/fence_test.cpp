@@ -11,7 +11,7 @@ namespace mainstay::cluster {
 namespace {
 
 constexpr std::string_view asked_for = "asked for by ";
-constexpr std::string_view not_heard = ", while it was not heard";
+constexpr std::string_view not_heard = ", while it was silent or being stopped";
 
 // Null also if the device has been changed since, because the result does not name it any more.
 const fence_state* confirmed_fence(const state& now, node_id target) {
@@ -36,10 +36,8 @@ bool rests_on(const state& now, const package_state& item, const fence_state& fe
 
 }  // namespace
 
-std::string reason_of_asked_fence(const node_state& target) {
-    return std::string(asked_for)
-        .append(target.fence_asked_by)
-        .append(target.status == node_status::up ? "" : not_heard);
+std::string reason_of_asked_fence(const std::string& asker, bool is_test) {
+    return std::string(asked_for).append(asker).append(is_test ? "" : not_heard);
 }
 
 bool is_blind(const fence_request& request) { return request.reason.ends_with(not_heard); }

@@ -14,8 +14,9 @@ namespace mainstay::cluster {
 [[nodiscard]] node_id fence_test_of(const state& now, node_id executor);
 
 // The reason of a request that an administrator has asked for. It records whether the request is a test.
-[[nodiscard]] std::string reason_of_asked_fence(const node_state& target);
-// An administrator has asked for the fence of a node that was silent already. So its silence says nothing.
+[[nodiscard]] std::string reason_of_asked_fence(const std::string& asker, bool is_test);
+// An administrator has asked for the fence of a node that was silent already, or being stopped. So its silence says
+// nothing.
 [[nodiscard]] bool is_blind(const fence_request& request);
 
 // The last fence of this node has failed, but the node that tried can't reach the devices anyway, and has said so. So

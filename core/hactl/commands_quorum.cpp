@@ -119,12 +119,12 @@ exit_code timing(context& c) {
 exit_code node_fence(context& c) {
     using namespace std::chrono_literals;
     const auto& node = c.given.words.at(0);
-    if (c.given.plan) return act(c, "node.fence", {{"node", node}});
     // A forecast that can't be made holds nothing up: the command itself then says what is wrong.
     auto plan = c.given.force ? json() : ask_daemon(c, "node.fence", {{"node", node}, {"plan", true}}).value_or(json());
     if (auto stopped = text_of(plan, "stopped"); !stopped.empty())
         return refuse(c, "the cluster would stop without " + node + " (" + stopped +
                              "). Bring the other nodes back first. To switch it off all the same: --force");
+    if (c.given.plan) return act(c, "node.fence", {{"node", node}});
     if (!may_cut_packages(c, node, plan)) return refuse(c, "nothing was changed");
     auto fenced = perform(c, "node.fence", {{"node", node}});
     // The leader calls a proof broken when it still hears the node after twice the member_timeout.

@@ -103,7 +103,8 @@ private:
         bool pending = open != state_.fences.end() && !open->second.done &&
                        open->second.request.boot.machine >= node.boot.machine && executor_lives(open->second.request);
         if (pending || (asked && test_fails_now(id))) return;
-        auto due = when(seen_.fence_again, id, time_point::min());
+        auto due = std::max(when(seen_.fence_again, id, time_point::min()),
+                            when(seen_.unheard_since_asked, id, time_point::min()));
         if (due > seen_.now) return at(due);
         if (!asked && cluster::fencing_pause(state_, seen_.wall, fences_)) return void(fence_held_back_ = true);
         if (asked && node.status == node_status::up && is_other_test_under_way(id)) return;
@@ -116,7 +117,10 @@ private:
         request.boot = node.boot;
         request.executor = executor;
         request.executor_boot = state_.nodes.at(executor).boot;
-        request.reason = asked ? cluster::reason_of_asked_fence(node) : "lost while it runs packages";
+        bool heard = node.status == node_status::up && !seen_.unheard_since_asked.contains(id);
+        bool is_test = heard && !cluster::is_shutting_down(state_, id);
+        request.reason =
+            asked ? cluster::reason_of_asked_fence(node.fence_asked_by, is_test) : "lost while it runs packages";
         add(request);
     }
 
@@ -576,7 +580,7 @@ bool view::same_but_later(const view& other) const {
            lost_for_sure == other.lost_for_sure && heard_dead == other.heard_dead && dead_after == other.dead_after &&
            fence_again == other.fence_again && fence_tries == other.fence_tries &&
            heard_by_majority == other.heard_by_majority && cut_off == other.cut_off && unreached == other.unreached &&
-           founders_come_until == other.founders_come_until;
+           founders_come_until == other.founders_come_until && unheard_since_asked == other.unheard_since_asked;
 }
 
 outcome decide(const cluster::state& state, const view& seen) {

@@ -34,6 +34,9 @@ struct view {
     std::map<node_id, time_point> dead_after;
     std::map<node_id, time_point> fence_again;  // back-off after a failed fence: no new try before this time
     std::map<node_id, std::uint32_t> fence_tries;
+    // An administrator has asked to fence these nodes, and they were not heard since. The fence waits for a beat until
+    // this time, because only the silence of a node that was heard tests the device.
+    std::map<node_id, time_point> unheard_since_asked;
     std::map<node_id, bool> heard_by_majority;  // these nodes are never fenced (invariant 5)
     bool cut_off = false;                       // all our links are down for a local reason, so we fence no node (D5)
 

@@ -196,7 +196,7 @@ verdict done(const waiting& now, const fence_node& asked) {
     auto fence = now.state.fences.find(id);
     auto is_off = fence != now.state.fences.end() && is_blind(fence->second.request)
                       ? "the fencing device says that node " + asked.node +
-                            " is off. The node was not heard before, so this is no test of the device"
+                            " is off. The node was silent or being stopped before, so this is no test of the device"
                       : "node " + asked.node + " was switched off";
     if (found->second.status == node_status::fenced) return verdict::done(is_off);
     if (!found->second.fence_asked_by.empty()) return {};

@@ -218,6 +218,18 @@ policy::view leader::look(const view& now, time_point& look_again) const {
     return seen;
 }
 
+void leader::note_asked_fences(const view& now, policy::view& seen) {
+    for (const auto& [id, item] : now.state.nodes) {
+        if (item.fence_asked_by.empty() || item.status != cluster::node_status::up || id == now.self.id) {
+            fence_asked_at_.erase(id);
+            continue;
+        }
+        auto asked = fence_asked_at_.try_emplace(id, now.at).first->second;
+        const auto* known = now.heard.find(id);
+        if (known == nullptr || known->heard <= asked) seen.unheard_since_asked[id] = asked + now.times.member_timeout;
+    }
+}
+
 // Decides only when nothing is on its way that may change the answer.
 void leader::decide(turn& now) {
     look_again_ = never;
@@ -226,6 +238,7 @@ void leader::decide(turn& now) {
     if (!now.settled()) return;
     auto changes = never;
     auto seen = look(now, changes);
+    note_asked_fences(now, seen);
     // The same state and the same view give the same answer until a timer is due. Most turns are like that.
     bool same = decided_ && decided_->applied == now.state.applied && decided_->term == now.raft.current_term() &&
                 decided_->seen.same_but_later(seen) && now.at < decided_->look_again &&

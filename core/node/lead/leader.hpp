@@ -34,13 +34,14 @@ public:
     void accept(turn& now, const std::vector<cluster::command>& commands, wall_time sent);
     void fence_ended(const view& now, const cluster::fence_result& result);
 
-    MAINSTAY_FIELDS(term_, accepted_, boots_proposed_, fence_tries_, fence_again_, on_again_, acknowledged_at_,
-                    look_again_)
+    MAINSTAY_FIELDS(term_, accepted_, boots_proposed_, fence_tries_, fence_again_, fence_asked_at_, on_again_,
+                    acknowledged_at_, look_again_)
 
 private:
     void take_over(turn& now);
     void note_boots(turn& now);
     [[nodiscard]] policy::view look(const view& now, time_point& look_again) const;
+    void note_asked_fences(const view& now, policy::view& seen);
     void decide(turn& now);
     void switch_on_again(turn& now, fencing& fences);
 
@@ -49,6 +50,7 @@ private:
     std::map<node_id, boot_id> boots_proposed_;
     std::map<node_id, std::uint32_t> fence_tries_;
     std::map<node_id, time_point> fence_again_;
+    std::map<node_id, time_point> fence_asked_at_;  // of nodes that are up
     std::map<node_id, time_point> on_again_;  // when a fenced node is switched on from here; never = that was done
     std::map<node_id, time_point> acknowledged_at_;
     time_point look_again_ = never;

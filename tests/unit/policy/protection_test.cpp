@@ -201,7 +201,6 @@ TEST_CASE("a fence verifies its device only if nothing else explains the silence
     auto& fence = state.fences.at(n1);
     fence.result.device = "strip";
     CHECK_FALSE(cluster::has_hit(state, n1));
-    auto node = state.nodes.at(n1);
     ++state.nodes.at(n1).boot.machine;
     CHECK(cluster::has_hit(state, n1));
     SECTION("after a failure, the device has to switch the machine on") {
@@ -209,8 +208,7 @@ TEST_CASE("a fence verifies its device only if nothing else explains the silence
         state.config.cluster.fence_action = cluster_config::after_off::off;
     }
     SECTION("a node that has left is silent anyway") {
-        node.status = cluster::node_status::lost;
-        fence.request.reason = cluster::reason_of_asked_fence(node);
+        fence.request.reason = cluster::reason_of_asked_fence("alice@n2", false);
     }
     SECTION("it has reset itself after its package was started elsewhere") {
         s.lab.run("web", n2);
