@@ -159,6 +159,7 @@ void guard::wait_for_something() {
 
 void guard::turn() {
     now_us_ = boot_time_us();
+    table_.forget_shared_look();
     read_signals();
     if (daemon_.running) watch_daemon();
     step_processes();
@@ -477,7 +478,7 @@ void guard::collect_orphans() {
     std::set<pid_t> own{resetter_.pid()};
     if (daemon_.running) own.insert(daemon_.running->pid());
     for (const auto& [request, process] : processes_) own.insert(process->pid());
-    auto all = look_at_processes(false);
+    auto all = table_.shared_look(false);
     if (!all) collect_us_ = now_us_ + collect_after_us;
     if (!all) return;
     for (const auto& process : *all) {

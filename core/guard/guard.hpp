@@ -89,7 +89,7 @@ private:
     void finish(process& ended);
     void end_calls();
     void clear_packages();
-    [[nodiscard]] std::optional<std::vector<process_info>> look_at_processes(bool with_marks = true);
+    [[nodiscard]] std::optional<std::vector<process_info>> look_at_processes();
     void read_strays();
     void close_strays();
     void read_signals();

@@ -2,6 +2,8 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -26,6 +28,12 @@ std::string take_first(std::string& rest) {
 
 }  // namespace
 
+bool may_be_mounted_by_a_user(int file) {
+    constexpr long fuse_magic = 0x65735546;
+    struct statfs kind {};
+    return ::fstatfs(file, &kind) != 0 || (kind.f_type == fuse_magic && (kind.f_flags & ST_NOSUID) != 0);
+}
+
 result<place> place_of(const std::string& path) {
     auto wrong = [&path](const std::string& why) { return fail(path + ": " + why); };
     auto slash = path.rfind('/');
@@ -40,7 +48,8 @@ result<place> place_of(const std::string& path) {
         if (!next || ::fstat(next.get(), &held) != 0) return wrong(std::strerror(errno));
         if (!S_ISLNK(held.st_mode)) {
             bool shared = (held.st_mode & S_IWOTH) != 0 || ((held.st_mode & S_IWGRP) != 0 && held.st_gid != 0);
-            movable = movable || !is_ours(held) || (shared && (held.st_mode & S_ISVTX) == 0);
+            movable = movable || !is_ours(held) || (shared && (held.st_mode & S_ISVTX) == 0) ||
+                      may_be_mounted_by_a_user(next.get());
             found.directory = std::move(next);
             continue;
         }

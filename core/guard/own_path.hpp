@@ -20,4 +20,7 @@ struct place {
 // Opens or creates the file for appending. It must be a regular file of root or the calling user, with only one name.
 [[nodiscard]] result<unique_fd> open_to_append(const place& where);
 
+// True for a file system that a user may have mounted: FUSE with nosuid. It can show any file as root's.
+[[nodiscard]] bool may_be_mounted_by_a_user(int file);
+
 }  // namespace mainstay::guard

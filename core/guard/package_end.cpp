@@ -16,8 +16,8 @@ void guard::handle(const clear_package& message) {
 }
 
 // Nothing is said to be gone that could not be looked for.
-std::optional<std::vector<process_info>> guard::look_at_processes(bool with_marks) {
-    auto all = with_marks ? table_.look() : table_.look_at_states();
+std::optional<std::vector<process_info>> guard::look_at_processes() {
+    auto all = table_.look();
     if (!all && !std::exchange(blind_, true))
         log("can't see which processes live, and takes none for ended: /proc is slow, or descriptors or memory are "
             "short");
@@ -34,6 +34,7 @@ void guard::clear_packages() {
         for (auto& [request, item] : clearings_) item.look_later(now_us_ + look_again_us);
         return;
     }
+    table_.forget_shared_look();  // collect_orphans() must see the zombies that this look has seen
     auto& all = *seen;
     // Asked about a package whatever becomes of it.
     std::set<std::string> apart;

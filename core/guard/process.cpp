@@ -28,6 +28,7 @@ bool is_readable(int fd) {
 process::process(start_process what, launched child, std::string mark, std::shared_ptr<log_file> log,
                  process_table& table, std::int64_t now_us)
     : table_(table), what_(std::move(what)), child_(std::move(child)), mark_(std::move(mark)), log_(std::move(log)) {
+    table_.forget_shared_look();
     due_us_ = what_.timeout ? now_us + what_.timeout->count() : never_us;
     // Only the first message needs them, and a guard with many processes must stay small.
     what_.argv.resize(1);
@@ -41,6 +42,7 @@ process::process(const kept_process& known, kept_output output, process_table& t
       phase_(phase::running),
       adopted_(true),
       start_(known.start) {
+    table_.forget_shared_look();
     what_.request = known.request;
     what_.label = known.label;
     what_.package = known.package;
@@ -131,7 +133,7 @@ void process::wake_su(std::int64_t now_us) {
                    info.si_pid != 0;
     if (stopped && wake_us_ != never_us && now_us < wake_us_) return;
     wake_us_ = stopped ? now_us + second_us : never_us;
-    auto all = stopped ? table_.look_at_states() : std::nullopt;
+    auto all = stopped ? table_.shared_look(false) : nullptr;
     if (!all) return;
     auto is_own_su = [this](const process_info& other) { return other.pid == child_.pid && is_su(other); };
     auto is_server = [this](const process_info& other) { return other.parent == child_.pid && !other.zombie; };
@@ -140,10 +142,10 @@ void process::wake_su(std::int64_t now_us) {
 }
 
 bool process::tree_is_gone(int signal) {
-    auto seen = table_.look();
+    auto seen = table_.shared_look(true);
     if (!seen) return false;
-    auto& all = *seen;
-    if (whole_tree_ || !ends_call_) return tree_.is_gone(all, members_of(all, child_.pid, mark_), signal);
+    if (whole_tree_ || !ends_call_) return tree_.is_gone(*seen, members_of(*seen, child_.pid, mark_), signal);
+    auto all = *seen;
     // A script's user can give a process any call number. So only calls of this plugin host count.
     for (auto& other : all)
         if (other.mark != mark_) other.call.clear();

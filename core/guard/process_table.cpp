@@ -326,6 +326,14 @@ std::optional<std::vector<process_info>> process_table::look() {
     return all;
 }
 
+process_table::snapshot process_table::shared_look(bool with_marks) {
+    if (shared_ && (shared_has_marks_ || !with_marks)) return *shared_;
+    auto all = with_marks ? look() : look_at_states();
+    shared_has_marks_ = with_marks;
+    shared_ = all ? std::make_shared<const std::vector<process_info>>(std::move(*all)) : nullptr;
+    return *shared_;
+}
+
 bool signal_process(const process_info& process, int signal) {
     unique_fd handle(static_cast<int>(::syscall(SYS_pidfd_open, process.pid, 0)));
     if (!handle || ::getsid(process.pid) != process.session) return false;

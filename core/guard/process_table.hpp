@@ -4,6 +4,7 @@
 
 #include <unistd.h>
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -28,6 +29,13 @@ public:
     // Like look(), but without marks, which is cheaper.
     [[nodiscard]] std::optional<std::vector<process_info>> look_at_states() const;
 
+    // A look takes long on a busy machine, and hundreds of services may end at once. So all who ask in one turn of the
+    // guard share one look. Null if it has failed. The look without marks may have them.
+    using snapshot = std::shared_ptr<const std::vector<process_info>>;
+    [[nodiscard]] snapshot shared_look(bool with_marks);
+    // Called when a turn begins, and when a process is started.
+    void forget_shared_look() { shared_.reset(); }
+
 private:
     [[nodiscard]] std::vector<process_info*> ours(std::vector<process_info>& all, bool& blind) const;
     [[nodiscard]] bool read_environments(const std::vector<process_info*>& processes);
@@ -35,6 +43,8 @@ private:
     std::string proc_;
     pid_t root_;
     bool took_over_ = false;
+    std::optional<snapshot> shared_;
+    bool shared_has_marks_ = false;
     timely_reader environments_;
 };
 

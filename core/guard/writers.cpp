@@ -11,6 +11,7 @@
 #include <set>
 
 #include "base/command_line.hpp"
+#include "guard/own_path.hpp"
 #include "guard/unique_fd.hpp"
 
 namespace mainstay::guard {
@@ -41,7 +42,9 @@ std::set<std::string> writers_on_the_way(const fs::path& path) {
         auto next = here / rest.front();
         rest.pop_front();
         struct stat info {};
-        if (::lstat(next.c_str(), &info) != 0) {
+        // One descriptor for all questions, because a user can mount and unmount between two of them.
+        const unique_fd file(::open(next.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
+        if (!file || ::fstat(file.get(), &info) != 0) {
             // Even root can't look into a FUSE mount of a user, and he can take it away before the program is run.
             bool hidden = errno != ENOENT && errno != ENOTDIR && ::geteuid() == 0;
             if (hidden) out.insert("whoever hides " + next.string() + " from root");
@@ -49,6 +52,10 @@ std::set<std::string> writers_on_the_way(const fs::path& path) {
         }
         add_writers(next, info, out);
         if (!S_ISLNK(info.st_mode)) {
+            if (may_be_mounted_by_a_user(file.get())) {
+                out.insert("whoever has mounted " + next.string() + " (FUSE with nosuid)");
+                return out;
+            }
             here = next;
             continue;
         }

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "model/syntax/lexer.hpp"
 #include "model/toolkit.hpp"
 
 namespace mainstay {
@@ -78,7 +79,8 @@ std::string line_without_secrets(std::string_view line, const std::set<std::stri
         out.append(kept).append(found.value.empty() ? "" : hidden_value);
         auto first = first_value(found.value);
         auto bare = first.substr(0, first.find_first_of(";,&|)"));  // a shell or a list of options ends it there
-        if (found.sure) values.insert({std::string(found.value), std::string(first), std::string(bare)});
+        if (found.sure)
+            values.insert({std::string(found.value), std::string(first), std::string(bare), whole_value(found.value)});
         // A value with a harmless name may hold a password, as a connection string does.
         if (!found.sure && !in_value) line_without_secrets(found.value, {}, values, true);
         line.remove_prefix(kept.size() + found.value.size());
@@ -103,7 +105,12 @@ std::string as_plugins_quote(std::string_view value) {
 std::set<std::string> secrets_in(const std::string& text, const std::set<std::string>& secret_parameters) {
     std::set<std::string> values;
     std::istringstream lines(text);
-    for (std::string line; std::getline(lines, line);) line_without_secrets(line, secret_parameters, values);
+    for (std::string line; std::getline(lines, line);) {
+        line_without_secrets(line, secret_parameters, values);
+        // A command in quotes is run without them, and without their backslashes.
+        if (auto quote = line.find(" \""); quote != nowhere)
+            line_without_secrets(whole_value(std::string_view(line).substr(quote + 1)), {}, values);
+    }
     std::erase_if(values, [](const auto& value) { return value.size() < shortest_secret; });
     for (const auto& value : std::set(values)) values.insert(as_plugins_quote(value));
     return values;

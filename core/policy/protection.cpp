@@ -291,6 +291,14 @@ private:
         });
     }
 
+    [[nodiscard]] bool is_doubted_for_another(const std::string& node) const {
+        const auto& devices = state_.config.cluster.stonith;
+        return !state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::fence_failed, node)) &&
+               std::any_of(devices.begin(), devices.end(), [&](const auto& device) {
+                   return device.covers(node) && !cluster::fences_in_vain(state_, device) && has_failed(device);
+               });
+    }
+
     // As far as we know, a remaining node can use the device. A node that can't use it has reported that.
     [[nodiscard]] bool works_against(const stonith_device& device, node_id target) const {
         if (has_failed(device)) return false;
@@ -369,6 +377,8 @@ private:
             if (name.find('@') != std::string::npos || !now_.present.contains(item.owner)) continue;
             auto owner = state_.node_name(item.owner);
             if (auto runs = unmissed(item.owner); !runs.empty()) return runs;
+            if (!provable(owner) && is_doubted_for_another(owner))
+                return "its fencing device has just failed for another node, " + name + " may wait";
             if (!provable(owner))
                 return std::string("nothing could prove that ").append(owner).append(" is dead, ").append(name) +
                        " would wait";

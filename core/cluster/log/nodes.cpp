@@ -165,7 +165,10 @@ void apply(fold& at, const node_admin& body) {
         return at.refuse("node " + body.node + " is detached: hactl node attach " + body.node + " first");
     // A node that policy halted for lack of power runs again when mains is back. A node that a person halted does not.
     bool by_policy = node.halted && node.halted_by.actor == decided_by && at.entry.actor != decided_by;
-    bool takes_over = !body.run && by_policy;
+    // The same holds for a node whose service was stopped: it runs again when the service starts.
+    bool by_stop = has_left(at.state, id) && is_shutting_down(at.state, id) && at.entry.actor != decided_by &&
+                   !at.entry.actor.starts_with("shutdown@");
+    bool takes_over = !body.run && (by_policy || by_stop);
     if (node.halted == !body.run && !takes_over)
         return at.refuse("node " + body.node +
                          (!body.run         ? " is halted already"

@@ -41,7 +41,7 @@ std::string own_links::has_old_configuration(const view& now) const {
            " has the key of this cluster, and the configuration here does not know it. Nodes were added while " +
            now.self.name + " was off: copy cluster.conf from " + other +
            " and restart the service here. Or it was taken out: stop the service on " + other +
-           ", or use a new key here";
+           " and try again a minute later, or use a new key here";
 }
 
 // The cluster gets this alarm only when this node is back. Until then the node's own journal and status show it.

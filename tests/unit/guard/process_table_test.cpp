@@ -137,6 +137,21 @@ TEST_CASE("a status that is held up holds up nobody, and its process is not take
     std::ofstream(proc.path() + "/11/status").close();  // ends the waiting
 }
 
+TEST_CASE("all who ask in one turn share one look") {
+    made_up_proc proc;
+    proc.add(10, 0, "");
+    proc.add(11, 10, "MAINSTAY_PROCESS=g/web/7");
+    process_table table(proc.path(), 10);
+    CHECK(of(*table.shared_look(false), 11).mark.empty());
+    auto first = table.shared_look(true);
+    CHECK(of(*first, 11).mark == "g/web/7");
+    proc.add(12, 10, "");
+    CHECK(table.shared_look(true) == first);
+    CHECK(table.shared_look(false) == first);
+    table.forget_shared_look();
+    CHECK(table.shared_look(true)->size() == 3);
+}
+
 TEST_CASE("a process whose first thread has ended is alive while another thread runs") {
     mainstay::guard::process_info info;
     REQUIRE(mainstay::guard::parse_status("State:\tZ (zombie)\nPid:\t7\nThreads:\t2\n", info));

@@ -4,6 +4,7 @@
 
 #include "hactl/render.hpp"
 #include "model/secrets.hpp"
+#include "model/syntax/lexer.hpp"
 
 using namespace mainstay::hactl;
 using Catch::Matchers::Contains;
@@ -48,6 +49,9 @@ TEST_CASE("passwords are hidden") {
     auto configured = mainstay::secrets_in("event_param pin s3cr3t", {"pin"});
     CHECK(mainstay::without_secrets("it said s3cr3t\n", {}, configured) == "it said (hidden)\n");
     CHECK(mainstay::without_secrets("token=node2\nnode2 is lost\n", {}, {}) == "token=(hidden)\nnode2 is lost\n");
+    for (std::string value : {R"(#one\x9)", R"("two77)", R"(three "b\c)"})
+        CHECK(mainstay::secrets_in("pev_password " + mainstay::quoted_whole(value)).contains(value));
+    CHECK(mainstay::secrets_in(R"(service_cmd " /bin/a --password 'fo\\ur'")").contains(R"(fo\ur)"));
     CHECK(mainstay::without_values("a one-zulu-two b", {"one-zulu-two", "zulu", "two b"}) == "a (hidden)");
     CHECK(mainstay::without_secrets("key 4f0e7a19\n", {}, {"4f0e7a19"}) == "key (hidden)\n");
     const std::string harmless = "  stonith_param password_file /etc/k\nthe time has passed now\n\n";
