@@ -247,6 +247,8 @@ private:
         if (!path.starts_with('/') || (path.starts_with("/dev/") && !path.starts_with("/dev/shm/"))) return;
         auto unknown = path.find_first_of("$*?[%");
         if (unknown == nowhere && own_place != nullptr) return void(*own_place = path);
+        // A % is a placeholder only for some plugins. Elsewhere it is part of the name.
+        if (unknown != nowhere && path.find_first_of("$*?[") == nowhere) found.more.push_back(path);
         if (unknown != nowhere) path.erase(path.rfind('/', unknown));
         if (!path.empty()) found.more.push_back(std::move(path));
     }

@@ -121,10 +121,22 @@ std::string_view unified_group(std::string_view cgroups) {
 // can make such a session as well, but he takes the login uid of his login or cron job along. The same holds for
 // `systemd-run --scope`. Any other group, and one that can't be read, is somebody else's.
 bool is_of_somebody_else(std::string_view group, std::string_view own, bool other_login) {
-    auto has = [group](std::string_view part) { return group.find(part) != std::string_view::npos; };
-    if (own.empty() || group.starts_with(own)) return false;
-    if (has("/user@")) return true;
-    return !has("/mainstay") && (other_login || !(has("/session-c") || has("/system.slice/run-")));
+    if (own.empty() || group == own || group.starts_with(std::string(own) + (own.ends_with('/') ? "" : "/")))
+        return false;
+    // Below a unit, its user may choose the names of the groups. So only the first unit in the path counts.
+    for (auto rest = group; rest.find('/') != std::string_view::npos;) {
+        rest.remove_prefix(rest.find('/') + 1);
+        auto name = rest.substr(0, rest.find('/'));
+        bool is_scope = name.ends_with(".scope");
+        if (name == "mainstay.service" || (name.starts_with("mainstay-") && !is_scope && !name.ends_with(".service")))
+            return false;
+        if (name.ends_with(".service")) return true;
+        if (!is_scope) continue;
+        // Only root makes groups below a session. A guard that was started by hand has its packages there.
+        if (name.starts_with("session-") && rest.substr(name.size()).starts_with("/mainstay-")) return false;
+        return other_login || name != rest || !(name.starts_with("session-c") || name.starts_with("run-"));
+    }
+    return true;
 }
 
 // The user of a service can give his processes the marks of another package, but he leaves the control group of his

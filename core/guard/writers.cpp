@@ -9,6 +9,7 @@
 #include <deque>
 #include <filesystem>
 #include <set>
+#include <sstream>
 
 #include "base/command_line.hpp"
 #include "guard/own_path.hpp"
@@ -105,7 +106,11 @@ std::string other_writer(const std::string& path) {
         std::error_code none;
         for (const auto& who : writers_on_the_way(files[i]))
             if (!writers_on_the_way(fs::read_symlink("/proc/self/exe", none).parent_path()).contains(who)) return who;
-        for (auto& file : files_of_line(interpreter_of(files[i]))) files.push_back(std::move(file));
+        auto line = interpreter_of(files[i]);
+        // The kernel takes the first word as it stands. That program may then read the rest as a shell would.
+        if (std::string first; std::istringstream(line) >> first) files.push_back(std::move(first));
+        for (auto& file : files_of_line(line))
+            if (file != files.back()) files.push_back(std::move(file));
     }
     return {};
 }

@@ -140,6 +140,7 @@ forecaster::forecaster(const cluster::state& now, const outset& from)
         // A package on a lost node counts as running nowhere.
         before_[name] = item.active() && !is_lost(item) ? item.owner : node_id{};
         gaps_[name].serving = serves(item);
+        gaps_[name].interrupted = item.phase == cluster::package_phase::halting;  // its outage counts from now
         if (auto part = cluster::failed_to_add(state_, name); !part.empty()) doubtful_[name] = std::move(part);
     }
 }

@@ -7,6 +7,7 @@
 #include "cluster/fence_test.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/silent_subnet.hpp"
+#include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
 #include "model/address.hpp"
 #include "model/mount_path.hpp"
@@ -352,6 +353,17 @@ private:
         return std::to_string(here) + " of " + std::to_string(all) + " voters would be left";
     }
 
+    // The package leaves a halted node, and has a node to go to. The fault may take that node away.
+    [[nodiscard]] bool is_on_its_way(const std::string& name, const cluster::package_state& item,
+                                     const std::set<node_id>& left) const {
+        if (item.phase != cluster::package_phase::halting || !left.contains(item.owner) ||
+            !state_.nodes.at(item.owner).halted)
+            return false;
+        if (!as_it_is_) as_it_is_.emplace(state_);
+        const auto* planned = as_it_is_->find(name);
+        return planned != nullptr && planned->where && planned->where != item.owner;
+    }
+
     // Neither a tie-break nor a watchdog would give the proof sooner.
     [[nodiscard]] bool waits_for_fence_limit(node_id lost, const std::set<node_id>& left) const {
         if (state_.config.cluster.fencing == cluster_config::fencing_mode::none) return false;
@@ -368,6 +380,10 @@ private:
         for (auto& [id, node] : after.nodes)
             if (!left.contains(id)) node.status = node_status::fenced;
         for (auto& [name, item] : after.packages) {
+            if (is_on_its_way(name, item, left)) {
+                item.phase = cluster::package_phase::down;
+                moving.insert(name);
+            }
             if (!item.active() || left.contains(item.owner)) continue;
             item.phase = cluster::package_phase::down;
             for (node_id id : left)
@@ -469,6 +485,8 @@ private:
 
     [[nodiscard]] std::string why_not_with(const std::set<node_id>& left) const {
         if (left.empty()) return "no node would be left";
+        if (std::all_of(left.begin(), left.end(), [this](node_id id) { return cluster::is_shutting_down(state_, id); }))
+            return "the other nodes are being stopped";
         auto why = why_no_quorum(left);
         return why.empty() ? why_packages_stay(left) : why;
     }
@@ -550,7 +568,8 @@ private:
     const cluster::state& state_;
     const standing& now_;
     missing without_;
-    std::set<std::string> of_links_;  // the subnets that heartbeat links stand for
+    mutable std::optional<plan> as_it_is_;  // made on first use
+    std::set<std::string> of_links_;        // the subnets that heartbeat links stand for
     std::vector<fault> out_;
 };
 

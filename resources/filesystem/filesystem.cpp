@@ -138,7 +138,10 @@ public:
             auto wrong = unmount(now->directory);
             if (wrong.empty()) continue;  // another mount may still lie below
             auto busy = fs::holders_of(now->directory);
-            if (tried >= retries)
+            // Holders are found by their paths. A user who has renamed the mount has chosen its path, and may have
+            // chosen one that matches the files of somebody else.
+            auto in_place = own ? mounted() : now;
+            if (tried >= retries || !in_place || in_place->directory != now->directory)
                 return {sdk::outcome::failed,
                         "umount of " + directory_ + ": " + wrong + kept_busy_by(busy) + inside_of(now->directory)};
             end_holders([&now] { return fs::holders_of(now->directory); });

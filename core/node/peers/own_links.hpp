@@ -22,6 +22,7 @@ public:
     [[nodiscard]] bool cut_off() const;
     [[nodiscard]] std::string reasons() const;
     [[nodiscard]] std::string has_old_configuration(const view& now) const;
+    [[nodiscard]] const std::vector<std::string>& unlisted() const { return unlisted_; }
     // Tells the edge which links to use.
     void follow(turn& now);
     // The configurations whose links links_wanted asks for, without this node's own file.

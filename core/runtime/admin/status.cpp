@@ -53,6 +53,8 @@ public:
             if (ahead.count() != 0 && state_.nodes.contains(id))
                 out["hints"].push_back(clock_hint(state_.node_name(id), ahead));
         for (const auto& name : heard_outside()) out["hints"].push_back(outside_hint(name));
+        for (const auto& name : is_fresh() ? core_.links().unlisted() : std::vector<std::string>{})
+            if (!state_.find_node(name)) out["hints"].push_back(unlisted_hint(name));
         for (const auto& name : deaf()) out["hints"].push_back(deaf_hint(name));
         // Who was left behind must not tell those who serve to begin anew.
         const bool outlived = is_outlived(core_.look(now_));
@@ -162,6 +164,11 @@ private:
                core_.name() +
                ": one of them is wrong, and with it the times in history and the ends of pins and maintenance. Let all "
                "nodes keep time by NTP";
+    }
+    static std::string unlisted_hint(const std::string& name) {
+        return name +
+               " was heard in the last minute. It has the key of this cluster, and is not one of its nodes. If it was "
+               "removed, there: systemctl stop mainstay, hactl node reset. Until then --certify-down is refused";
     }
     static std::string outside_hint(const std::string& name) {
         return name +
@@ -459,7 +466,8 @@ private:
             out["arbitrators"].push_back({{"name", each.name}, {"state", arbitrator_state(each.name, name, id)}});
         out["fencing"] = nullptr;
         auto fence = state_.fences.find(id);
-        if (item.status == node_status::lost && is_fresh() && state_.being_fenced(id))
+        bool asked = !item.fence_asked_by.empty() && fence != state_.fences.end() && !fence->second.done;
+        if (is_fresh() && (asked || (item.status == node_status::lost && state_.being_fenced(id))))
             out["fencing"] = {{"from", state_.node_name(fence->second.request.executor)},
                               {"since", fence->second.requested.us}};
         json packages = json::array();

@@ -366,6 +366,19 @@ TEST_CASE("filesystem: a mount is found after a user has renamed a directory abo
     CHECK_THAT(test::read_file("/proc/" + std::to_string(host.process().pid()) + "/mounts"), !Contains(dir.path()));
 }
 
+TEST_CASE("filesystem: nobody is ended for a path that a user has given to the mount") {
+    const test::scratch dir;
+    test::shell("cd " + dir.path() + "; install -d -o 4711 his his/x his/x/data");
+    test::host_process host(mounting("tmpfs", dir / "his/x/data", "tmpfs"), nullptr, own_mounts);
+    REQUIRE(host.call(verb::start).text.empty());
+    test::child holder(beside(host, "cd " + dir / "his/x/data" + "; mv ../../x ../../y; exec sleep 1000"));
+    REQUIRE(test::eventually([&] { return ::access((dir / "his/y").c_str(), F_OK) == 0; }));
+    CHECK(host.call(verb::stop).outcome == outcome::failed);
+    holder.kill(SIGUSR1);
+    CHECK(holder.wait() == 128 + SIGUSR1);
+    CHECK(host.call(verb::stop).outcome == outcome::ok);
+}
+
 TEST_CASE("filesystem: root's link into a user's directory is no source of a bind mount") {
     const test::scratch dir;
     test::shell("cd " + dir.path() + "; install -d -o 4711 his his/x; mkdir data; ln -s his/x link");

@@ -167,6 +167,15 @@ TEST_CASE("a fence that failed because one node can't reach the device leaves th
     CHECK(s.told().find("n1: nothing could prove") == 0);
 }
 
+TEST_CASE("a node that is being stopped stands in for nobody") {
+    situation s(text(two_strips));
+    CHECK(s.lab.say(cluster::node_admin{"n1", false}, "shutdown@n1").accepted);
+    s.lab.state.packages.at("web").phase = cluster::package_phase::halting;
+    CHECK(s.told().find("n1 ok\nn2: web has nowhere to go\nn3 ok\n") == 0);
+    s.gone(n3);
+    CHECK(s.told().find("n2: the other nodes are being stopped\n") != std::string::npos);
+}
+
 TEST_CASE("a package that may not fail over once more would stay down") {
     situation s(text(two_strips, "", "") + "  failover_limit 1\n  failover_limit_time 10m\n");
     s.now.at = wall_time{700'000'000};
