@@ -500,7 +500,7 @@ private:
         return heard != now_.heard_on.end() && heard->second.size() < std::min<std::size_t>(now_.present.size(), 2);
     }
 
-    // Judged by what this node hears. For a link between other nodes we assume that it works.
+    // Judged by what this node hears. For a link between other nodes we assume that it works, unless they are apart.
     [[nodiscard]] bool joins(const plugin_instance& link, node_id one, node_id other) const {
         const auto& gone = without_.network_switch;
         for (node_id node : {one, other}) {
@@ -508,9 +508,15 @@ private:
             if (!link.nodes.empty() && !contains(link.nodes, name)) return false;
             if (!gone.empty() && switch_of(state_.config.cluster, link, name) == gone) return false;
         }
+        if (now_.apart.contains(std::minmax(one, other))) return false;
         auto heard = now_.heard_on.find(link.name);
         if (heard == now_.heard_on.end()) return true;
-        return heard->second.contains(one) && heard->second.contains(other);
+        // Of the links of a node that we hear only through others we know nothing.
+        bool of_others = one != now_.self && other != now_.self;
+        auto is_on_it = [&](node_id node) {
+            return heard->second.contains(node) || (of_others && now_.apart.contains(std::minmax(node, now_.self)));
+        };
+        return is_on_it(one) && is_on_it(other);
     }
 
     [[nodiscard]] std::set<node_id> reached_from(node_id start, const std::vector<plugin_instance>& links,
@@ -611,6 +617,7 @@ std::vector<std::string> protection_lost(const cluster::state& state, const stan
         for (node_id node : now.present) after.subnets[node].try_emplace(subnet, cluster::subnet_status{true, {}});
     auto then = now;
     then.tie = after.times().tie_break;
+    then.apart.clear();
     then.heard_on.clear();  // the links may change, so their present state says nothing
     for (auto* list : {&then.present, &then.voters, &then.without_store})
         std::erase_if(*list, [&after](node_id node) { return !after.nodes.contains(node); });

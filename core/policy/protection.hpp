@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cluster/state.hpp"
@@ -28,6 +29,8 @@ struct standing {
     std::map<std::string, wall_time> devices_seen;
     // For each link of this node: the nodes that it hears there, and itself unless its own end is faulty.
     std::map<std::string, std::set<node_id>> heard_on;
+    // Pairs of present nodes, the lower id first. One of them says that no link brings it the other's datagrams.
+    std::set<std::pair<node_id, node_id>> apart;
 };
 
 struct fault {

@@ -82,7 +82,7 @@ class Doors(MachinesCase):
                      "cp /bin/sh /srv/app/sh; echo '#!/srv/app/sh' >/opt/script; chmod 755 /opt/script",
                      "ln -s /srv/app/sh /usr/local/bin/his; echo '#!/bin/env his' >/opt/script; chmod 755 /opt/script",
                      "install -o postgres /bin/sh '/opt/R&D'; echo '#!/opt/R&D' >/opt/script; chmod 755 /opt/script",
-                     "install -o postgres /bin/sh /opt/a%b; echo '#!/bin/env /opt/a%b' | install /dev/stdin /opt/script",
+                     "install -o postgres /bin/sh /opt/a%b; echo '#!/bin/env /opt/a%b' >s; install s /opt/script",
                      "cp /opt/good /opt/script; chown postgres /opt/serve"):
             self.assertIn("runs as root, and", self.refused("node1", f"{made}; hactl package add app.conf"))
             self.on("node1", "rm /opt/script; chown root /opt/serve")

@@ -4,6 +4,7 @@
 
 #include "base/limits.hpp"
 #include "base/mutation.hpp"
+#include "node/packages/lease.hpp"
 #include "node/peers/audience.hpp"
 #include "node/replica.hpp"
 
@@ -162,6 +163,16 @@ bool life_to_tell(const view& now) {
     return now.state.nodes.at(now.self.id).watchdog != now.self.watchdog;
 }
 
+// A reset takes a moment. If the node joined meanwhile, it would get a vote and packages, and take both down with it.
+// With a package that has failed to halt, the guard's first word decides whether the node resets itself.
+bool ends_before_it_joins(const turn& now) {
+    if (now.settled()) return false;
+    if (now.out.resets_node() || now.lease.guard_known()) return now.out.resets_node();
+    return std::any_of(now.state.packages.begin(), now.state.packages.end(), [&](const auto& item) {
+        return item.second.owner == now.self.id && item.second.phase == cluster::package_phase::halt_failed;
+    });
+}
+
 }  // namespace
 
 std::optional<received> transport::receive(turn& now, peers& heard, const datagram& item) {
@@ -302,6 +313,7 @@ std::vector<fragment> transport::next_pieces(const view& now, const std::string&
 }
 
 void transport::transmit(turn& now, const std::string& to, wire_body body) {
+    if (ends_before_it_joins(now)) return;
     auto target = now.state.find_node(to);
     auto hop = target ? next_hop(now, target) : target;
     auto add = [&](bytes data) {
@@ -326,12 +338,13 @@ void transport::transmit(turn& now, const std::string& to, wire_body body) {
 }
 
 void transport::transmit(turn& now, node_id to, wire_body body) {
-    if (!came_later(now, to)) return transmit(now, name_of_node(now, to), std::move(body));
+    if (!came_later(now, to) || ends_before_it_joins(now)) return transmit(now, name_of_node(now, to), std::move(body));
     // We don't know the node's name. Send a relay to all: another node may know it, or the node itself may hear this.
     now.out.add(send{"", datagram_of(wrap(now, relay{to, datagram_of(wrap(now, std::move(body)))}))});
 }
 
 bool transport::publish(turn& now) {
+    if (ends_before_it_joins(now)) return false;
     publish_beat out;
     out.period = now.times.heartbeat_interval;
     out.stale_after = now.times.member_timeout / 2;

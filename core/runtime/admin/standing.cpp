@@ -2,10 +2,42 @@
 
 #include <algorithm>
 
+#include "base/limits.hpp"
 #include "node/peers/audience.hpp"
 #include "runtime/clock.hpp"
 
 namespace mainstay::runtime {
+
+namespace {
+
+// A beat that is a little late is no sign of that.
+bool says_it_does_not_hear(const node::view& now, node_id witness, node_id other) {
+    auto limit = now.times.member_timeout;
+    const auto* known = now.heard.find(witness);
+    if (witness != now.self.id && (known == nullptr || !known->has_told(now.at, limit))) return false;
+    auto entries = witness == now.self.id ? now.heard.entries(now.at, limit / 2) : known->last.heard;
+    auto entry = std::find_if(entries.begin(), entries.end(), [other](const auto& one) { return one.node == other; });
+    if (entry == entries.end()) return true;
+    const std::chrono::milliseconds age(entry->age_ms);
+    return !entry->direct && (age < limit / 4 || age > 2 * limit);
+}
+
+// In a large cluster not all nodes send their beats to each other. Nodes that have just come need a moment to meet.
+std::set<std::pair<node_id, node_id>> pairs_apart(const node::view& now, std::set<node_id> present) {
+    constexpr duration time_to_meet{10'000'000};
+    std::set<std::pair<node_id, node_id>> pairs;
+    if (now.state.nodes.size() > limits::all_hear_all || now.at < now.clock.started_at + time_to_meet) return pairs;
+    std::erase_if(present, [&](node_id id) {
+        const auto* known = now.heard.find(id);
+        return id != now.self.id && (known == nullptr || now.at < known->since + time_to_meet);
+    });
+    for (node_id one : present)
+        for (node_id other : present)
+            if (one != other && says_it_does_not_hear(now, one, other)) pairs.insert(std::minmax(one, other));
+    return pairs;
+}
+
+}  // namespace
 
 bool is_heard(const node::node& core, const link_status& link, const peer_status& peer, time_point now) {
     return peer.heard != time_point::min() &&
@@ -36,6 +68,7 @@ policy::standing standing_of(const node::node& core, const std::vector<link_stat
         present = present && !is_joining(core.look(), id);
         if (present && item.status == cluster::node_status::up) out.present.insert(id);
     }
+    out.apart = pairs_apart(core.look(now), out.present);
     if (!core.log().active().empty()) {
         const auto& set = core.log().active().back().set;
         for (const auto& item : set.voters) {

@@ -89,6 +89,8 @@ public:
             if (((item["state"] == "waiting" && item["next"].is_null()) || item["state"] == "lost") && is_fresh() &&
                 !cluster::is_away(state_, item["name"]))
                 out["alarms"].push_back({{"severity", "critical"}, {"since", item["since"]}, {"text", item["reason"]}});
+        for (const auto& [one, other] : standing_of(core_, links_, now_).apart)
+            out["alarms"].push_back({{"severity", "warning"}, {"since", nullptr}, {"text", apart_text(one, other)}});
         if (auto trouble = backend_.key_trouble(); !trouble.empty())
             out["alarms"].push_back({{"severity", "warning"}, {"since", nullptr}, {"text", trouble}});
         if (auto names = foreign_with_packages(foreign); !names.empty())
@@ -164,6 +166,10 @@ private:
                core_.name() +
                ": one of them is wrong, and with it the times in history and the ends of pins and maintenance. Let all "
                "nodes keep time by NTP";
+    }
+    [[nodiscard]] std::string apart_text(node_id one, node_id other) const {
+        return state_.node_name(one) + " and " + state_.node_name(other) +
+               " do not hear each other directly, and depend on a third node: look at their routes and firewalls";
     }
     static std::string unlisted_hint(const std::string& name) {
         return name +

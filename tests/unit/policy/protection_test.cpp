@@ -167,6 +167,16 @@ TEST_CASE("a fence that failed because one node can't reach the device leaves th
     CHECK(s.told().find("n1: nothing could prove") == 0);
 }
 
+TEST_CASE("two nodes that do not hear each other depend on the third, whichever node is asked") {
+    situation s(text(two_strips));
+    s.now.apart = {{n1, n3}};
+    SECTION("the third") { s.now.self = n2; }
+    SECTION("one of the two") {
+        for (auto& [link, heard] : s.now.heard_on) heard.erase(n3);
+    }
+    CHECK(s.told().find("n1 ok\nn2: the others would not hear each other\nn3 ok\n") == 0);
+}
+
 TEST_CASE("a node that is being stopped stands in for nobody") {
     situation s(text(two_strips));
     CHECK(s.lab.say(cluster::node_admin{"n1", false}, "shutdown@n1").accepted);
