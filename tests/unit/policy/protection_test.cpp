@@ -331,8 +331,8 @@ TEST_CASE("a management controller on the power source of its node proves nothin
     auto fed = [&](const std::string& source) {
         auto configuration = text(strip + "  stonith_power_source " + source + "\n", "", other_source);
         // n3 alone hangs on ups: two of three voters stay.
-        auto second = configuration.find("  power_source ups\n");
-        return configuration.erase(second, std::string("  power_source ups\n").size());
+        auto place = configuration.find("  power_source ups\n");
+        return configuration.erase(place, std::string("  power_source ups\n").size());
     };
     situation same(fed("ups"));
     CHECK(same.told().find("ups: no fencing device would be left for n1, n2\n") != std::string::npos);
