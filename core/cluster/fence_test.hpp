@@ -1,3 +1,4 @@
+// Says what a fence shows of its device: that it switches the right machine, or another one.
 // A fence test is `hactl node fence` of a node that is up. If the node that asks the device goes down instead, the
 // device has probably switched the wrong machine. Any further fence by it would hit another healthy one.
 #pragma once

@@ -30,7 +30,7 @@ public:
     [[nodiscard]] std::optional<std::vector<process_info>> look_at_states() const;
 
     // A look takes long on a busy machine, and hundreds of services may end at once. So all who ask in one turn of the
-    // guard share one look. Null if it has failed. The look without marks may have them.
+    // guard share one look. The result is null if the look has failed. It may have marks that were not asked for.
     using snapshot = std::shared_ptr<const std::vector<process_info>>;
     [[nodiscard]] snapshot shared_look(bool with_marks);
     // Called when a turn begins, and when a process is started.

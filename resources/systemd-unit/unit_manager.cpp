@@ -222,7 +222,8 @@ std::string unit_manager::stop(const std::string& unit, std::chrono::millisecond
     return over_upgrades([&] { return run("StopUnit", unit, "ignore-dependencies", limit); });
 }
 
-// systemd sends us a signal for each unit that any user loads. Those that come during a request wait in our memory.
+// Empties the queue of signals, so that a user can't fill our memory. systemd sends a signal for each unit that any
+// user loads, and libsystemd keeps all signals that arrive while we wait for an answer.
 void unit_manager::take_signals() {
     while (sd_bus_process(bus_.get(), nullptr) > 0) {
     }

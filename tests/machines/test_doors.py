@@ -180,12 +180,12 @@ class Doors(MachinesCase):
         self.form_as_the_readme_says()
         systemd = int(self.machines.init("node1"))
         self.machines.write("node1", "/usr/sbin/mainstayd.late", "#!/bin/sh\n"
-                            'until test -e /run/go; do sleep 0.1; done\nexec /usr/sbin/mainstayd.real "$@"\n', 0o755)
-        self.on("node1", "cd /usr/sbin; mv mainstayd mainstayd.real; mv mainstayd.late mainstayd")
+                            'read go </run/go\nexec /usr/sbin/mainstayd.real "$@"\n', 0o755)
+        self.on("node1", "mkfifo /run/go; cd /usr/sbin; mv mainstayd mainstayd.real; mv mainstayd.late mainstayd")
         self.on("node1", "systemctl reload --no-block mainstay")
         self.until("node1", "pgrep -af 'sh /usr/sbin/[m]ainstayd'", "mainstayd")
         os.kill(systemd, signal.SIGSTOP)
-        self.on("node1", "touch /run/go")
+        self.on("node1", "echo >/run/go")
         self.until("node2", "hactl history", "attach node1")
         self.on("node2", "systemd-run hactl package move web node2")
         log = "tail -n 30 /var/log/mainstay/mainstayd.log"

@@ -10,7 +10,7 @@ namespace mainstay::runtime {
 
 namespace {
 
-// A beat that is a little late is no sign of that.
+// True if `witness` hears `other` only through a third node, or not at all. One late beat does not count.
 bool says_it_does_not_hear(const node::view& now, node_id witness, node_id other) {
     auto limit = now.times.member_timeout;
     const auto* known = now.heard.find(witness);
