@@ -30,6 +30,11 @@ table::cell links_cell(const json& node) {
         if (!out.empty()) out.push_back({"  "});
         auto name = text_of(link, "name", "-");
         if (!is_set(link, "up")) {
+            // Nothing is known of the links of a node whose service was stopped.
+            if (text_of(node, "state") == "left") {
+                out.push_back({name + " silent", tone::dim});
+                continue;
+            }
             bool alone = is_set(link, "alone");
             out.push_back({name + (alone ? " hears nobody" : " DOWN"), alone ? tone::warn : tone::bad});
             continue;
@@ -105,6 +110,18 @@ std::string node_table(const json& status, const console& to) {
         out.add(std::move(row));
     }
     return out.empty() ? std::string() : '\n' + out.text(to);
+}
+
+// Who has halted a node. The next administrator must know that before they let it run again.
+std::string halted_nodes(const json& status) {
+    if (is_set(status, "halted")) return {};
+    std::string out;
+    for (const auto& node : member(status, "nodes")) {
+        if (text_of(node, "state") != "halted") continue;
+        auto age = number_of(status, "now").value_or(0) - number_of(node, "since").value_or(0);
+        out += fmt::format("{}: halted {} ago ({})\n", text_of(node, "name"), age_text(age), text_of(node, "reason"));
+    }
+    return out.empty() ? out : '\n' + out;
 }
 
 table::cell switching_cell(const json& package) {
@@ -323,7 +340,8 @@ std::string render_status(const json& status, const console& to) {
     if (!waiting.empty()) out += to.paint("Waits for: " + waiting + '\n', tone::warn);
     out += hints_of(status);
     if (is_set(status, "halted")) out += to.paint("The cluster is halted; hactl cluster run starts it.\n", tone::warn);
-    out += node_table(status, to) + subnet_lines(status, to) + package_table(status, to) + failover_lines(status, to);
+    out += node_table(status, to) + halted_nodes(status) + subnet_lines(status, to) + package_table(status, to) +
+           failover_lines(status, to);
     auto now = number_of(status, "now").value_or(0);
     std::string alarms;
     for (const auto& alarm : member(status, "alarms")) {

@@ -61,6 +61,8 @@ mainstay_library(runtime
   admin/server.cpp
   admin/standing.cpp
   admin/status.cpp
+  admin/status_fencing.cpp
+  admin/status_hints.cpp
   admin/users.cpp
   LINK mainstay_node mainstay_plugin mainstay_guard mainstay_secret Boost::headers nlohmann_json::nlohmann_json PkgConfig::SODIUM
        PkgConfig::SQLITE Threads::Threads)

@@ -14,6 +14,7 @@ mainstay_library(hactl_serviceguard
   view_table.cpp
   viewing.cpp
   LINK mainstay_hactl)
+mainstay_small(mainstay_hactl_serviceguard)
 
 # cmmakepkg -s writes the example that the tests run.
 set(example ${PROJECT_SOURCE_DIR}/examples/legacy/pkg1.cntl)

@@ -4,7 +4,6 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "cluster/fence_test.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
@@ -16,8 +15,9 @@
 #include "policy/next_nodes.hpp"
 #include "policy/protection.hpp"
 #include "runtime/admin/json_text.hpp"
-#include "runtime/admin/link_hints.hpp"
 #include "runtime/admin/standing.hpp"
+#include "runtime/admin/status_fencing.hpp"
+#include "runtime/admin/status_hints.hpp"
 #include "runtime/clock.hpp"
 
 namespace mainstay::runtime {
@@ -48,28 +48,11 @@ public:
         }
         auto waiting = core_.waiting_for(now_);
         out["waiting"] = or_null(waiting);
-        out["hints"] = link_hints(links_, expected(), waiting, now_);
-        for (const auto& [id, ahead] : core_.clock().ahead)
-            if (ahead.count() != 0 && state_.nodes.contains(id))
-                out["hints"].push_back(clock_hint(state_.node_name(id), ahead));
-        for (const auto& name : heard_outside()) out["hints"].push_back(outside_hint(name));
-        for (const auto& name : is_fresh() ? core_.links().unlisted() : std::vector<std::string>{})
-            if (!state_.find_node(name)) out["hints"].push_back(unlisted_hint(name));
-        for (const auto& name : deaf()) out["hints"].push_back(deaf_hint(name));
-        // Who was left behind must not tell those who serve to begin anew.
-        const bool outlived = is_outlived(core_.look(now_));
-        const auto foreign = outlived ? std::vector<std::string>() : heard_elsewhere(core_.look(now_));
-        for (const auto& name : foreign) out["hints"].push_back(elsewhere_hint(name));
-        for (const auto& [id, item] : state_.nodes)
-            if (has_other_history(core_.look(now_), id))
-                out["hints"].push_back(is_fresh() ? parted_hint(item.name) : left_hint(item.name));
-        for (const auto& [id, item] : state_.nodes)
-            if (is_fresh() && cluster::has_unproven_packages(state_, id))
-                out["hints"].push_back(unproven_hint(item.name));
-        for (auto& trouble : backend_.machine_troubles()) out["hints"].push_back(std::move(trouble));
+        out["hints"] = status_hints(backend_, links_, waiting, now_);
         add_quorum(out);
-        add_fencing(out);
-        add_protection(out);
+        out["fencing"] = fencing_status(core_, now_);
+        const auto standing = standing_of(core_, links_, now_);
+        add_protection(out, standing);
         out["nodes"] = json::array();
         for (const auto& item : state_.config.cluster.nodes) out["nodes"].push_back(node(item.name));
         out["packages"] = json::array();
@@ -89,11 +72,11 @@ public:
             if (((item["state"] == "waiting" && item["next"].is_null()) || item["state"] == "lost") && is_fresh() &&
                 !cluster::is_away(state_, item["name"]))
                 out["alarms"].push_back({{"severity", "critical"}, {"since", item["since"]}, {"text", item["reason"]}});
-        for (const auto& [one, other] : standing_of(core_, links_, now_).apart)
+        for (const auto& [one, other] : standing.apart)
             out["alarms"].push_back({{"severity", "warning"}, {"since", nullptr}, {"text", apart_text(one, other)}});
         if (auto trouble = backend_.key_trouble(); !trouble.empty())
             out["alarms"].push_back({{"severity", "warning"}, {"since", nullptr}, {"text", trouble}});
-        if (auto names = foreign_with_packages(foreign); !names.empty())
+        if (auto names = foreign_with_packages(); !names.empty())
             out["alarms"].push_back({{"severity", "critical"},
                                      {"since", nullptr},
                                      {"text", names + " leads another cluster, so packages may run twice"}});
@@ -122,79 +105,12 @@ private:
         return id == core_.self() || (seems_there(core_.look(now_), id) && !has_other_history(core_.look(now_), id));
     }
 
-    // Of a node that was stopped or halted nothing is missed. Without a cluster it is those of the own cluster file.
-    [[nodiscard]] std::vector<std::string> expected() const {
-        std::vector<std::string> names;
-        for (const auto& link : links_)
-            for (const auto& peer : link.peers) {
-                auto found = state_.nodes.find(state_.find_node(peer.name));
-                bool gone = found != state_.nodes.end() && (found->second.halted || state_.halted);
-                // Its service was stopped, and runs again with another key.
-                bool speaks = peer.unreadable > peer.heard;
-                if ((!gone || speaks) && std::count(names.begin(), names.end(), peer.name) == 0)
-                    names.push_back(peer.name);
-            }
-        return names;
-    }
-
-    [[nodiscard]] bool speaks_as_older(node_id id, const cluster::node_state& node) const {
-        const auto* known = core_.heard().find(id);
-        if (known == nullptr) return false;
-        auto last = known->boot < node.boot ? known->heard : known->outdated;
-        return last != time_point::min() && now_ - last < core_.times().member_timeout;
-    }
-
-    // Configured nodes whose datagrams arrive although they are not in the cluster. Either they are joining just now,
-    // or they can't: a node with an old copy of its store numbers its datagrams as before, and the others ignore them.
-    [[nodiscard]] std::set<std::string> heard_outside() const {
-        constexpr duration lately{10'000'000};
-        std::set<std::string> names;
-        for (const auto& link : links_)
-            for (const auto& peer : link.peers) {
-                auto found = state_.nodes.find(state_.find_node(peer.name));
-                if (found == state_.nodes.end()) continue;
-                bool older = found->second.status == node_status::lost && speaks_as_older(found->first, found->second);
-                bool outside = found->second.status == node_status::unseen || older;
-                if (outside && peer.heard != time_point::min() && now_ - peer.heard < lately) names.insert(peer.name);
-            }
-        return names;
-    }
-    [[nodiscard]] std::string clock_hint(const std::string& name, duration ahead) const {
-        bool behind = ahead.count() < 0;
-        auto by = std::chrono::duration_cast<std::chrono::seconds>(behind ? -ahead : ahead);
-        return "the clock of " + name + " is " + duration_text(by) + (behind ? " behind" : " ahead of") + " that of " +
-               core_.name() +
-               ": one of them is wrong, and with it the times in history and the ends of pins and maintenance. Let all "
-               "nodes keep time by NTP";
-    }
     [[nodiscard]] std::string apart_text(node_id one, node_id other) const {
         return state_.node_name(one) + " and " + state_.node_name(other) +
                " do not hear each other directly, and depend on a third node: look at their routes and firewalls";
     }
-    static std::string unlisted_hint(const std::string& name) {
-        return name +
-               " was heard in the last minute. It has the key of this cluster, and is not one of its nodes. If it was "
-               "removed, there: systemctl stop mainstay, hactl node reset. Until then --certify-down is refused";
-    }
-    static std::string outside_hint(const std::string& name) {
-        return name +
-               " is heard and has not come in yet. If that stays so, it has the cluster.conf or the store of an "
-               "earlier " +
-               "time: copy /etc/mainstay/cluster.conf there, stop its service, hactl node reset there, and start it";
-    }
-
-    // A node that was once in this cluster has been reset since, so its cluster is the newer one.
-    [[nodiscard]] std::string elsewhere_hint(const std::string& name) const {
-        auto known = state_.nodes.find(state_.find_node(name));
-        bool newer = known != state_.nodes.end() && known->second.status != node_status::unseen;
-        return name + " is heard and belongs to another cluster: it may run the same packages. " +
-               (newer ? "That cluster is the newer one: look at hactl status there, and decide which of the two is to "
-                        "stay. On each node of the other: "
-                      : "To take it into this one: its node_name section into the configuration, and there ") +
-               "systemctl stop mainstay, hactl node reset, systemctl start mainstay";
-    }
-    [[nodiscard]] std::string foreign_with_packages(const std::vector<std::string>& names) const {
-        for (const auto& name : names)
+    [[nodiscard]] std::string foreign_with_packages() const {
+        for (const auto& name : foreign_nodes(core_.look(now_)))
             if (core_.heard().elsewhere().at(name).leads_with_packages) return name;
         return {};
     }
@@ -204,41 +120,6 @@ private:
                " is detached and not heard: its service is stopped there, or the machine is off, and then its packages "
                "are down. If it is off: hactl node fence " +
                name + ", or without a fencing device hactl cluster run --certify-down " + name;
-    }
-
-    static std::string parted_hint(const std::string& name) {
-        return name +
-               " is heard and has another history than this cluster, which was certified to go on without it. If it "
-               "still runs packages, they run twice. There: systemctl stop mainstay, hactl node reset, and restart the "
-               "machine";
-    }
-
-    // Seen from the other side: this node may be the one that was left behind, and who serves must not be reset.
-    static std::string left_hint(const std::string& name) {
-        return name +
-               " is heard and has another history than this node. If hactl status there shows a leader, it went on "
-               "without this node: here systemctl stop mainstay, hactl node reset, and restart this machine";
-    }
-
-    static std::string unproven_hint(const std::string& name) {
-        return name +
-               " is lost, and no device can prove that it is off: its packages wait. Mend the device; or, if the "
-               "machine "
-               "is off for sure: hactl cluster run --certify-down " +
-               name;
-    }
-
-    // They are heard, and their beats say that they have not heard this node for long.
-    [[nodiscard]] std::vector<std::string> deaf() const {
-        std::vector<std::string> names;
-        for (const auto& [id, item] : state_.nodes)
-            if (item.status != node_status::unseen && is_deaf(core_.look(now_), id)) names.push_back(item.name);
-        return names;
-    }
-    static std::string deaf_hint(const std::string& name) {
-        return name +
-               " is heard and does not hear this node: is the heartbeat port (UDP 405) open there? Without the " +
-               "others it ends its packages when its lease ends (hactl timing)";
     }
 
     // A leader with a quorum is heard: what this node knows of the others is of now.
@@ -273,14 +154,6 @@ private:
         out["halted"] = state_.halted;
     }
 
-    // All devices have told a status after that.
-    [[nodiscard]] bool seen_since(wall_time failure) const {
-        const auto& devices = core_.devices().all();
-        return !devices.empty() && std::all_of(devices.begin(), devices.end(), [failure](const auto& item) {
-            return item.second.works.value_or(false) && item.second.when.us > failure.us;
-        });
-    }
-
     // That a fencing device does not answer a node says nothing while that node is not there.
     [[nodiscard]] bool is_of_the_absent(const std::string& alarm) const {
         return std::any_of(state_.nodes.begin(), state_.nodes.end(), [&](const auto& node) {
@@ -293,107 +166,7 @@ private:
         });
     }
 
-    // About this node, when a node that is up has asked. No node asks about itself, so it has this from the others.
-    // Without a leader no repair is written down, so the log's word is too old.
-    [[nodiscard]] bool fails_about(const stonith_device& device, const std::string& target) const {
-        if (!is_fresh()) return false;
-        return std::any_of(state_.nodes.begin(), state_.nodes.end(), [&](const auto& item) {
-            return item.second.status == node_status::up &&
-                   cluster::device_fails(state_, device.name, item.second.name, target);
-        });
-    }
-
-    // The nodes from which the device fails, if another node can still fence the target with it. Else nothing.
-    [[nodiscard]] std::set<std::string> fails_only_from(const stonith_device& device, const std::string& target) const {
-        std::set<std::string> failing;
-        bool works = false;
-        for (const auto& [id, item] : state_.nodes) {
-            if (item.status != node_status::up) continue;
-            bool fails = cluster::device_fails(state_, device.name, item.name, target);
-            if (fails) failing.insert(item.name);
-            works = works || (!fails && item.name != target);
-        }
-        return works && is_fresh() && !cluster::fences_in_vain(state_, device) ? failing : std::set<std::string>{};
-    }
-
-    // The same for all devices and targets.
-    [[nodiscard]] std::set<std::string> fencing_fails_only_from() const {
-        std::set<std::string> failing;
-        for (const auto& device : state_.config.cluster.stonith)
-            for (const auto& node : state_.config.cluster.nodes) {
-                if (!device.covers(node.name)) continue;
-                auto from = fails_only_from(device, node.name);
-                if (from.empty() && (fails_about(device, node.name) || cluster::fences_in_vain(state_, device)))
-                    return {};
-                failing.merge(from);
-            }
-        return failing;
-    }
-
-    // A test of one node says nothing about the address or the outlet of another.
-    [[nodiscard]] std::vector<std::string> never_switched() const {
-        std::vector<std::string> names;
-        for (const auto& [id, item] : state_.nodes)
-            if (!cluster::has_hit(state_, id)) names.push_back(item.name);
-        return names;
-    }
-
-    // True if each node has a fencing level without any of these devices.
-    [[nodiscard]] bool can_do_without(const std::set<std::string>& devices) const {
-        const auto& cluster = state_.config.cluster;
-        auto is_whole = [&](const auto& level) {
-            return std::none_of(level.begin(), level.end(), [&](auto* one) { return devices.contains(one->name); });
-        };
-        return std::all_of(cluster.nodes.begin(), cluster.nodes.end(), [&](const auto& node) {
-            auto levels = fence_levels(cluster, node.name);
-            return std::any_of(levels.begin(), levels.end(), is_whole);
-        });
-    }
-
-    void add_fencing(json& out) const {
-        bool none = state_.config.cluster.fencing == cluster_config::fencing_mode::none;
-        wall_time verified;
-        bool failed = false;
-        for (const auto& [target, fence] : state_.fences) {
-            if (!fence.done) continue;
-            if (cluster::has_hit(state_, target)) verified.us = std::max(verified.us, fence.confirmed.us);
-            bool bad = fence.result.outcome == cluster::fence_outcome::failed ||
-                       fence.result.outcome == cluster::fence_outcome::unknown;
-            bad = bad && !(is_fresh() && cluster::failed_by_executor(state_, target));
-            // A node outside the cluster has not learnt of later repairs, and may not have asked the devices itself.
-            failed = failed || (bad && !seen_since(fence.confirmed) && (is_fresh() || core_.settled()));
-        }
-        auto only_from = failed ? std::set<std::string>{} : fencing_fails_only_from();
-        const auto& devices = state_.config.cluster.stonith;
-        bool answers = !devices.empty();
-        std::set<std::string> failing;
-        for (const auto& device : devices) {
-            auto seen = core_.devices().all().find(device.name);
-            bool known = seen != core_.devices().all().end() && seen->second.works;
-            answers = answers && known && *seen->second.works;
-            const auto& nodes = state_.config.cluster.nodes;
-            bool fails = (known && !*seen->second.works) || cluster::fences_in_vain(state_, device) ||
-                         std::any_of(nodes.begin(), nodes.end(), [&](const auto& item) {
-                             return device.covers(item.name) && fails_about(device, item.name);
-                         });
-            if (fails) failing.insert(device.name);
-        }
-        bool others_remain = !failed && !failing.empty() && can_do_without(failing);
-        failed = failed || !failing.empty();
-        out["fencing"] = {{"mode", none ? "none" : "required"},
-                          {"state", none              ? "none"
-                                    : failed          ? "failed"
-                                    : verified.us > 0 ? "verified"
-                                    : answers         ? "answers"
-                                                      : "unverified"},
-                          {"verified_at", verified.us > 0 ? json(verified.us) : json(nullptr)},
-                          {"untested", never_switched()}};
-        if (!only_from.empty()) out["fencing"]["only_from"] = only_from;
-        if (others_remain) out["fencing"]["only_devices"] = failing;
-    }
-
-    void add_protection(json& out) const {
-        auto now = standing_of(core_, links_, now_);
+    void add_protection(json& out, const policy::standing& now) const {
         json list = json::array();
         std::size_t survived = 0;
         for (const auto& item : policy::single_faults(state_, now)) {
@@ -466,8 +239,7 @@ private:
         if (auto seen = state_.subnets.find(id); seen != state_.subnets.end() && item.status == node_status::up)
             for (const auto& [subnet, view] : seen->second)
                 out["subnets"].push_back({{"subnet", subnet}, {"up", view.up}, {"since", view.since.us}});
-        out["stonith"] = json::array();
-        for (const auto& device : state_.config.cluster.stonith) add_device(out["stonith"], device, name, id);
+        out["stonith"] = devices_status(core_, id, now_);
         for (const auto& each : state_.config.cluster.arbitrators)
             out["arbitrators"].push_back({{"name", each.name}, {"state", arbitrator_state(each.name, name, id)}});
         out["fencing"] = nullptr;
@@ -534,30 +306,6 @@ private:
         if (state_.alarms.contains(cluster::arbitrator_alarm(name, node))) return "failed";
         auto own = core_.arbiters().find(name);
         return own != core_.arbiters().end() && own->second.answered != time_point::min() ? "ok" : "unknown";
-    }
-
-    void add_device(json& list, const stonith_device& device, const std::string& name, node_id id) const {
-        if (!device.covers(name)) return;
-        json out{{"name", device.name}, {"state", "unknown"}, {"checked_at", nullptr}};
-        auto fence = state_.fences.find(id);
-        if (fence != state_.fences.end() && fence->second.done &&
-            cluster::names_device(fence->second.result, device.name)) {
-            out["state"] = fence->second.result.outcome == cluster::fence_outcome::off_confirmed ? "ok" : "failed";
-            out["checked_at"] = fence->second.confirmed.us;
-        }
-        auto seen = core_.devices().all().find(device.name);
-        bool newer = seen != core_.devices().all().end() && seen->second.works &&
-                     (out["checked_at"].is_null() || seen->second.when.us > out["checked_at"]);
-        if (cluster::fences_in_vain(state_, device) || fails_about(device, name)) {
-            if (auto from = fails_only_from(device, name); !from.empty() && out["state"] != "failed")
-                out["only_from"] = from;
-            out["state"] = "failed";
-        } else if (newer) {
-            bool fails = seen->second.fails_for_all() || seen->second.failing.contains(name);
-            out["state"] = fails ? "failed" : "ok";
-            out["checked_at"] = seen->second.when.us;
-        }
-        list.push_back(std::move(out));
     }
 
     static json who(const cluster::provenance& by) {

@@ -409,3 +409,14 @@ TEST_CASE("the failovers that count, and until when") {
     CHECK(render_status(status, plain).find("web: 2 of 3 failovers used, the first counts until Nov 24 15:10\n") !=
           std::string::npos);
 }
+
+TEST_CASE("the status says who has halted a node, and calls no link of a stopped node DOWN") {
+    auto status = portal();
+    status["nodes"][1].update(
+        {{"state", "halted"}, {"reason", "anna@node1: new disk"}, {"since", now_us - 90 * second}});
+    status["nodes"][2]["state"] = "left";
+    status["nodes"][2]["links"][0]["up"] = false;
+    auto text = render_status(status, plain);
+    CHECK_THAT(text, Catch::Matches("[^]*\nnode2: halted 1m[^\n]* ago \\(anna@node1: new disk\\)\n[^]*"));
+    CHECK_THAT(text, Catch::Contains("ring0 silent") && !Catch::Contains("DOWN"));
+}

@@ -1,0 +1,174 @@
+#include "runtime/admin/status_fencing.hpp"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <set>
+
+#include "cluster/alarms.hpp"
+#include "cluster/fence_test.hpp"
+#include "node/peers/audience.hpp"
+
+namespace mainstay::runtime {
+
+namespace {
+
+using json = nlohmann::ordered_json;
+using cluster::node_status;
+
+class fencing_reader {
+public:
+    fencing_reader(const node::node& core, time_point now) : core_(core), state_(core.state()), now_(now) {}
+
+    [[nodiscard]] json summary() const {
+        bool none = state_.config.cluster.fencing == cluster_config::fencing_mode::none;
+        wall_time verified;
+        bool failed = false;
+        for (const auto& [target, fence] : state_.fences) {
+            if (!fence.done) continue;
+            if (cluster::has_hit(state_, target)) verified.us = std::max(verified.us, fence.confirmed.us);
+            bool bad = fence.result.outcome == cluster::fence_outcome::failed ||
+                       fence.result.outcome == cluster::fence_outcome::unknown;
+            bad = bad && !(is_fresh() && cluster::failed_by_executor(state_, target));
+            // A node outside the cluster has not learnt of later repairs, and may not have asked the devices itself.
+            failed = failed || (bad && !seen_since(fence.confirmed) && (is_fresh() || core_.settled()));
+        }
+        auto only_from = failed ? std::set<std::string>{} : fencing_fails_only_from();
+        const auto& devices = state_.config.cluster.stonith;
+        bool answers = !devices.empty();
+        std::set<std::string> failing;
+        for (const auto& device : devices) {
+            auto seen = core_.devices().all().find(device.name);
+            bool known = seen != core_.devices().all().end() && seen->second.works;
+            answers = answers && known && *seen->second.works;
+            const auto& nodes = state_.config.cluster.nodes;
+            bool fails = (known && !*seen->second.works) || cluster::fences_in_vain(state_, device) ||
+                         std::any_of(nodes.begin(), nodes.end(), [&](const auto& item) {
+                             return device.covers(item.name) && fails_about(device, item.name);
+                         });
+            if (fails) failing.insert(device.name);
+        }
+        bool others_remain = !failed && !failing.empty() && can_do_without(failing);
+        failed = failed || !failing.empty();
+        json out{{"mode", none ? "none" : "required"},
+                 {"state", none              ? "none"
+                           : failed          ? "failed"
+                           : verified.us > 0 ? "verified"
+                           : answers         ? "answers"
+                                             : "unverified"},
+                 {"verified_at", verified.us > 0 ? json(verified.us) : json(nullptr)},
+                 {"untested", never_switched()}};
+        if (!only_from.empty()) out["only_from"] = only_from;
+        if (others_remain) out["only_devices"] = failing;
+        return out;
+    }
+
+    void add_device(json& list, const stonith_device& device, const std::string& name, node_id id) const {
+        if (!device.covers(name)) return;
+        json out{{"name", device.name}, {"state", "unknown"}, {"checked_at", nullptr}};
+        auto fence = state_.fences.find(id);
+        if (fence != state_.fences.end() && fence->second.done &&
+            cluster::names_device(fence->second.result, device.name)) {
+            out["state"] = fence->second.result.outcome == cluster::fence_outcome::off_confirmed ? "ok" : "failed";
+            out["checked_at"] = fence->second.confirmed.us;
+        }
+        auto seen = core_.devices().all().find(device.name);
+        bool newer = seen != core_.devices().all().end() && seen->second.works &&
+                     (out["checked_at"].is_null() || seen->second.when.us > out["checked_at"]);
+        if (cluster::fences_in_vain(state_, device) || fails_about(device, name)) {
+            if (auto from = fails_only_from(device, name); !from.empty() && out["state"] != "failed")
+                out["only_from"] = from;
+            out["state"] = "failed";
+        } else if (newer) {
+            bool fails = seen->second.fails_for_all() || seen->second.failing.contains(name);
+            out["state"] = fails ? "failed" : "ok";
+            out["checked_at"] = seen->second.when.us;
+        }
+        list.push_back(std::move(out));
+    }
+
+private:
+    [[nodiscard]] bool is_fresh() const { return is_led(core_.look(now_)); }
+
+    // All devices have told a status after that.
+    [[nodiscard]] bool seen_since(wall_time failure) const {
+        const auto& devices = core_.devices().all();
+        return !devices.empty() && std::all_of(devices.begin(), devices.end(), [failure](const auto& item) {
+            return item.second.works.value_or(false) && item.second.when.us > failure.us;
+        });
+    }
+
+    // About this node, when a node that is up has asked. No node asks about itself, so it has this from the others.
+    // Without a leader no repair is written down, so the log's word is too old.
+    [[nodiscard]] bool fails_about(const stonith_device& device, const std::string& target) const {
+        if (!is_fresh()) return false;
+        return std::any_of(state_.nodes.begin(), state_.nodes.end(), [&](const auto& item) {
+            return item.second.status == node_status::up &&
+                   cluster::device_fails(state_, device.name, item.second.name, target);
+        });
+    }
+
+    // The nodes from which the device fails, if another node can still fence the target with it. Else nothing.
+    [[nodiscard]] std::set<std::string> fails_only_from(const stonith_device& device, const std::string& target) const {
+        std::set<std::string> failing;
+        bool works = false;
+        for (const auto& [id, item] : state_.nodes) {
+            if (item.status != node_status::up) continue;
+            bool fails = cluster::device_fails(state_, device.name, item.name, target);
+            if (fails) failing.insert(item.name);
+            works = works || (!fails && item.name != target);
+        }
+        return works && is_fresh() && !cluster::fences_in_vain(state_, device) ? failing : std::set<std::string>{};
+    }
+
+    // The same for all devices and targets.
+    [[nodiscard]] std::set<std::string> fencing_fails_only_from() const {
+        std::set<std::string> failing;
+        for (const auto& device : state_.config.cluster.stonith)
+            for (const auto& node : state_.config.cluster.nodes) {
+                if (!device.covers(node.name)) continue;
+                auto from = fails_only_from(device, node.name);
+                if (from.empty() && (fails_about(device, node.name) || cluster::fences_in_vain(state_, device)))
+                    return {};
+                failing.merge(from);
+            }
+        return failing;
+    }
+
+    // A test of one node says nothing about the address or the outlet of another.
+    [[nodiscard]] std::vector<std::string> never_switched() const {
+        std::vector<std::string> names;
+        for (const auto& [id, item] : state_.nodes)
+            if (!cluster::has_hit(state_, id)) names.push_back(item.name);
+        return names;
+    }
+
+    // True if each node has a fencing level without any of these devices.
+    [[nodiscard]] bool can_do_without(const std::set<std::string>& devices) const {
+        const auto& cluster = state_.config.cluster;
+        auto is_whole = [&](const auto& level) {
+            return std::none_of(level.begin(), level.end(), [&](auto* one) { return devices.contains(one->name); });
+        };
+        return std::all_of(cluster.nodes.begin(), cluster.nodes.end(), [&](const auto& node) {
+            auto levels = fence_levels(cluster, node.name);
+            return std::any_of(levels.begin(), levels.end(), is_whole);
+        });
+    }
+
+    const node::node& core_;
+    const cluster::state& state_;
+    time_point now_;
+};
+
+}  // namespace
+
+json fencing_status(const node::node& core, time_point now) { return fencing_reader(core, now).summary(); }
+
+json devices_status(const node::node& core, node_id target, time_point now) {
+    json list = json::array();
+    const fencing_reader reader(core, now);
+    for (const auto& device : core.state().config.cluster.stonith)
+        reader.add_device(list, device, core.state().node_name(target), target);
+    return list;
+}
+
+}  // namespace mainstay::runtime

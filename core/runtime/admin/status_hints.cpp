@@ -1,0 +1,165 @@
+#include "runtime/admin/status_hints.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "cluster/staying.hpp"
+#include "model/value.hpp"
+#include "node/peers/audience.hpp"
+#include "policy/decide.hpp"
+#include "runtime/admin/link_hints.hpp"
+
+namespace mainstay::runtime {
+
+namespace {
+
+using cluster::node_status;
+
+class hint_finder {
+public:
+    hint_finder(const admin_backend& backend, const std::vector<link_status>& links, time_point now)
+        : backend_(backend), core_(backend.core()), state_(core_.state()), links_(links), now_(now) {}
+
+    [[nodiscard]] std::vector<std::string> run(std::string_view waiting) const {
+        auto out = link_hints(links_, expected(), waiting, now_);
+        for (const auto& [id, ahead] : core_.clock().ahead)
+            if (ahead.count() != 0 && state_.nodes.contains(id)) out.push_back(clock_hint(state_.node_name(id), ahead));
+        for (const auto& name : heard_outside()) out.push_back(outside_hint(name));
+        for (const auto& name : is_fresh() ? core_.links().unlisted() : std::vector<std::string>{})
+            if (!state_.find_node(name)) out.push_back(unlisted_hint(name));
+        for (const auto& name : deaf()) out.push_back(deaf_hint(name));
+        for (const auto& name : foreign_nodes(core_.look(now_))) out.push_back(elsewhere_hint(name));
+        for (const auto& [id, item] : state_.nodes)
+            if (has_other_history(core_.look(now_), id))
+                out.push_back(is_fresh() ? parted_hint(item.name) : left_hint(item.name));
+        for (const auto& [id, item] : state_.nodes)
+            if (is_fresh() && cluster::has_unproven_packages(state_, id)) out.push_back(unproven_hint(item.name));
+        for (auto& trouble : backend_.machine_troubles()) out.push_back(std::move(trouble));
+        return out;
+    }
+
+private:
+    [[nodiscard]] bool is_fresh() const { return is_led(core_.look(now_)); }
+
+    // Of a node that was stopped or halted nothing is missed. Without a cluster it is those of the own cluster file.
+    [[nodiscard]] std::vector<std::string> expected() const {
+        std::vector<std::string> names;
+        for (const auto& link : links_)
+            for (const auto& peer : link.peers) {
+                auto found = state_.nodes.find(state_.find_node(peer.name));
+                bool gone = found != state_.nodes.end() && (found->second.halted || state_.halted);
+                // Its service was stopped, and runs again with another key.
+                bool speaks = peer.unreadable > peer.heard;
+                if ((!gone || speaks) && std::count(names.begin(), names.end(), peer.name) == 0)
+                    names.push_back(peer.name);
+            }
+        return names;
+    }
+
+    [[nodiscard]] bool speaks_as_older(node_id id, const cluster::node_state& node) const {
+        const auto* known = core_.heard().find(id);
+        if (known == nullptr) return false;
+        auto last = known->boot < node.boot ? known->heard : known->outdated;
+        return last != time_point::min() && now_ - last < core_.times().member_timeout;
+    }
+
+    // Configured nodes whose datagrams arrive although they are not in the cluster. Either they are joining just now,
+    // or they can't: a node with an old copy of its store numbers its datagrams as before, and the others ignore them.
+    [[nodiscard]] std::set<std::string> heard_outside() const {
+        constexpr duration lately{10'000'000};
+        std::set<std::string> names;
+        for (const auto& link : links_)
+            for (const auto& peer : link.peers) {
+                auto found = state_.nodes.find(state_.find_node(peer.name));
+                if (found == state_.nodes.end()) continue;
+                bool older = found->second.status == node_status::lost && speaks_as_older(found->first, found->second);
+                bool outside = found->second.status == node_status::unseen || older;
+                if (outside && peer.heard != time_point::min() && now_ - peer.heard < lately) names.insert(peer.name);
+            }
+        return names;
+    }
+    [[nodiscard]] std::string clock_hint(const std::string& name, duration ahead) const {
+        bool behind = ahead.count() < 0;
+        auto by = std::chrono::duration_cast<std::chrono::seconds>(behind ? -ahead : ahead);
+        return "the clock of " + name + " is " + duration_text(by) + (behind ? " behind" : " ahead of") + " that of " +
+               core_.name() +
+               ": one of them is wrong, and with it the times in history and the ends of pins and maintenance. Let all "
+               "nodes keep time by NTP";
+    }
+    static std::string unlisted_hint(const std::string& name) {
+        return name +
+               " was heard in the last minute. It has the key of this cluster, and is not one of its nodes. If it was "
+               "removed, there: systemctl stop mainstay, hactl node reset. Until then --certify-down is refused";
+    }
+    static std::string outside_hint(const std::string& name) {
+        return name +
+               " is heard and has not come in yet. If that stays so, it has the cluster.conf or the store of an "
+               "earlier " +
+               "time: copy /etc/mainstay/cluster.conf there, stop its service, hactl node reset there, and start it";
+    }
+
+    // A node that was once in this cluster has been reset since, so its cluster is the newer one.
+    [[nodiscard]] std::string elsewhere_hint(const std::string& name) const {
+        auto known = state_.nodes.find(state_.find_node(name));
+        bool newer = known != state_.nodes.end() && known->second.status != node_status::unseen;
+        return name + " is heard and belongs to another cluster: it may run the same packages. " +
+               (newer ? "That cluster is the newer one: look at hactl status there, and decide which of the two is to "
+                        "stay. On each node of the other: "
+                      : "To take it into this one: its node_name section into the configuration, and there ") +
+               "systemctl stop mainstay, hactl node reset, systemctl start mainstay";
+    }
+    static std::string parted_hint(const std::string& name) {
+        return name +
+               " is heard and has another history than this cluster, which was certified to go on without it. If it "
+               "still runs packages, they run twice. There: systemctl stop mainstay, hactl node reset, and restart the "
+               "machine";
+    }
+
+    // Seen from the other side: this node may be the one that was left behind, and who serves must not be reset.
+    static std::string left_hint(const std::string& name) {
+        return name +
+               " is heard and has another history than this node. If hactl status there shows a leader, it went on "
+               "without this node: here systemctl stop mainstay, hactl node reset, and restart this machine";
+    }
+
+    static std::string unproven_hint(const std::string& name) {
+        return name +
+               " is lost, and no device can prove that it is off: its packages wait. Mend the device; or, if the "
+               "machine "
+               "is off for sure: hactl cluster run --certify-down " +
+               name;
+    }
+
+    // They are heard, and their beats say that they have not heard this node for long.
+    [[nodiscard]] std::vector<std::string> deaf() const {
+        std::vector<std::string> names;
+        for (const auto& [id, item] : state_.nodes)
+            if (item.status != node_status::unseen && is_deaf(core_.look(now_), id)) names.push_back(item.name);
+        return names;
+    }
+    static std::string deaf_hint(const std::string& name) {
+        return name +
+               " is heard and does not hear this node: is the heartbeat port (UDP 405) open there? Without the " +
+               "others it ends its packages when its lease ends (hactl timing)";
+    }
+
+    const admin_backend& backend_;
+    const node::node& core_;
+    const cluster::state& state_;
+    const std::vector<link_status>& links_;
+    time_point now_;
+};
+
+}  // namespace
+
+std::vector<std::string> status_hints(const admin_backend& backend, const std::vector<link_status>& links,
+                                      std::string_view waiting, time_point now) {
+    return hint_finder(backend, links, now).run(waiting);
+}
+
+// A node that was left behind must not tell those who serve to begin anew.
+std::vector<std::string> foreign_nodes(const node::view& now) {
+    return is_outlived(now) ? std::vector<std::string>() : heard_elsewhere(now);
+}
+
+}  // namespace mainstay::runtime
