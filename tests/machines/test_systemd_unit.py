@@ -259,7 +259,15 @@ class SystemdUnit(MachinesCase):
                                "gate.socket": "[Socket]\nListenStream=/run/gate\n",
                                "gate.service": "[Service]\nExecStart=/bin/true\n"})
         self.runs_on("node1", "wrap")
+        # So may systemd-umount. The name of this unit has a backslash.
+        script = ('#!/bin/sh\ncase $1 in start) systemd-mount -t tmpfs none /srv/a-b ;;\n'
+                  'stop) systemd-umount /srv/a-b ;; esac\n')
+        for node in self.machines.names:
+            self.machines.write(node, "/usr/local/bin/shelf", script, 0o755)
+        self.machines.write("node1", "/root/p.conf", "package_name shelf\nexternal_script /usr/local/bin/shelf\n")
+        self.on("node1", "hactl package add p.conf; hactl package move shelf node1; findmnt /srv/a-b")
         self.on("node1", "systemctl poweroff", check=False)
+        self.runs_on("node2", "shelf")
         self.runs_on("node2", "door")
         self.until("node2", "hactl history", "package wrap on node1: halted")
         self.assertNotRegex(self.on("node2", "hactl history"), "halt_exit|fence")
