@@ -10,6 +10,7 @@ import subprocess
 import tree
 
 BUILD = "build/each"
+ANALYZED = 2  # files in the full tests: with its analyzer, clang-tidy takes five times as long
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.M)
 
 
@@ -46,9 +47,10 @@ def fingerprint(names, entry):
     return digest.hexdigest()
 
 
-def run_tidy(name):
-    run = subprocess.run(["clang-tidy-14", "--quiet", "-p", BUILD, name], cwd=tree.ROOT, capture_output=True, text=True,
-                         timeout=1200)
+def run_tidy(name, analyze):
+    fewer = [] if analyze else ["--checks=-clang-analyzer-*"]
+    run = subprocess.run(["clang-tidy-14", "--quiet", *fewer, "-p", BUILD, name], cwd=tree.ROOT, capture_output=True,
+                         text=True, timeout=1200)
     return None if run.returncode == 0 else f"{name}: clang-tidy\n{run.stdout.strip()[:3000]}"
 
 
@@ -76,10 +78,13 @@ def problems(everything=False):
         print(f"tidy looks at {most} of {len(todo)} changed files; ./dev check tidy looks at all", flush=True)
         # The same files for everybody who tests this state, wherever the tree lies.
         todo = sorted(todo, key=lambda item: fingerprint({item[0]}, {}))[:most]
+    analyzed = todo[:ANALYZED] if "MAINSTAY_TIDY_MAX" in os.environ else todo
+    if len(todo) > len(analyzed):
+        print(f"its analyzer reads {len(analyzed)} of them; in ./dev check tidy it reads all", flush=True)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        for (_, stamp), problem in zip(todo, pool.map(lambda t: run_tidy(t[0]), todo)):
+        for (name, stamp), problem in zip(todo, pool.map(lambda t: run_tidy(t[0], t in analyzed), todo)):
             if problem:
                 yield problem
-            else:
+            elif (name, stamp) in analyzed:
                 with open(stamp, "w"):
                     pass
