@@ -2,6 +2,8 @@
 
 #include "runtime/plugin_hosts.hpp"
 
+#include <sys/random.h>
+
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/post.hpp>
@@ -54,6 +56,12 @@ std::optional<plugin::verb> verb_of(const std::string& word) {
 // a configuration has a blank.
 std::string probe_of(const std::string& device) { return device + " probe"; }
 
+std::uint64_t unguessable() {
+    std::uint64_t number = 0;
+    (void)!::getrandom(&number, sizeof number, 0);
+    return number;
+}
+
 bool is_of_a_package(const std::string& instance) { return instance.find('/') != std::string::npos; }
 
 // Added to the name of a resource for the look on a node where its package does not run. It has no blank, so the
@@ -80,7 +88,9 @@ struct plugin_hosts::host {
     bool makes_way = false;                // it is being ended; new calls wait for the next process
     bool outdated = false;                 // the configuration has changed or lost it; ends when its calls are answered
     std::vector<node::call_plugin> later;  // asked while it was ending
-    std::uint64_t life = 0;                // handlers of an older one do nothing
+    std::map<std::uint64_t, request_id> requests;  // by the numbers of the open calls
+    std::uint64_t last_number = unguessable() >> 2U;
+    std::uint64_t life = 0;  // handlers of an older one do nothing
     allowance lines;
     std::uint64_t lines_left_out = 0;
 };
@@ -199,7 +209,10 @@ void plugin_hosts::call(const node::call_plugin& item) {
     }
     if (slot->outdated || slot->ending_call || slot->makes_way) return slot->later.push_back(item);
     plugin::call request;
-    request.id = item.request.value;
+    // The programs of a call are known by its number, and are awaited if it is broken off. So no user may foresee it.
+    // The numbers still grow, because they tell the order of the calls.
+    request.id = slot->last_number += 1 + (unguessable() >> 32U);
+    slot->requests[request.id] = item.request;
     request.verb = *verb;
     for (const auto& [name, value] : item.arguments) {
         if (name == "node" && item.verb != "notify") request.subject = value;
@@ -287,6 +300,7 @@ void plugin_hosts::host_ended(request_id request, const std::string& why) {
     item->ending_call = item->client.under_way();
     if (item->ending_call) {
         guard_.end_call(*item->ending_call);
+        await_end(*item);
     } else {
         drop(*item, item->ended_by);
     }
@@ -359,7 +373,8 @@ void plugin_hosts::write(host& item) {
 void plugin_hosts::pump(host& item) {
     while (auto message = item.client.next()) {
         if (const auto* answer = std::get_if<plugin::answer>(&*message)) {
-            answered_({request_id{answer->id}, translate(answer->outcome), answer->text});
+            if (auto asked = item.requests.extract(answer->id))
+                answered_({asked.mapped(), translate(answer->outcome), answer->text});
         } else if (const auto* event = std::get_if<plugin::event>(&*message)) {
             if (item.config.instance.ends_with(apart)) continue;
             node::string_pairs details(event->args.begin(), event->args.end());
@@ -407,15 +422,15 @@ void plugin_hosts::arm(host& item) {
 // A process that waits for a broken device inside the kernel can't be killed. Another fencing device
 // must not wait for that; the steps of a package must, or its start might end after its stop.
 void plugin_hosts::await_end(host& item) {
-    if (!is_of_a_package(item.config.instance)) return;
+    if (is_of_a_package(item.config.instance)) return;
     item.deadline.expires_after(std::chrono::microseconds(end_patience.count()));
-    item.deadline.async_wait([this, &item, name = item.config.instance](const boost::system::error_code& error) {
-        auto found = hosts_.find(name);
-        if (error || found == hosts_.end() || found->second.get() != &item || !item.process) return;
-        log_("error", name + ": its plugin host can't be ended");
-        item.client.closed("its process can't be ended");
-        pump(item);
-    });
+    item.deadline.async_wait(
+        [this, &item, name = item.config.instance, process = item.process](const boost::system::error_code& error) {
+            auto found = hosts_.find(name);
+            if (error || found == hosts_.end() || found->second.get() != &item || item.process != process) return;
+            log_("error", name + ": its plugin host, or a program that it has started, can't be ended");
+            drop(item, "its process can't be ended");
+        });
 }
 
 }  // namespace mainstay::runtime

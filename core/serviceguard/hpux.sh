@@ -61,12 +61,13 @@ function mount {
         esac
         shift
     done
-    command mount "${words[@]}"
+    # -n: without it mount waits for a lock that any user can hold.
+    command mount -n "${words[@]}"
 }
 
 function umount {
     [[ $1 = -s ]] && shift
-    command umount "$@"
+    command umount -n "$@"
 }
 
 # Linux has no raw device /dev/vg01/rlvol1. Its fsck exits with 1 after a repair that went well.

@@ -25,11 +25,30 @@ public:
         auto& web = config.packages.emplace_back();
         web.name = "web";
         web.filesystems.emplace_back().directory = "/a";
+        config.cluster.stonith.emplace_back().name = "bmc";
         hosts.configure(config);
     }
 
-    void call(std::uint64_t number, const char* verb) {
-        hosts.call({request_id{number}, instance, verb, {}, duration{600'000'000}});
+    void call(std::uint64_t number, const char* verb, const char* of = instance,
+              duration limit = duration{600'000'000}) {
+        hosts.call({request_id{number}, of, verb, {}, limit});
+    }
+    // The number by which the host knows the newest call.
+    request_id number_of_call() {
+        turn();
+        std::array<char, 16384> buffer{};
+        auto size = ::recv(host_end_.get(), buffer.data(), buffer.size(), MSG_DONTWAIT);
+        REQUIRE(size > 0);
+        plugin::frame_reader<plugin::to_host> reader;
+        reader.feed({buffer.data(), static_cast<std::size_t>(size)});
+        request_id found;
+        for (auto next = reader.next(); next && *next; next = reader.next())
+            if (const auto* asked = std::get_if<plugin::call>(&**next)) found = request_id{asked->id};
+        return found;
+    }
+    void wait_for_answer(std::uint64_t number) {
+        loop_.restart();
+        while (!answers.contains(number)) REQUIRE(loop_.run_one_for(std::chrono::seconds(60)) > 0);
     }
     void host_is_ready() {
         hosts.host_started(request_id{hosts_begun}, guard::unique_fd(connect(host_end_)));
@@ -71,11 +90,12 @@ TEST_CASE("a call that is broken off is answered only when its processes are gon
     hosts_lab lab;
     lab.call(101, "prepare");
     lab.host_is_ready();
+    auto number = lab.number_of_call();
     lab.hosts.break_off(hosts_lab::instance);
     lab.hosts.host_ended(request_id{1}, "");
     lab.turn();
     CHECK(lab.answers.empty());
-    lab.hosts.call_ended(request_id{101});
+    lab.hosts.call_ended(number);
     CHECK(lab.answers.at(101) == node::call_outcome::unknown);
 }
 
@@ -84,11 +104,10 @@ TEST_CASE("a call that is broken off answers at the last moment: the stop goes t
     lab.call(101, "start");
     lab.host_is_ready();
     lab.hosts.break_off(hosts_lab::instance);
-    lab.host_says(plugin::answer{101, plugin::outcome::ok, {}, {}});
+    lab.host_says(plugin::answer{lab.number_of_call().value, plugin::outcome::ok, {}, {}});
     REQUIRE(lab.answers.contains(101));
     lab.call(102, "stop");
     lab.hosts.host_ended(request_id{1}, "");
-    lab.hosts.call_ended(request_id{102});
     lab.turn();
     CHECK_FALSE(lab.answers.contains(102));
     CHECK(lab.hosts_begun == 2);
@@ -98,11 +117,41 @@ TEST_CASE("a call that is broken off while it waits for a new host never begins"
     hosts_lab lab;
     lab.call(100, "status");
     lab.host_is_ready();
+    auto number = lab.number_of_call();
     lab.hosts.host_ended(request_id{1}, "");
     lab.call(101, "start");
     lab.hosts.break_off(hosts_lab::instance);
-    lab.hosts.call_ended(request_id{100});
+    lab.hosts.call_ended(number);
     lab.turn();
     CHECK(lab.answers.contains(101));
     CHECK(lab.hosts_begun == 1);
+}
+
+TEST_CASE("the number of a call does not follow from that of the one before") {
+    hosts_lab lab;
+    lab.call(100, "start");
+    lab.host_is_ready();
+    auto first = lab.number_of_call().value;
+    lab.call(101, "status");
+    auto second = lab.number_of_call().value;
+    lab.call(102, "status");
+    auto third = lab.number_of_call().value;
+    CHECK(second - first != third - second);
+    CHECK((first < second && second < third));
+}
+
+TEST_CASE("a process that can't be ended holds up the steps of its package, but no fence") {
+    hosts_lab lab;
+    lab.call(100, "start", hosts_lab::instance, duration{0});
+    lab.host_is_ready();
+    lab.call(101, "off", "bmc");
+    lab.host_is_ready();
+    lab.hosts.break_off("bmc");
+    lab.hosts.host_ended(request_id{2}, "");
+    lab.call(102, "off", "bmc");
+    lab.call(103, "off", "bmc probe", duration{10'000});
+    lab.wait_for_answer(101);
+    lab.wait_for_answer(103);
+    CHECK(lab.hosts_begun == 4);  // the second fence has a host of its own
+    CHECK_FALSE(lab.answers.contains(100));
 }
