@@ -22,6 +22,9 @@ std::string own_name() {
     return text.substr(0, text.find('.'));
 }
 
+// The keeper of a detached node's packages stays when the service stops.
+bool has_detached_packages(const context& c) { return ::access((run_dir(c) + "/keeper.sock").c_str(), F_OK) == 0; }
+
 bool meant(const context& c, const std::string& name) {
     c.to.err(
         "This removes what " + name + " has stored in " + c.given.state_dir +
@@ -31,6 +34,9 @@ bool meant(const context& c, const std::string& name) {
         name +
         ", or were certified to go on (hactl cluster run --certify-down).\n"
         "Afterwards it is a new node under the old name: a learner, until it has caught up.\n");
+    if (has_detached_packages(c))
+        c.to.err(
+            "This node is detached, and its packages STILL RUN. Afterwards only a restart of the machine ends them.\n");
     if (c.given.yes) return true;
     c.to.err("Type the name of this node (" + name + "): ");
     std::string typed;

@@ -109,6 +109,7 @@ public:
         return beside_.run(std::move(work), std::move(then));
     }
     void look_at_programs(const std::map<std::string, std::vector<std::string>>& where, looks_handler done) override {
+        machine_->look_at_programs_now();
         std::vector<std::string> silent;
         for (const auto& [name, paths] : where)
             if (!hears(node_->look(boot_now()), name)) silent.push_back(name);
@@ -640,7 +641,10 @@ private:
         log_line(item.clean ? "info" : "error", "this node leaves: " + item.text);
         end_for_good();
     }
-    void act(const node::look_at_programs& item) { surveys_->look(item); }
+    void act(const node::look_at_programs& item) {
+        surveys_->look(item);
+        machine_->look_at_programs_now();
+    }
     void act(const node::programs_told& item) { surveys_->told(item); }
     void act(const node::validate_script& item) { validations_->validate(item); }
     void act(const node::validation_told& item) { validations_->told(item); }

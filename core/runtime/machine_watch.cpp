@@ -55,6 +55,11 @@ void machine_watch::look() {
     });
 }
 
+void machine_watch::look_at_programs_now() {
+    programs_changed_ = true;
+    look_for_missing_programs();
+}
+
 void machine_watch::halted(const std::string& package) {
     servers_.forget(package);
     strays_.erase(package);

@@ -34,6 +34,8 @@ public:
     // Call it every 5 s.
     void look();
     void configuration_changed() { programs_changed_ = true; }
+    // A check of the configuration looks at the programs too, and the status must not contradict it.
+    void look_at_programs_now();
     // A package may come and go between two looks. Its halt has ended what the first one saw.
     void halted(const std::string& package);
     // True when it is the answer to one of this class's calls.

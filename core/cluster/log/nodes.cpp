@@ -247,7 +247,9 @@ verdict done(const waiting& now, const node_admin& asked) {
     if (!off.empty()) down += "; " + off + " stays down, because switching is off: hactl package enable";
     if (!failed_elsewhere.empty())
         down += "; " + failed_elsewhere + " failed on another node and is down: hactl explain says why";
-    return verdict::done("node " + asked.node + " is halted" + down + waits);
+    auto said = "node " + asked.node + " is halted" + down + waits;
+    // A script must not go on to switch off the last node on which the package worked.
+    return failed_elsewhere.empty() ? verdict::done(said) : verdict::failed(said);
 }
 
 std::string already_so(const state& current, const node_admin& asked) {

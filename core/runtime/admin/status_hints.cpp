@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cluster/alarms.hpp"
 #include "cluster/staying.hpp"
 #include "model/value.hpp"
 #include "node/peers/audience.hpp"
@@ -34,6 +35,7 @@ public:
                 out.push_back(is_fresh() ? parted_hint(item.name) : left_hint(item.name));
         for (const auto& [id, item] : state_.nodes)
             if (is_fresh() && cluster::has_unproven_packages(state_, id)) out.push_back(unproven_hint(item.name));
+        if (auto hint = vote_hint(); !hint.empty()) out.push_back(std::move(hint));
         for (auto& trouble : backend_.machine_troubles()) out.push_back(std::move(trouble));
         return out;
     }
@@ -86,6 +88,22 @@ private:
                ": one of them is wrong, and with it the times in history and the ends of pins and maintenance. Let all "
                "nodes keep time by NTP";
     }
+    // Without a tie-break two voters survive less than one, so a node that comes back stays a learner.
+    [[nodiscard]] std::string vote_hint() const {
+        if (!is_fresh() || core_.log().active().back().set.voters.size() != 1) return {};
+        auto voter = state_.node_name(core_.log().leader());
+        const auto& arbitrators = state_.config.cluster.arbitrators;
+        auto is_lost = [&](const auto& one) {
+            return state_.alarms.contains(cluster::arbitrator_alarm(one.name, voter));
+        };
+        if (arbitrators.empty() || !std::all_of(arbitrators.begin(), arbitrators.end(), is_lost)) return {};
+        for (const auto& [id, item] : state_.nodes)
+            if (item.name != voter && item.status == node_status::up && !item.halted)
+                return item.name + " has no vote until an arbitrator answers again. If " + voter +
+                       " dies before that, the packages stay down until it is back";
+        return {};
+    }
+
     static std::string unlisted_hint(const std::string& name) {
         return name +
                " was heard in the last minute. It has the key of this cluster, and is not one of its nodes. If it was "
