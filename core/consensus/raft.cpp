@@ -209,6 +209,11 @@ bool raft::caught_up(const voter& member, time_point now) const {
            last != time_point::min() && now - last <= times_.member_timeout;
 }
 
+log_index raft::confirmed_by(node_id node) const {
+    auto found = progress_.find(node);
+    return found == progress_.end() ? log_index{} : found->second.match;
+}
+
 bool raft::is_voter(node_id node) const {
     return std::any_of(active_.begin(), active_.end(), [&](const auto& item) { return item.set.contains(node); });
 }

@@ -154,6 +154,8 @@ public:
     [[nodiscard]] time_point contact(node_id node) const;
     // Leader only: this follower, with this store, has all committed entries and answers within T.
     [[nodiscard]] bool caught_up(const voter& member, time_point now) const;
+    // Leader only: that node has confirmed the log up to here.
+    [[nodiscard]] log_index confirmed_by(node_id node) const;
     // Leader only: a new voter set may be proposed now, because no other change is under way (R2).
     [[nodiscard]] bool may_change_voters() const { return may_decide() && active_.size() == 1; }
 

@@ -50,6 +50,8 @@ mainstay_library(node
   peers/own_links.cpp
   peers/peers.cpp
   peers/sender_clock.cpp
+  peers/shipments.cpp
+  peers/stall_watch.cpp
   peers/transport.cpp
   peers/wire.cpp
   LINK mainstay_policy mainstay_cluster mainstay_consensus mainstay_model)

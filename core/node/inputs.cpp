@@ -117,6 +117,7 @@ void node::on_message(turn& now, const opened& item) {
                        if (origin != self_.id) clock_.note_wall_clock(origin, duration{sent.us - now.wall.us});
                        own->accept(now, asked.commands, sent);
                    },
+                   [&](const log_stall& told) { stalls_.heard(now, around.from, told); },
                    [&](const form_hello& hello) {
                        auto written = leader_ ? leader_->accepted_of(now.state.find_node(hello.name)).first : boot_id{};
                        formation_.on_hello(now, hello, around.boot, written);

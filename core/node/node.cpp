@@ -118,13 +118,15 @@ void node::finish_turn(turn& now) {
     certifier_.answer(now);
     journal_.write_log(now.log, out_);
     for (auto& message : now.log.take_messages()) transport_.transmit(now, message.to, std::move(message.body));
+    stalls_.look(now);
+    transport_.ship(now);
     publish(now);
 }
 
 time_point node::deadline() const {
     auto now = look();
     return std::min({now.at + now.times.heartbeat_interval, now.raft.deadline(), requests_.deadline(),
-                     formation_.deadline(), packages_.deadline(),
+                     transport_.deadline(), formation_.deadline(), packages_.deadline(),
                      lease_.deadline(now, packages_.any(journal_.record())), fencing_.deadline(now),
                      arbitrators_.deadline(), certifier_.deadline(), leaving_ ? leaving_->deadline(now) : never,
                      leader_ ? leader_->deadline() : never});

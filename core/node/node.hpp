@@ -16,6 +16,7 @@
 #include "node/packages/leaving.hpp"
 #include "node/peers/hearing.hpp"
 #include "node/peers/own_links.hpp"
+#include "node/peers/stall_watch.hpp"
 #include "node/peers/transport.hpp"
 #include "node/questions.hpp"
 #include "node/requests.hpp"
@@ -46,6 +47,7 @@ public:
     [[nodiscard]] const consensus::raft& log() const { return replica_.raft(); }
     [[nodiscard]] const std::deque<happened>& history() const { return replica_.history(); }
     [[nodiscard]] const peers& heard() const { return peers_; }
+    [[nodiscard]] log_stall stall(time_point at) const { return stalls_.known(look(at)); }
     [[nodiscard]] const own_links& links() const { return links_; }
     [[nodiscard]] const node_lease& lease() const { return lease_; }
     [[nodiscard]] const packages& here() const { return packages_; }
@@ -62,7 +64,7 @@ public:
     [[nodiscard]] bytes save() const;
     // `former`: the state of a node at hand. A configuration that is the same is not parsed again.
     [[nodiscard]] static std::optional<node> load(std::string_view saved, const cluster::state* former = nullptr);
-    MAINSTAY_FIELDS(self_, clock_, replica_, journal_, requests_, out_, peers_, transport_, links_, formation_,
+    MAINSTAY_FIELDS(self_, clock_, replica_, journal_, requests_, out_, peers_, transport_, stalls_, links_, formation_,
                     questions_, alarms_, lease_, packages_, leaving_, fencing_, arbitrators_, certifier_, notices_,
                     leader_)
 
@@ -105,6 +107,7 @@ private:
     effects out_;
     peers peers_;
     transport transport_;
+    stall_watch stalls_;
     own_links links_;
     formation formation_;
     questions questions_;

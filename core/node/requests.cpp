@@ -48,8 +48,9 @@ bool awaits_nodes(const view& now, const admin_call& item) {
 
 // A message in pieces gets through a slow or lossy link only if each copy has the same bytes. So it carries no time.
 mainstay::node::submit message_to(const view& now, node_id to, const submissions& waiting) {
-    bool slow = is_narrow(now, to) || waiting.weight() > 0;
-    return {waiting.oldest(), slow ? wall_time{} : now.wall};
+    auto commands = waiting.oldest();
+    bool slow = is_narrow(now, to) || waiting.weight() > 0 || encode(commands).size() > sent_at_once_max;
+    return {std::move(commands), slow ? wall_time{} : now.wall};
 }
 
 }  // namespace

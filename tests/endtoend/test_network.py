@@ -1,4 +1,5 @@
 """Cut links: the minority stops and is proven dead before anything starts elsewhere; one link of two is no failure."""
+import contextlib
 import re
 import unittest
 
@@ -35,6 +36,61 @@ class OwnLinksDown(NetworkCase):
         boots["node1"] += 1
         self.assertEqual({n: self.lab.nodes()[n]["boots"] for n in self.lab.names}, boots)
         self.check_safety()
+
+
+class PoorLinks(NetworkCase):
+    def test_a_large_change_over_slow_links(self):
+        """All pieces at once would overflow the short queue each time, and make the beats late in the deep one."""
+        boots = {n: self.lab.nodes()[n]["boots"] for n in self.lab.names}
+        before = self.prober.answered_by()
+        for asker, shape in (("node1", "10mbit latency 50ms"), ("node2", "1mbit limit 1500000")):
+            with self.everywhere(f"tc qdisc replace dev $link root tbf burst 10000 rate {shape}",
+                                 "tc qdisc del dev $link root"):
+                self.add_package(asker, f"from_{asker}", 100)
+                self.lab.wait("all nodes have it",
+                              lambda: all(self.lab.package(f"from_{asker}", n) for n in self.lab.names))
+        self.assertEqual({n: self.lab.nodes()[n]["boots"] for n in self.lab.names}, boots)
+        self.assertEqual(self.prober.answered_by(), before)
+        for asker in ("node1", "node2"):
+            self.lab.hactl("node1", "package", "remove", f"from_{asker}")
+
+    def test_beats_pass_and_the_log_does_not(self):
+        leader = self.leader()
+        first, second = [n for n in self.lab.names if n != leader]
+        drop = ("add table ip t; add chain ip t i { type filter hook input priority 0; }; "
+                "add rule ip t i udp dport 405 ip length gt 300 drop")
+        alarms = lambda node: [item["severity"] for item in self.lab.status(node)["alarms"]
+                               if "its log does not arrive" in item["text"]]
+        self.lab.run(first, "nft", drop)
+        self.add_package(leader, "stalled", 20)
+        self.lab.wait("all say so", lambda: [alarms(n) for n in (leader, first, second)] == [
+            ["warning"], ["critical"], ["warning"]])
+        faults = self.lab.status(leader)["protection"]["faults"]
+        self.assertEqual([item["name"] for item in faults if item["kind"] == "node" and item["survived"]], [])
+        self.lab.run(second, "nft", drop)
+        removal = self.lab.spawn(leader, program("hactl"), "package", "remove", "stalled")
+        self.addCleanup(self.lab.end, removal)
+        self.lab.wait("all say that nothing is decided", lambda: all(alarms(n) == ["critical"] for n in self.lab.names))
+        for node in (first, second):
+            self.lab.run(node, "nft", "delete table ip t")
+        self.lab.wait("it ends", lambda: not any(alarms(n) or self.lab.package("stalled", n) for n in self.lab.names))
+
+    def add_package(self, node, name, kilobytes):
+        text = f"package_name {name}\nauto_run no\nservice_name {name}_s\n  service_cmd /bin/sleep 1000\n"
+        self.lab.write(node, "/var/p.conf", text + "".join(f"pev_V{i} {'x' * 1000}\n" for i in range(kilobytes)))
+        self.lab.hactl(node, "package", "add", "/var/p.conf")
+
+    @contextlib.contextmanager
+    def everywhere(self, command, undo):
+        def on_each_link(text):
+            for node in self.lab.names:
+                self.lab.run(node, "sh", "-ec", f"for link in {' '.join(self.lab.links)}; do {text}; done")
+
+        on_each_link(command)
+        try:
+            yield
+        finally:
+            on_each_link(undo)
 
 
 class Network(NetworkCase):

@@ -12,10 +12,8 @@ namespace mainstay::node {
 
 namespace {
 
-// Below every common MTU with room for sealing; a serial line needs pieces that don't hold up beats.
+// A serial line needs pieces that don't hold up beats.
 // The serial ones fit the plugin's default frames (a quarter second of line, at least 192 bytes).
-constexpr std::size_t piece_network = 1200;
-constexpr std::size_t piece_thin = 400;
 constexpr std::size_t piece_serial = 160;
 constexpr std::size_t piece_slow_serial = 76;
 constexpr duration frame_of_slow{150'000};
@@ -48,7 +46,9 @@ bytes datagram_of(const envelope& item) {
 // True for a message by which a leader brings a log up to date, or a piece of one. A node that we do not know either
 // may pass it on. So every relay is let in, and the datagram inside is judged by itself.
 bool brings_log(const wire_body& body) {
-    if (std::holds_alternative<fragment>(body) || std::holds_alternative<relay>(body)) return true;
+    if (std::holds_alternative<fragment>(body) || std::holds_alternative<pieces_question>(body) ||
+        std::holds_alternative<relay>(body))
+        return true;
     const auto* said = std::get_if<consensus::message>(&body);
     return said != nullptr && (std::holds_alternative<consensus::append_request>(*said) ||
                                std::holds_alternative<consensus::snapshot_request>(*said) ||
@@ -173,6 +173,30 @@ bool ends_before_it_joins(const turn& now) {
     });
 }
 
+// Beats wait in the same queues as the pieces of a round, and must not be late.
+duration pace_of_rounds(const view& now) {
+    return std::clamp(now.times.member_timeout / 8, duration{20'000}, duration{250'000});
+}
+
+// Of the messages that are repeated until they have their effect.
+std::optional<topic> topic_of(const wire_body& body) {
+    if (const auto* sent = std::get_if<submit>(&body); sent != nullptr && !sent->commands.empty())
+        return topic{topic::kind::commands, sent->commands.front().serial};
+    const auto* said = std::get_if<consensus::message>(&body);
+    if (const auto* append = std::get_if<consensus::append_request>(said))
+        return topic{topic::kind::entries, append->previous_index.value};
+    if (const auto* piece = std::get_if<consensus::snapshot_request>(said))
+        return topic{topic::kind::snapshot, piece->about.index.value, piece->offset};
+    return std::nullopt;
+}
+
+// Sends one datagram, by another node if its receiver is out of reach.
+void send_by(turn& now, node_id hop, const std::string& to, bytes data) {
+    auto target = now.state.find_node(to);
+    if (hop == target) return now.out.add(send{to, std::move(data)});
+    now.out.add(send{now.state.node_name(hop), datagram_of(wrap(now, relay{target, std::move(data)}))});
+}
+
 }  // namespace
 
 std::optional<received> transport::receive(turn& now, peers& heard, const datagram& item) {
@@ -205,6 +229,10 @@ std::optional<received> transport::admit(turn& now, peers& heard, opened item, c
         return now.out.drop(), std::nullopt;
     heard.told_lineage(message.from, message.lineage == now.state.lineage(), now.at);
     if (is_piece) return put_together(now, heard, message, came);
+    if (const auto* asked = std::get_if<pieces_question>(&message.body))
+        return transmit(now, message.from, fragments_.answer(message.from, message.boot, *asked)), std::nullopt;
+    if (const auto* told = std::get_if<pieces_answer>(&message.body))
+        return shipments_.answered(message.from, *told, now.at, pace_of_rounds(now)), std::nullopt;
     if (const auto* passed = std::get_if<relay>(&message.body)) return follow_relay(now, heard, *passed, came);
     return received{std::move(item), came.link, true};
 }
@@ -297,7 +325,7 @@ std::vector<fragment> transport::next_pieces(const view& now, const std::string&
     constexpr duration turn{1'000'000};
     auto frame = frame_of_serial(now);
     auto size = frame > frame_of_slow ? piece_slow_serial : piece_serial;
-    auto all = split(data, size - 32);
+    auto all = split(data, size - piece_header);
     auto& before = slow_sent_[to];
     if (now.at < before.free) return {};
     if (before.whole != all.front().whole) before = {all.front().whole, 0, before.free};
@@ -316,14 +344,20 @@ void transport::transmit(turn& now, const std::string& to, wire_body body) {
     if (ends_before_it_joins(now)) return;
     auto target = now.state.find_node(to);
     auto hop = target ? next_hop(now, target) : target;
-    auto add = [&](bytes data) {
-        if (hop == target) return now.out.add(send{to, std::move(data)});
-        now.out.add(send{now.state.node_name(hop), datagram_of(wrap(now, relay{target, std::move(data)}))});
-    };
+    auto add = [&](bytes data) { send_by(now, hop, to, std::move(data)); };
+    follow_leader(now);
+    auto about = topic_of(body);
+    if (about && shipments_.has(target, *about)) return;
+    // A node that is in no cluster yet answers no question about pieces.
+    bool can_answer = target && !is_about_founding(body) && (about || !now.is_silent(target));
     auto data = datagram_of(wrap(now, std::move(body)));
     if (data.size() > limits::message_bytes)
         return now.out.say("error", "not sent to " + to + ": a message of " + std::to_string(data.size()) + " bytes");
     bool narrow = hop && is_narrow(now, hop);
+    if (data.size() > sent_at_once_max && can_answer && !narrow) {
+        if (!about) about = topic{topic::kind::other, name_of_whole(data, 0)};
+        return shipments_.add(target, *about, std::move(data));
+    }
     auto limit = narrow ? piece_serial : piece_size(now.state.config.cluster, data.size());
     // Some tunnels carry beats and drop larger datagrams. A message that got lost is sent again; every fourth one goes
     // in pieces that fit such a path as well.
@@ -334,7 +368,28 @@ void transport::transmit(turn& now, const std::string& to, wire_body body) {
         for (auto& piece : next_pieces(now, to, data)) add(datagram_of(wrap(now, std::move(piece))));
         return;
     }
-    for (auto& piece : split(data, limit - 32)) add(datagram_of(wrap(now, std::move(piece))));
+    auto pieces = split(data, limit - piece_header);
+    // A short queue drops the end of each copy. So each copy begins at another place.
+    constexpr std::size_t stride = 37;
+    if (data.size() > sent_at_once_max)
+        std::rotate(pieces.begin(), pieces.begin() + large_sent_[to] * stride % pieces.size(), pieces.end());
+    for (auto& piece : pieces) add(datagram_of(wrap(now, std::move(piece))));
+}
+
+void transport::follow_leader(const view& now) {
+    std::pair present{now.raft.current_term(), now.raft.leader()};
+    if (std::exchange(shipped_under_, present) != present) shipments_.give_up_the_log();
+}
+
+void transport::ship(turn& now) {
+    follow_leader(now);
+    for (node_id to : shipments_.receivers()) {
+        // The message is repeated by its owner: then it goes the serial way, or finds the node again.
+        bool gone = !now.state.nodes.contains(to) || (now.is_silent(to) && shipments_.waits_in_vain(to, now.at));
+        if (gone || is_narrow(now, next_hop(now, to)) || ends_before_it_joins(now)) shipments_.give_up(to);
+        for (auto& body : shipments_.take_due(to, now.at, pace_of_rounds(now)))
+            send_by(now, next_hop(now, to), now.state.node_name(to), datagram_of(wrap(now, std::move(body))));
+    }
 }
 
 void transport::transmit(turn& now, node_id to, wire_body body) {

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "node/peers/fragment.hpp"
+#include "node/peers/shipments.hpp"
 #include "node/peers/wire.hpp"
 #include "node/turn.hpp"
 
@@ -26,10 +27,14 @@ public:
     // reach.
     void transmit(turn& now, const std::string& to, wire_body body);
     void transmit(turn& now, node_id to, wire_body body);
+    // In each turn, after the last transmit(): sends the pieces of large messages that are due.
+    void ship(turn& now);
+    [[nodiscard]] time_point deadline() const { return shipments_.deadline(); }
     // Ends each turn: the beat that the heartbeat thread repeats. True if it acknowledges the others' leases.
     bool publish(turn& now);
 
-    MAINSTAY_FIELDS(fragments_, callers_, large_sent_, slow_sent_, told_leader_, told_acknowledges_)
+    MAINSTAY_FIELDS(fragments_, shipments_, shipped_under_, callers_, large_sent_, slow_sent_, told_leader_,
+                    told_acknowledges_)
 
 private:
     struct arrival {
@@ -41,8 +46,11 @@ private:
                                                        const arrival& came);
     [[nodiscard]] std::optional<received> follow_relay(turn& now, peers& heard, const relay& item, const arrival& came);
     std::vector<fragment> next_pieces(const view& now, const std::string& to, const bytes& data);
+    void follow_leader(const view& now);
 
     reassembly fragments_;
+    shipments shipments_;
+    std::pair<term, node_id> shipped_under_;           // the term and its leader
     std::map<std::string, time_point> callers_;        // without a cluster: nodes that have one, or found one
     std::map<std::string, std::uint32_t> large_sent_;  // to whom, how many
     std::map<std::string, slow_message> slow_sent_;    // to whom, by a serial cable alone

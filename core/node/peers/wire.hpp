@@ -117,6 +117,33 @@ struct fragment {
     MAINSTAY_FIELDS(whole, index, count, data)
 };
 
+// Follows some pieces of a large message (shipments.hpp). Its answer shows that they have left all queues.
+struct pieces_question {
+    static constexpr const char* name_ = "pieces_question";
+    std::uint64_t whole = 0;
+    std::uint32_t round = 0;
+    MAINSTAY_FIELDS(whole, round)
+};
+
+struct pieces_answer {
+    static constexpr const char* name_ = "pieces_answer";
+    std::uint64_t whole = 0;
+    std::uint32_t round = 0;
+    bool complete = false;
+    std::uint32_t first_missing = 0;
+    bytes held;  // one bit for each piece from `first_missing` on; pieces beyond its end count as missing
+    MAINSTAY_FIELDS(whole, round, complete, first_missing, held)
+};
+
+// The leader says which nodes are heard and do not confirm its entries. The log can't say that: it may stand still.
+struct log_stall {
+    static constexpr const char* name_ = "log_stall";
+    std::vector<node_id> behind;
+    bool decides_nothing = false;  // too few voters confirm
+    [[nodiscard]] bool empty() const { return behind.empty() && !decides_nothing; }
+    MAINSTAY_FIELDS(behind, decides_nothing)
+};
+
 // D5: a node that hears both sides of a broken path passes on what one sends to the other, one hop.
 struct relay {
     static constexpr const char* name_ = "relay";
@@ -161,9 +188,10 @@ struct validation_answer {
     MAINSTAY_FIELDS(node, id, seen)
 };
 
-using wire_body = std::variant<beat, consensus::message, submit, form_hello, form_log, fragment, relay, join_offer,
-                               program_question, program_answer, validation_question, validation_answer,
-                               founding_question, founding_promise, report_message>;
+using wire_body =
+    std::variant<beat, consensus::message, submit, form_hello, form_log, fragment, relay, join_offer, program_question,
+                 program_answer, validation_question, validation_answer, founding_question, founding_promise,
+                 report_message, pieces_question, pieces_answer, log_stall>;
 
 struct envelope {
     mainstay::cluster_id cluster;  // 0 = not formed

@@ -68,6 +68,8 @@ policy::standing standing_of(const node::node& core, const std::vector<link_stat
         present = present && !is_joining(core.look(), id);
         if (present && item.status == cluster::node_status::up) out.present.insert(id);
     }
+    // A node that gets no entries confirms no decision and starts no package.
+    for (node_id id : core.stall(now).behind) out.present.erase(id);
     out.apart = pairs_apart(core.look(now), out.present);
     if (!core.log().active().empty()) {
         const auto& set = core.log().active().back().set;

@@ -74,6 +74,7 @@ public:
                 out["alarms"].push_back({{"severity", "critical"}, {"since", item["since"]}, {"text", item["reason"]}});
         for (const auto& [one, other] : standing.apart)
             out["alarms"].push_back({{"severity", "warning"}, {"since", nullptr}, {"text", apart_text(one, other)}});
+        add_stall(out["alarms"]);
         if (auto trouble = backend_.key_trouble(); !trouble.empty())
             out["alarms"].push_back({{"severity", "warning"}, {"since", nullptr}, {"text", trouble}});
         if (auto names = foreign_with_packages(); !names.empty())
@@ -103,6 +104,21 @@ public:
 private:
     [[nodiscard]] bool present(node_id id) const {
         return id == core_.self() || (seems_there(core_.look(now_), id) && !has_other_history(core_.look(now_), id));
+    }
+
+    void add_stall(json& alarms) const {
+        auto stall = core_.stall(now_);
+        if (stall.empty()) return;
+        std::string names;
+        for (node_id id : stall.behind) names += (names.empty() ? "" : ", ") + state_.node_name(id);
+        bool is_old = stall.decides_nothing || std::count(stall.behind.begin(), stall.behind.end(), core_.self()) > 0;
+        auto leader = state_.node_name(core_.log().leader());
+        auto text = names.empty() ? "the leader " + leader + " gets no entry of the log confirmed"
+                                  : "the leader " + leader + " hears " + names + ", but its log does not arrive there";
+        if (stall.decides_nothing) text += ". Nothing is decided meanwhile, not even a failover";
+        if (is_old) text += ". This status may be out of date";
+        text += ". Is a heartbeat link very slow, does it drop large datagrams (ping -s 1300), or does a disk hang?";
+        alarms.push_back({{"severity", is_old ? "critical" : "warning"}, {"since", nullptr}, {"text", text}});
     }
 
     [[nodiscard]] std::string apart_text(node_id one, node_id other) const {

@@ -21,6 +21,7 @@ add_executable(test_node
   runner_start_test.cpp
   runner_status_test.cpp
   runner_storage_test.cpp
+  shipments_test.cpp
   survey_test.cpp
   validation_test.cpp)
 target_link_libraries(test_node PRIVATE mainstay_node mainstay_test_options)
