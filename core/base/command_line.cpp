@@ -63,19 +63,29 @@ private:
         if (std::string_view(" \t<>;&|()\n").find(here) == nowhere) return void(word_ += here);
         bool redirects = here == '<' || here == '>';
         if (redirects && word_.find_first_not_of("0123456789") == nowhere) word_.clear();
-        // What a command reads stays as an argument, because a shell would run it.
-        if (!word_.empty() && !std::exchange(is_output_, false)) words_.push_back(word_);
+        if (!word_.empty()) take_word();
+        if (here == '(') redirection_ = 0;  // <(COMMAND)
+        if (redirects && redirection_ != '>') redirection_ = here;
+        if (redirects || here == ' ' || here == '\t' || redirection_ != 0) return;
+        // What a command reads becomes its last argument, because a shell would run it.
+        if (!words_.empty()) words_.insert(words_.end(), inputs_.begin(), inputs_.end());
+        inputs_.clear();
+        if (!words_.empty()) commands_.push_back(std::exchange(words_, {}));
+    }
+
+    void take_word() {
+        if (redirection_ == 0) words_.push_back(word_);
+        if (redirection_ == '<') inputs_.push_back(word_);
+        redirection_ = 0;
         word_.clear();
-        is_output_ = is_output_ || here == '>';
-        if (redirects || here == ' ' || here == '\t' || is_output_ || words_.empty()) return;
-        commands_.push_back(std::exchange(words_, {}));
     }
 
     std::vector<shell_words> commands_;
     shell_words words_;
+    shell_words inputs_;
     std::string word_;
     char quote_ = 0;
-    bool is_output_ = false;  // the next word stands behind >
+    char redirection_ = 0;  // the next word stands behind this < or >
 };
 
 // A program that runs the rest of its arguments as a command, with the same rights.
@@ -133,10 +143,25 @@ private:
         add_program(words.front(), first ? &found.program : nullptr);
         if (name == "start-stop-daemon") started_daemon(arguments);
         if (name == "su" || name == "runuser") switched_to_root(arguments);
-        if (name == "cd" && !arguments.empty()) directory_ = absolute(arguments.back()) + '/';
-        if (name == "eval" && !arguments.empty()) line(arguments.front());
+        auto operand = std::find_if(arguments.begin(), arguments.end(), [](auto& word) { return word[0] != '-'; });
+        if ((name == "cd" || name == "pushd") && operand != arguments.end()) change_directory(*operand);
+        if (name == "trap" && operand != arguments.end()) line(*operand);
+        if (name == "eval") evaluated(arguments);
         if (is_among(shells, name) || is_among(interpreters, name))
             interpreted(arguments, is_among(shells, name), first ? &found.script : nullptr);
+    }
+
+    void evaluated(rest_of_command words) {
+        std::string text;
+        for (const auto& word : words) text += word + ' ';
+        line(text);
+    }
+
+    // A subshell or a failed command may leave the shell in a former directory. So those still count.
+    void change_directory(const std::string& word) {
+        constexpr std::size_t former_max = 8;
+        if (directory_ != "/" && former_directories_.size() < former_max) former_directories_.push_back(directory_);
+        directory_ = absolute(word) + '/';
     }
 
     rest_of_command unwrapped(rest_of_command words) {
@@ -148,16 +173,17 @@ private:
             if (word.starts_with("--split-string=")) return line(word.substr(word.find('=') + 1)), rest_of_command();
             if (word.starts_with('-') && words.size() > 1) {
                 if (has_option(open.changes_user, word)) {
-                    bool joined = word.find('=') != nowhere;
-                    if (!is_among(" root 0 ", joined ? word.substr(word.find('=') + 1) : words[1])) return {};
+                    bool joined = !is_among(open.changes_user, word);
+                    auto value_at = word.starts_with("--") ? word.find('=') + 1 : 2;
+                    if (!is_among(" root 0 ", joined ? word.substr(value_at) : words[1])) return {};
                     if (!joined) words = words.subspan(1);
                     continue;
                 }
                 if (open.names == " systemd-run " && (word + words[1]).find("User=") != nowhere) return {};
                 if (is_among(open.names == " flock " ? " -c --command " : " -S --split-string ", word))
                     return line(words[1]), rest_of_command();
-                if (word.starts_with("--chdir=")) directory_ = absolute(word.substr(word.find('=') + 1)) + '/';
-                if (word == "-C" && open.names == " env ") directory_ = absolute(words[1]) + '/';
+                if (word.starts_with("--chdir=")) change_directory(word.substr(word.find('=') + 1));
+                if (word == "-C" && open.names == " env ") change_directory(words[1]);
                 if (takes_next_word(open.options_with_value, word)) words = words.subspan(1);
             } else if (open.operands > 0) {
                 --open.operands;
@@ -241,9 +267,15 @@ private:
             add(paths.substr(at, paths.find(':', at) - at));
     }
 
-    // Of a path with a variable or a pattern only the directory before that is known.
     void add(const std::string& word, std::string* own_place = nullptr) {
-        auto path = absolute(word);
+        if (word.find_first_of("/$~") != 0)
+            for (const auto& former : former_directories_)
+                add_path(former + word.substr(word.starts_with("./") ? 2 : 0));
+        add_path(absolute(word), own_place);
+    }
+
+    // Of a path with a variable or a pattern only the directory before that is known.
+    void add_path(std::string path, std::string* own_place = nullptr) {
         if (!path.starts_with('/') || (path.starts_with("/dev/") && !path.starts_with("/dev/shm/"))) return;
         auto unknown = path.find_first_of("$*?[%");
         if (unknown == nowhere && own_place != nullptr) return void(*own_place = path);
@@ -255,6 +287,7 @@ private:
 
     static constexpr int depth_max = 8;
     std::string directory_ = "/";
+    std::vector<std::string> former_directories_;
     bool begun_ = false;
     int depth_ = 0;
 };

@@ -25,6 +25,13 @@ using std::chrono::milliseconds;
 
 constexpr milliseconds no_limit = 7 * 24h;
 
+// systemd fails a socket that gets 200 connections in 2 s. Any client could so fail the package on one node after the
+// other.
+void lift_trigger_limit(unit_manager& systemd, const std::string& unit) {
+    if (unit.ends_with(".socket"))
+        systemd.add_drop_in(unit, "50-mainstay-limit.conf", "[Socket]\nTriggerLimitIntervalSec=0\n");
+}
+
 class unit_resource {
 public:
     static constexpr sdk::about about{"systemd-unit", "1.0", "a service that systemd has a unit for"};
@@ -65,9 +72,11 @@ public:
             host_.log(sdk::severity::warning,
                       unit_ + " is ordered after mainstay.service, so a shutdown ends it before its package is halted");
         mark_unit(systemd, unit_);
+        lift_trigger_limit(systemd, unit_);
         for (const auto& part : parts_of(systemd, unit_)) {
             systemd.let_cluster_stop(part);
             mark_unit(systemd, part);
+            lift_trigger_limit(systemd, part);
         }
         if (before.active != "active") (void)std::remove(had_server_file().c_str());
         restarts_ = restarts_when_well_ = 0;

@@ -261,15 +261,18 @@ unit_state unit_manager::look_at(const std::string& unit) {
         int was_tried = 0;
         (void)sd_bus_get_property_trivial(bus_.get(), service, path.c_str(), any, "ConditionResult", nullptr, 'b',
                                           &was_tried);
-        return {property(path, any, "LoadState"),
-                property(path, any, "ActiveState"),
-                property(path, "org.freedesktop.systemd1.Service", "Result"),
-                property(path, any, "UnitFileState"),
-                property(path, any, "SubState"),
-                restarts,
-                property(path, "org.freedesktop.systemd1.Service", "Type"),
-                property(path, "org.freedesktop.systemd1.Service", "PIDFile"),
-                was_tried != 0};
+        return {
+            property(path, any, "LoadState"),
+            property(path, any, "ActiveState"),
+            property(path,
+                     unit.ends_with(".socket") ? "org.freedesktop.systemd1.Socket" : "org.freedesktop.systemd1.Service",
+                     "Result"),
+            property(path, any, "UnitFileState"),
+            property(path, any, "SubState"),
+            restarts,
+            property(path, "org.freedesktop.systemd1.Service", "Type"),
+            property(path, "org.freedesktop.systemd1.Service", "PIDFile"),
+            was_tried != 0};
     });
 }
 

@@ -89,7 +89,7 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "hactl package move db node2")
         self.refused("node1", "pgrep -x sleep")
         self.on("node1", "systemctl mask nginx; hactl package move web node2")
-        self.on("node1", "systemctl reload mainstay")  # it looks soon after its start, then once a minute
+        self.on("node2", "hactl cluster check")  # else it looks once a minute
         self.until("node2", "hactl status", "masked")
 
     def test_a_crash_loop_fails_over(self):
@@ -165,11 +165,11 @@ class SystemdUnit(MachinesCase):
         files = {"z.socket": "[Socket]\nListenStream=7001\nService=y.service\n",
                  "y.service": "[Service]\nExecStart=/bin/sleep 7001\n[Install]\nWantedBy=multi-user.target\n",
                  "y.service.d/override.conf": "[Unit]\nConditionPathExists=\n",
-                 "k.socket": "[Socket]\nListenStream=7000\nAccept=yes\n",
+                 "k.socket": "[Socket]\nListenStream=7000\nAccept=yes\nTriggerLimitBurst=2\n",
                  "k@.service": "[Service]\nExecStart=/bin/sleep 7000\nStandardInput=socket\n"}
         self.add_unit("k.socket", files)
-        self.on("node1", "systemctl enable y; echo >/dev/tcp/127.0.0.1/7000")
-        self.until("node1", "pgrep -ax sleep", "7000")
+        self.on("node1", "systemctl enable y; for i in 1 2 3 4 5; do echo >/dev/tcp/127.0.0.1/7000; done")
+        self.until("node1", "pgrep -cfx '/bin/sleep 7000'", "5")  # no burst of clients fails the socket
         self.on("node1", "systemctl daemon-reload; hactl package halt k")
         self.refused("node1", "pgrep -x sleep")
         self.assertIn("systemctl disable --now y.service", self.add_unit("z.socket", {}))
