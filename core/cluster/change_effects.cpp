@@ -4,6 +4,8 @@
 #include <set>
 
 #include "model/syntax/changes.hpp"
+#include "model/timing.hpp"
+#include "model/value.hpp"
 
 namespace mainstay::cluster {
 
@@ -72,6 +74,11 @@ std::vector<std::string> effects_on_packages(const state& now, const configurati
     for (const auto& [name, pin] : now.pins)
         if (!keeps_pin(find_package(wanted, name), wanted, now.node_name(pin.node)))
             list.push_back("package " + name + ": its pin to " + now.node_name(pin.node) + " ends");
+    auto halt_timeout = timings_of(wanted.cluster).halt_timeout;
+    auto former = now.longest(now.times()).halt_timeout;
+    if (halt_timeout < former && halt_timeout != now.times().halt_timeout)
+        list.push_back("cluster: a failover without a fence still waits for the former lease_halt_timeout " +
+                       duration_text(former) + ", until hactl cluster halt and hactl cluster run");
     return list;
 }
 

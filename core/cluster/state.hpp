@@ -359,7 +359,8 @@ struct state {
     // before while the third one is still to come.
     [[nodiscard]] timings times() const;
     void remember_times();  // notes the times in force, for longest()
-    // The times that a lost node may still use: of each, the largest value that was ever committed.
+    // The times that a lost node may still use: of each, the largest value that was ever committed. The halt
+    // timeout counts since the last start of the halted cluster.
     [[nodiscard]] timings longest(timings now) const;
     [[nodiscard]] std::uint64_t lineage() const { return lineages.empty() ? 0 : lineages.front().first; }
     [[nodiscard]] bool formed() const { return static_cast<bool>(cluster); }

@@ -276,6 +276,10 @@ void apply(fold& at, const cluster_admin& body) {
         for (auto& [name, item] : at.state.packages) drop_wish(item);
         return;
     }
+    // A node applies the log in order, so whatever starts from now on goes by the present lease_halt_timeout.
+    auto is_active = [](const auto& item) { return item.second.active(); };
+    if (std::none_of(at.state.packages.begin(), at.state.packages.end(), is_active))
+        at.state.halt_timeout_max = at.state.times().halt_timeout;
     // SG 5.3: cluster start sets the flags back to what the configuration says.
     for (auto& [name, item] : at.state.packages) {
         const auto* config = at.state.find_package(name);

@@ -160,7 +160,8 @@ constexpr std::array cluster_table{
         "reset or halt: what a node with packages does when its lease ends"),
     row<&cluster_config::lease_halt_timeout, time_span<0, one_day>>(
         section::cluster, "lease_halt_timeout", counts::at_once,
-        "with on_quorum_loss halt: how long the halt may take before the node resets")
+        "with on_quorum_loss halt: how long the halt may take before the node resets. A lower value shortens a "
+        "failover only after hactl cluster halt and hactl cluster run")
         .only_if(halts_at_quorum_loss),
     row<&cluster_config::fencing, one_of<fencing_words>>(
         section::cluster, "fencing", counts::at_once,

@@ -26,7 +26,9 @@ void node_lease::guard_says(const view& now, const guard_hello& hello) {
     if (hello.detached || hello.lease_end == time_point::min()) return;
     // The guard was told the end of the lease plus the time to halt. A lease without end counts only while the voter
     // sets make it so. So it is inherited as a lease that has just ended.
-    dates_.inherited(hello.lease_end >= lease_without_end ? now.at : hello.lease_end - now.times.halt_timeout);
+    if (hello.lease_end >= lease_without_end) return dates_.inherited(now.at);
+    // The former daemon may have added a longer time to halt. That must not make the lease longer than any lease.
+    dates_.inherited(std::min(hello.lease_end - now.times.halt_timeout, now.at + now.state.longest(now.times).lease));
 }
 
 lease_news node_lease::check(turn& now, bool has_packages) {

@@ -100,13 +100,17 @@ std::string proof_json(const node::node& core, const std::string& package) {
     return dump(out);
 }
 
+std::string longer_lease_text(const node::node& core) {
+    auto wait = wait_for_lease(core.look(), boot_now(), {});
+    if (wait <= lease_proof_of(core.times(), {}).total()) return {};
+    return fmt::format("lease proof now {:>9}  a node may still go by a former, longer lease or halt timeout\n",
+                       duration_text(duration{wait.count() / 1'000 * 1'000}));
+}
+
 std::string timing_json(const node::node& core) {
     const auto& state = core.state();
-    auto text = mainstay::explain(core.times());
+    auto text = mainstay::explain(core.times()) + longer_lease_text(core);
     auto now = boot_now();
-    if (auto wait = wait_for_lease(core.look(), now, {}); wait > lease_proof_of(core.times(), {}).total())
-        text += fmt::format("lease proof now {:>9}  a node may still go by a former, longer lease or halt timeout\n",
-                            duration_text(duration{wait.count() / 1'000 * 1'000}));
     json out{{"text", std::move(text)}};
     out["nodes"] = json::array();
     for (const auto& [id, item] : state.nodes) {

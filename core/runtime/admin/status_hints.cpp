@@ -36,6 +36,7 @@ public:
         for (const auto& [id, item] : state_.nodes)
             if (is_fresh() && cluster::has_unproven_packages(state_, id)) out.push_back(unproven_hint(item.name));
         if (auto hint = vote_hint(); !hint.empty()) out.push_back(std::move(hint));
+        if (auto hint = lease_hint(); !hint.empty()) out.push_back(std::move(hint));
         for (auto& trouble : backend_.machine_troubles()) out.push_back(std::move(trouble));
         return out;
     }
@@ -102,6 +103,19 @@ private:
                 return item.name + " has no vote until an arbitrator answers again. If " + voter +
                        " dies before that, the packages stay down until it is back";
         return {};
+    }
+
+    [[nodiscard]] std::string lease_hint() const {
+        const auto& cluster = state_.config.cluster;
+        bool by_lease = cluster.stonith.empty() || cluster.fencing == cluster_config::fencing_mode::none;
+        if (!is_fresh() || !by_lease || cluster.nodes.size() < 2) return {};
+        auto more = wait_for_lease(core_.look(), now_, {}) - lease_proof_of(core_.times(), {}).total();
+        auto seconds = std::chrono::duration_cast<std::chrono::seconds>(more);
+        if (seconds.count() < 2) return {};
+        bool by_halt = state_.longest(core_.times()).halt_timeout > core_.times().halt_timeout;
+        return "a failover may take " + duration_text(seconds) + " longer than configured, because " +
+               (by_halt ? "lease_halt_timeout was once longer. hactl cluster halt and hactl cluster run end that"
+                        : "the lease was once longer. That runs out, and begins again when a daemon starts");
     }
 
     static std::string unlisted_hint(const std::string& name) {
