@@ -172,7 +172,7 @@ private:
     // Returns when to check again.
     std::int64_t look_at_interface(std::int64_t now) {
         if (finding_.valid() && finding_.wait_for(std::chrono::seconds(0)) == std::future_status::ready)
-            carrier_ = finding_.get();
+            carrier_ = finding_.get().value_or(carrier_);
         bool known = socket_ && udp::look_again(socket_.get(), carrier_);
         if (!known && !carrier_.name.empty()) next_check_ = std::min(next_check_, checked_ + check_in_doubt_us);
         if (now >= next_check_ && !finding_.valid()) {
@@ -314,7 +314,7 @@ private:
     std::int64_t retry_at_ = 0;
     std::int64_t checked_ = 0;
     std::int64_t next_check_ = 0;
-    std::future<udp::interface_state> finding_;
+    std::future<std::optional<udp::interface_state>> finding_;
     std::uint64_t sent_ = 0, received_ = 0, send_errors_ = 0, too_long_ = 0;
 };
 

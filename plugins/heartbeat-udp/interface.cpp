@@ -57,9 +57,9 @@ bool parse_address(const std::string& text, std::uint16_t port, sockaddr_storage
     return address.ss_family == AF_INET || address.ss_family == AF_INET6;
 }
 
-interface_state find_interface(const sockaddr_storage& address) {
+std::optional<interface_state> find_interface(const sockaddr_storage& address) {
     ifaddrs* list = nullptr;
-    if (::getifaddrs(&list) != 0) return {};
+    if (::getifaddrs(&list) != 0) return std::nullopt;
     const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner(list, ::freeifaddrs);
     for (const auto* entry = list; entry != nullptr; entry = entry->ifa_next) {
         if (entry->ifa_addr == nullptr || entry->ifa_addr->sa_family != address.ss_family) continue;
@@ -73,7 +73,7 @@ interface_state find_interface(const sockaddr_storage& address) {
         if (socket >= 0) ::close(socket);
         return found;
     }
-    return {};
+    return interface_state{};
 }
 
 bool look_again(int socket, interface_state& known) {

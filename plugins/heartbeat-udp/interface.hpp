@@ -4,6 +4,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include <optional>
 #include <span>
 #include <string>
 
@@ -16,7 +17,8 @@ struct interface_state {
 };
 
 // May wait for the kernel's lock of all networks, which any user can keep busy. Not for the heartbeat thread.
-[[nodiscard]] interface_state find_interface(const sockaddr_storage& address);
+// Returns nothing if the kernel could not be asked, for lack of files or memory. That says nothing about the link.
+[[nodiscard]] std::optional<interface_state> find_interface(const sockaddr_storage& address);
 // A cheap check for every beat; it never waits. Returns false if find_interface() is needed to learn more.
 [[nodiscard]] bool look_again(int socket, interface_state& known);
 
