@@ -12,7 +12,9 @@ namespace {
 // True when the whole text is of that form.
 bool reads_as(const std::string& text, const char* form, std::tm& out) {
     const char* end = ::strptime(text.c_str(), form, &out);
-    return end != nullptr && *end == '\0';
+    auto real = out;
+    ::timegm(&real);  // makes 3 March of 31 February
+    return end != nullptr && *end == '\0' && (out.tm_mday == 0 || real.tm_mday == out.tm_mday);
 }
 
 std::int64_t seconds(std::tm parts) {

@@ -126,6 +126,9 @@ public:
         std::vector<std::string> all;
         if (machine_->is_service_disabled())
             all.emplace_back("this node would not come back after a boot or a fence: systemctl enable mainstay");
+        if (machine_->is_store_removed())
+            all.push_back("the store in " + options_.state_dir +
+                          " was removed, and no new daemon could go on here: reboot this machine");
         if (!files_.trouble().empty())
             all.push_back("the files of this node are not what is in force: " + files_.trouble());
         if (!units_.trouble().empty())

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "model/address.hpp"
 
@@ -52,6 +53,24 @@ void add_new_addresses(const host_setup& setup, const std::set<std::string>& kno
                      item.where, "ip_address"});
 }
 
+// A trial asks a device about one node only. So each further node whose own parameters have changed gets a trial.
+void add_changed_targets(const std::vector<new_instance>& former, std::vector<new_instance>& out) {
+    for (auto device : std::vector(out)) {
+        auto is_same = [&](const auto& item) { return item.config.instance == device.config.instance; };
+        auto before = std::find_if(former.begin(), former.end(), is_same);
+        if (device.keyword != "stonith_plugin" || before == former.end()) continue;
+        auto targets = std::exchange(device.config.nodes, {});
+        std::erase_if(targets, [&](const auto& node) { return node.name == device.config.own_node; });
+        for (std::size_t i = 1; i < targets.size(); ++i) {
+            const auto& node = targets[i];
+            auto differs = [&](const auto& old) { return old.name == node.name && old.params != node.params; };
+            if (std::none_of(before->config.nodes.begin(), before->config.nodes.end(), differs)) continue;
+            out.push_back(device);
+            out.back().config.nodes = {node};
+        }
+    }
+}
+
 }  // namespace
 
 std::vector<node_config> switched_by(const plugin_instance& device, std::vector<node_config> nodes) {
@@ -87,9 +106,11 @@ std::vector<new_instance> instances_to_try(const host_setup& setup, const config
     if (std::none_of(nodes.begin(), nodes.end(), [&](const auto& node) { return node.name == setup.own_node; }))
         return {};
     std::set<bytes> known;
-    for (const auto& item : named_instances(setup, in_force)) known.insert(encode(item.config));
+    auto former = named_instances(setup, in_force);
+    for (const auto& item : former) known.insert(encode(item.config));
     auto out = named_instances(setup, wanted);
     std::erase_if(out, [&known](const auto& item) { return known.contains(encode(item.config)); });
+    add_changed_targets(former, out);
     auto addresses = addresses_of_packages(in_force);
     for (auto& item : out) {
         auto address = item.config.params.find("address");

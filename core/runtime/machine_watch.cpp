@@ -1,6 +1,9 @@
 #include "runtime/machine_watch.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <memory>
 #include <tuple>
 #include <utility>
@@ -44,14 +47,15 @@ void machine_watch::look() {
                                   look_for_lost_addresses(*here);
                                   read_mounts_then_look_for_strays(std::move(*here));
                               });
-    auto found = std::make_shared<std::pair<std::string, bool>>();
+    auto found = std::make_shared<std::tuple<std::string, bool, bool>>();
     auto key = around_.key_in_use();
     auto read = [found, places = places_, key] {
         *found = {against_key_file(places.config_dir + "/key", key),
-                  places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service")};
+                  places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service"),
+                  ::access((places.state_dir + "/mainstay.db").c_str(), F_OK) != 0 && errno == ENOENT};
     };
     (void)service_reader_.run(std::move(read), [this, found, key] {
-        if (key == around_.key_in_use()) std::tie(key_trouble_, service_disabled_) = *found;
+        if (key == around_.key_in_use()) std::tie(key_trouble_, service_disabled_, store_removed_) = *found;
     });
 }
 
@@ -122,10 +126,14 @@ void machine_watch::look_for_missing_programs() {
     if (!due && told_.missing.empty()) return;
     auto config = std::make_shared<configuration>(around_.core().state().config);
     auto missing = std::make_shared<std::map<std::string, std::string>>();
-    (void)program_reader_.run([config, missing, name = places_.node] { *missing = missing_programs(*config, name); },
-                              [this, missing] {
-                                  tell({told_.parts, std::move(*missing)});
-                              });
+    (void)program_reader_.run(
+        [config, missing, places = places_] {
+            *missing = missing_programs(*config, places.node);
+            missing->merge(missing_plugins(*config, places.node, places.plugin_dir));
+        },
+        [this, missing] {
+            tell({told_.parts, std::move(*missing)});
+        });
 }
 
 void machine_watch::tell(node::strays_seen now) {

@@ -42,6 +42,7 @@ public:
     bool answered(const node::plugin_answer& item) { return servers_.answered(item); }
     [[nodiscard]] const std::string& key_trouble() const { return key_trouble_; }
     [[nodiscard]] bool is_service_disabled() const { return service_disabled_; }
+    [[nodiscard]] bool is_store_removed() const { return store_removed_; }
 
 private:
     [[nodiscard]] std::set<std::string> packages_begun() const;
@@ -66,6 +67,7 @@ private:
     stray_servers servers_;
     std::string key_trouble_;
     bool service_disabled_ = false;
+    bool store_removed_ = false;
 };
 
 }  // namespace mainstay::runtime

@@ -3,9 +3,11 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/sysmacros.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <limits>
@@ -126,6 +128,17 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
         for (const auto& item : programs) looks[node].seen[item.path] = look_at_program(item.path);
         for (const auto& wrong : judge_programs(config, programs, looks))
             if (wrong.severity == problem::level::error && !found.contains(package)) found[package] = wrong.message;
+    }
+    return found;
+}
+
+std::map<std::string, std::string> missing_plugins(const configuration& config, const std::string& node,
+                                                   const std::string& plugin_dir) {
+    std::map<std::string, std::string> found;
+    for (const auto& item : plugins_of(config, plugin_dir)) {
+        bool here = std::find(item.nodes.begin(), item.nodes.end(), node) != item.nodes.end();
+        if (here && ::access(item.path.c_str(), F_OK) != 0 && errno == ENOENT)
+            found[item.package] = "the plugin " + item.path + " is missing on " + node;
     }
     return found;
 }

@@ -29,6 +29,10 @@ using mounted_devices = std::map<std::string, std::string>;
 // may have to wait for them.
 [[nodiscard]] std::map<std::string, std::string> missing_programs(const configuration& config, const std::string& node);
 
+// The same for the plugins of the packages.
+[[nodiscard]] std::map<std::string, std::string> missing_plugins(const configuration& config, const std::string& node,
+                                                                 const std::string& plugin_dir);
+
 // The plugin instances of those addresses of the `running` packages that this machine does not have.
 [[nodiscard]] std::vector<std::string> lost_addresses(const configuration& config, const std::set<std::string>& running,
                                                       const std::vector<host_address>& addresses);

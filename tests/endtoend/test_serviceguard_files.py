@@ -140,10 +140,10 @@ class HpuxCommands(unittest.TestCase):
 
     def test_they_get_their_linux_form(self):
         for line, linux in (
-                ("mount -F vxfs -o rw,largefiles,mincache=direct /dev/vg/lv /a", "mount -o rw /dev/vg/lv /a"),
-                ("mount -F nfs -o delaylog host:/b /a", "mount -t nfs -o defaults host:/b /a"),
-                ("mount -t ext4 -o noatime /dev/sdb1 /a", "mount -t ext4 -o noatime /dev/sdb1 /a"),
-                ("umount -s /dev/vg/lv", "umount /dev/vg/lv"),
+                ("mount -F vxfs -o rw,largefiles,mincache=direct /dev/vg/lv /a", "mount -n -o rw /dev/vg/lv /a"),
+                ("mount -F nfs -o delaylog host:/b /a", "mount -n -t nfs -o defaults host:/b /a"),
+                ("mount -t ext4 -o noatime /dev/sdb1 /a", "mount -n -t ext4 -o noatime /dev/sdb1 /a"),
+                ("umount -s /dev/vg/lv", "umount -n /dev/vg/lv"),
                 ("fsck -F vxfs -s -p -y /dev/vgraid/rlvol1", "fsck /dev/vgraid/lvol1 -y"),
                 ("fsck -F ext4 /dev/rvg/rrlv", "fsck -t ext4 /dev/rvg/rlv -p"),
                 ("vgchange -a e -q n -s vg01", "vgchange -a y vg01"),

@@ -59,6 +59,16 @@ class Service(MachinesCase):
         self.machines.wait("node1 is off", lambda: not self.machines.has_power("node1"))
         self.assertNotRegex(self.on("node2", "hactl history"), "fence|service_failed")
 
+    def test_a_plugin_is_missing_on_the_standby(self):
+        self.form_as_the_readme_says()
+        self.on("node2", "mv /usr/lib/mainstay/plugins/relocatable-ip.so /root")
+        self.assertIn("relocatable-ip.so is missing on node2", self.on("node1", "hactl cluster check"))
+        self.until("node1", "hactl status", "relocatable-ip.so is missing on node2")
+        self.on("node1", "hactl node halt node1", check=False)
+        self.until("node1", "hactl history", "package web on node2: start_exit_2")
+        self.on("node1", "hactl node run node1")
+        self.runs_on("node1")
+
     def test_an_address_that_is_taken_away_is_missed(self):
         self.form_as_the_readme_says()
         self.on("node1", "ip address del 10.77.0.100/24 dev eth0")

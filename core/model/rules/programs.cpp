@@ -23,6 +23,7 @@ namespace {
 using checking::position;
 
 constexpr const char* heartbeat_address = "heartbeat_ip";
+constexpr const char* plugin_keyword = "package_name";  // its addresses and disks need plugins too
 constexpr const char* log_keyword = "script_log_file";
 
 bool lies_below(const std::string& path, const std::string& folder) {
@@ -417,6 +418,24 @@ std::vector<named_program> programs_of(const configuration& config) {
     return all.take();
 }
 
+std::vector<named_program> plugins_of(const configuration& config, const std::string& plugin_dir) {
+    std::vector<named_program> out;
+    for (const auto& package : config.packages) {
+        std::vector<std::string> nodes;
+        for (const auto& node : config.cluster.nodes)
+            if (package.may_run_on(node.name)) nodes.push_back(node.name);
+        std::set<std::string> seen;
+        for (const auto& item : parts_of(package)) {
+            if (about(item.kind).how != run_as::plugin) continue;
+            auto plugin = instance_of(config.cluster, package, item).plugin;
+            if (!seen.insert(plugin).second) continue;
+            auto path = std::string(plugin_dir).append("/").append(plugin).append(".so");
+            out.push_back({std::move(path), package.name, plugin_keyword, package.where, nodes, false, false, true});
+        }
+    }
+    return out;
+}
+
 std::vector<named_program> files_of_plugins(const cluster_config& cluster, std::span<const plugin_schema> schemas) {
     std::vector<named_program> out;
     auto add = [&](const plugin_instance& from, const char* keyword, bool required) {
@@ -507,7 +526,7 @@ problems judge_programs(const configuration& config, const std::vector<named_pro
     for (const auto& node : config.cluster.nodes) {
         auto look = looks.find(node.name);
         bool asked = std::any_of(programs.begin(), programs.end(), [&node](const auto& item) {
-            return item.keyword != heartbeat_address &&
+            return item.keyword != heartbeat_address && item.keyword != plugin_keyword &&
                    std::find(item.nodes.begin(), item.nodes.end(), node.name) != item.nodes.end();
         });
         if (!asked || look == looks.end() || look->second.silence.empty()) continue;

@@ -88,6 +88,9 @@ struct named_program {
 [[nodiscard]] std::vector<named_program> files_of_plugins(const cluster_config& cluster,
                                                           std::span<const plugin_schema> schemas);
 
+// Returns the plugins that the packages need on their nodes, as files in `plugin_dir`.
+[[nodiscard]] std::vector<named_program> plugins_of(const configuration& config, const std::string& plugin_dir);
+
 // Returns the heartbeat addresses of the nodes, because a typo in one would split the cluster. Each is looked for on
 // its node like a program; it is a path without a slash.
 [[nodiscard]] std::vector<named_program> addresses_of(const cluster_config& cluster);

@@ -17,6 +17,7 @@
 #include "runtime/admin/forecast.hpp"
 #include "runtime/admin/handlers.hpp"
 #include "runtime/admin/problem.hpp"
+#include "runtime/admin/quorum.hpp"
 #include "runtime/admin/standing.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/configuration_files.hpp"
@@ -143,7 +144,9 @@ void answer_check(admin_request& r, candidate& c, comparison found) {
     r.answer({{"ok", c.checked.ok()},
               {"problems", json::parse(problems_json(c.checked.found))},
               {"changes", std::move(found.changes)},
-              {"timing", c.checked.ok() ? mainstay::explain(timings_of(c.checked.config.cluster)) : ""}});
+              {"timing", c.checked.ok()
+                             ? mainstay::explain(timings_of(c.checked.config.cluster)) + longer_lease_text(r.core())
+                             : ""}});
 }
 
 // Two may apply at the same moment, and the second has not seen what the first has changed. So the command holds only
@@ -279,6 +282,8 @@ void parse_candidate(const shared_candidate& c, const result<plugin_list>& insta
         out.programs = programs_of(out.checked.config);
         for (auto& item : out.checked.plugin_files) out.programs.push_back(item);
         for (auto& item : addresses_of(out.checked.config.cluster)) out.programs.push_back(std::move(item));
+        if (out.checked.ok())
+            for (auto& item : plugins_of(out.checked.config, dir)) out.programs.push_back(std::move(item));
         spare_unchanged(out.programs, now->config, out.checked.config);
         require_added_services(*now, out.programs);
         return out;

@@ -14,7 +14,8 @@ host_client::host_client(instance_config config) : name_(config.instance) {
 }
 
 void host_client::request(call asked, time_point deadline) {
-    if (state_ == state::ended || state_ == state::refused || hung_) {
+    if (state_ == state::refused) return no_answer(asked.id, {asked.verb, deadline}, refusal_);
+    if (state_ == state::ended || hung_) {
         messages_.emplace_back(answer{asked.id, outcome::unknown, name_ + ": its plugin host is not running", {}});
         return;
     }
@@ -53,20 +54,24 @@ void host_client::take(from_host message) {
     } else if (const auto* refusal = std::get_if<refused>(&message)) {
         if (state_ != state::starting) return;
         state_ = state::refused;
-        auto why = refusal->text;
+        refusal_ = refusal->text;
         messages_.push_back(std::move(message));
-        give_up(why);
+        give_up(refusal_);
         return;
     }
     messages_.push_back(std::move(message));
 }
 
 void host_client::give_up(std::string_view why) {
-    for (const auto& [id, asked] : std::exchange(open_, {})) {
-        auto text = asked.late ? fmt::format("{}: no answer to '{}' in time", name_, to_string(asked.verb))
-                               : fmt::format("{}: no answer to '{}': {}", name_, to_string(asked.verb), why);
-        messages_.emplace_back(answer{id, outcome::unknown, std::move(text), {}});
-    }
+    for (const auto& [id, asked] : std::exchange(open_, {})) no_answer(id, asked, why);
+}
+
+void host_client::no_answer(std::uint64_t id, const open_call& asked, std::string_view why) {
+    auto text = asked.late ? fmt::format("{}: no answer to '{}' in time", name_, to_string(asked.verb))
+                           : fmt::format("{}: no answer to '{}': {}", name_, to_string(asked.verb), why);
+    // A plugin that was never made has started nothing. So no stop is owed, which would fail in the same way.
+    bool began_nothing = state_ == state::refused && asked.verb == verb::start;
+    messages_.emplace_back(answer{id, began_nothing ? outcome::not_running : outcome::unknown, std::move(text), {}});
 }
 
 void host_client::expire(time_point now) {

@@ -55,22 +55,24 @@ public:
     [[nodiscard]] const std::string& instance_name() const { return name_; }
 
 private:
+    struct open_call {
+        plugin::verb verb;
+        time_point deadline;
+        bool late = false;
+    };
     void take(from_host message);
+    void no_answer(std::uint64_t id, const open_call& asked, std::string_view why);
     void give_up(std::string_view why);
 
     std::string name_;
     bytes output_;
     frame_reader<from_host> reader_;
     std::deque<from_host> messages_;
-    struct open_call {
-        plugin::verb verb;
-        time_point deadline;
-        bool late = false;
-    };
     std::map<std::uint64_t, open_call> open_;
     state state_ = state::starting;
     bool hung_ = false;
     bool was_ready_ = false;
+    std::string refusal_;
     std::string broken_;  // why the host's bytes are not valid
 };
 

@@ -23,7 +23,8 @@ TEST_CASE("--until means a moment to come") {
     CHECK(*moment_to_come("2025-11-25T15:00", now) == now + 86'400);
     CHECK(*moment_to_come("2h", now) == now + 7'200);
     CHECK(*moment_to_come("90s", now) == now + 90);
-    for (const char* wrong : {"soon", "18", "25:00", "2025-11-24 14:59", "18:30 today", "-2h", ""}) {
+    for (const char* wrong :
+         {"soon", "18", "25:00", "2025-11-24 14:59", "18:30 today", "2030-02-31 10:00", "-2h", ""}) {
         CAPTURE(wrong);
         REQUIRE_FALSE(moment_to_come(wrong, now).has_value());
         CHECK(moment_to_come(wrong, now).error().message.find("--until") == 0);

@@ -82,3 +82,13 @@ TEST_CASE("a fencing device is given only the nodes that it switches") {
     CHECK(has_errors(tried(with_device(bmc))));
     CHECK_FALSE(has_errors(tried(with_device(bmc + " stonith_node n2\n"))));
 }
+
+TEST_CASE("a device is asked about the node whose parameters have changed, also if that is not the first") {
+    auto with_third = [](const std::string& command) {
+        return with_device("node_name n3\n  network_interface eth0\n    heartbeat_ip 10.77.0.3/24\n" + strip +
+                           "  stonith_param command \"echo on\"\n  stonith_node_param n3 command " + command + "\n");
+    };
+    auto found = tried(with_third("/nowhere/fence"), with_third("\"echo on\""));
+    REQUIRE(found.size() == 1);
+    CHECK(found[0].message.starts_with("strip does not answer on n1, so it can't fence: status of n3: "));
+}
