@@ -204,6 +204,16 @@ bool process::is_over(std::int64_t now_us) {
     return false;
 }
 
+// What a tracer or a broken device holds survives SIGKILL. A service is then told as ended and timed out, so that its
+// package fails and does not wait for ever. The time is long, because a server with much memory is slow to die.
+bool process::gives_up(std::int64_t now_us) {
+    constexpr std::int64_t patience_us = 60 * second_us;
+    if (!what_.ends_whole || phase_ != phase::killing) return false;
+    give_up_us_ = std::min(give_up_us_, now_us + patience_us);
+    timed_out_ = timed_out_ || now_us >= give_up_us_;
+    return now_us >= give_up_us_;
+}
+
 process::news process::step(std::int64_t now_us) {
     read_output();
     look_at_end();
@@ -217,7 +227,7 @@ process::news process::step(std::int64_t now_us) {
         return news::started;
     }
     if (ended_) {
-        if (!is_over(now_us)) return news::none;
+        if (!is_over(now_us) && !gives_up(now_us)) return news::none;
         read_all_output();
         return news::exited;
     }
@@ -241,7 +251,8 @@ process::news process::step(std::int64_t now_us) {
         case phase::killing:
             due_us_ = now_us + kill_again_us;
             if (whole_tree_) (void)tree_is_gone(SIGKILL);
-            if (adopted_ || is_readable(child_.handle.get())) break;
+            if (gives_up(now_us)) ended_unseen("it survives SIGKILL");
+            if (ended_ || adopted_ || is_readable(child_.handle.get())) break;
             collect_threads(child_.pid);
             if (has_ended(child_.pid) && !is_readable(child_.handle.get())) ended_unseen(by_tracer);
             break;

@@ -73,6 +73,7 @@ private:
     // False while members of the tree live.
     [[nodiscard]] bool tree_is_gone(int signal);
     [[nodiscard]] bool is_over(std::int64_t now_us);
+    [[nodiscard]] bool gives_up(std::int64_t now_us);
 
     process_table& table_;
     start_process what_;
@@ -97,6 +98,7 @@ private:
     std::int64_t due_us_;
     std::int64_t wake_us_ = never_us;  // the process is stopped; look at it again at this time
     std::int64_t kill_at_us_ = 0;
+    std::int64_t give_up_us_ = never_us;
 };
 
 }  // namespace mainstay::guard

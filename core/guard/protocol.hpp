@@ -170,8 +170,8 @@ struct exited {
     request_id request;
     std::int32_t exit_code = 0;  // when signal is 0
     std::int32_t signal = 0;
-    bool timed_out = false;
-    std::string tail;  // end of its output
+    bool timed_out = false;  // of a service: some of its processes survive SIGKILL
+    std::string tail;        // end of its output
     MAINSTAY_FIELDS(request, exit_code, signal, timed_out, tail)
 };
 

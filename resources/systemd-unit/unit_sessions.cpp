@@ -54,7 +54,8 @@ bool is_login(const std::string& session) {
 // root can open a session of another PAM service, as PAMName= does.
 bool is_opened_by_service(const std::string& session, pid_t member, const std::string& pam_name) {
     auto login = number_in(member, "loginuid");
-    bool no_login = !login || *login == static_cast<uid_t>(-1);
+    // A kernel without audit has no login uids. But a process that has just ended shows nothing.
+    bool no_login = login ? *login == static_cast<uid_t>(-1) : number_in(member, "timerslack_ns").has_value();
     bool by_anybody = pam_name.starts_with("su") || pam_name.starts_with("polkit");
     return no_login || (!by_anybody && !pam_name.empty() && ask_session(sd_session_get_service, session) == pam_name);
 }

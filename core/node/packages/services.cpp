@@ -140,6 +140,11 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
         return;
     }
     if (now.is_ending() || now.phase == runner_phase::over || held.leaving) return;
+    // Nothing is restarted beside what is not gone. The halt looks for those processes again, and fails if they are
+    // there.
+    if (exit.timed_out && !now.maintained)
+        return failures_.push_back(
+            {name, "has ended, but not all of its processes: they survive SIGKILL", config.fail_fast});
     // The rest of the log may say that this generation is over, or that the service was taken out.
     own.unjudged = now.behind;
     if (now.behind) return;

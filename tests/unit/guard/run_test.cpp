@@ -10,6 +10,7 @@
 #include <fstream>
 
 #include "guard/log_file.hpp"
+#include "guard/process.hpp"
 #include "real_guard.hpp"
 
 using namespace mainstay;
@@ -307,6 +308,29 @@ TEST_CASE("a service ends although a debugger keeps its dead threads") {
     g.send(kill_process{service});
     CHECK(g.expect<exited>().tail == "nobody saw how it ended: a debugger keeps its exit code\n");
     ::waitpid(traced, nullptr, __WALL);
+}
+
+TEST_CASE("a service that survives SIGKILL is told as timed out after a minute") {
+    real_guard g;
+    process_table table;
+    start_process what{.package = "web", .argv = {"/bin/sleep", "100"}, .ends_whole = true};
+    auto child = launch({.argv = what.argv});
+    REQUIRE(child);
+    auto pid = child->pid;
+    pollfd exec{child->exec_error.get(), POLLIN, 0};
+    REQUIRE(::poll(&exec, 1, 60'000) == 1);
+    process service(what, std::move(*child), "mark", std::make_shared<log_file>(g.path("log")), table, 0);
+    REQUIRE(service.step(0) == process::news::started);
+    REQUIRE(::ptrace(PTRACE_SEIZE, pid, nullptr, PTRACE_O_TRACEEXIT) == 0);
+    service.kill_now(0);
+    int status = 0;
+    REQUIRE(::waitpid(pid, &status, __WALL) == pid);
+    REQUIRE(WIFSTOPPED(status));
+    for (std::int64_t second : {1, 30, 60, 61}) CHECK(service.step(second * second_us) == process::news::none);
+    CHECK(service.step(62 * second_us) == process::news::exited);
+    CHECK(service.result().timed_out);
+    ::ptrace(PTRACE_CONT, pid, nullptr, nullptr);
+    ::waitpid(pid, nullptr, __WALL);
 }
 
 TEST_CASE("a call can't have the server of another plugin host killed by claiming its number") {

@@ -104,6 +104,13 @@ TEST_CASE("a restart during the start gets no more time, and no answer of the fo
     CHECK(lab.pass(200) == words{"kill ready:s", "kill service:s"});
 }
 
+TEST_CASE("a service whose processes survive SIGKILL is not restarted beside them") {
+    answers_lab lab(db_package(1));
+    lab.serve();
+    CHECK(lab.item.process_ended({lab.open.at("run service:s"), -9, true, ""}, lab.now, lab.out));
+    CHECK_THAT(lab.told(), Contains("service_failed: service s has ended, but not all of its processes"));
+}
+
 TEST_CASE("a slow or busy service, or one that can't be checked, is one warning and no failure") {
     struct row {
         std::int32_t code;
