@@ -6,6 +6,7 @@
 #include "base/assert.hpp"
 #include "base/codec.hpp"
 #include "base/mutation.hpp"
+#include "node/peers/audience.hpp"
 #include "node/waiting.hpp"
 
 namespace mainstay::node {
@@ -118,6 +119,7 @@ void node::finish_turn(turn& now) {
     certifier_.answer(now);
     journal_.write_log(now.log, out_);
     for (auto& message : now.log.take_messages()) transport_.transmit(now, message.to, std::move(message.body));
+    slow_down(now);
     stalls_.look(now);
     transport_.ship(now);
     publish(now);
@@ -125,8 +127,8 @@ void node::finish_turn(turn& now) {
 
 time_point node::deadline() const {
     auto now = look();
-    return std::min({now.at + now.times.heartbeat_interval, now.raft.deadline(), requests_.deadline(),
-                     transport_.deadline(), formation_.deadline(), packages_.deadline(),
+    return std::min({now.at + clock_.pace(), now.raft.deadline(), requests_.deadline(), transport_.deadline(),
+                     formation_.deadline(), packages_.deadline(),
                      lease_.deadline(now, packages_.any(journal_.record())), fencing_.deadline(now),
                      arbitrators_.deadline(), certifier_.deadline(), leaving_ ? leaving_->deadline(now) : never,
                      leader_ ? leader_->deadline() : never});
@@ -171,6 +173,21 @@ void node::applied(turn& now, const applied_entry& done, bool replay) {
 
 void node::times_are_new() {
     clock_.take_times(state().times(), state().applied);
+    replica_.raft().set_timing(clock_.of_raft());
+}
+
+// A longer heartbeat interval is used only when each node that waits for our beats has it too.
+void node::slow_down(const view& now) {
+    if (clock_.former_interval.count() == 0) return;
+    bool all_have_it = std::all_of(now.state.nodes.begin(), now.state.nodes.end(), [&](const auto& entry) {
+        const auto& [id, item] = entry;
+        if (id == self_.id || item.status != cluster::node_status::up || !beat_to_each_other(now, self_.id, id))
+            return true;
+        const auto* known = peers_.find(id);
+        return known != nullptr && known->last.commit >= clock_.slowed_from;
+    });
+    if (!all_have_it) return;
+    clock_.former_interval = duration{0};
     replica_.raft().set_timing(clock_.of_raft());
 }
 

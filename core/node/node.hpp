@@ -78,6 +78,7 @@ private:
     void applied(turn& now, const applied_entry& done, bool replay);
     void configuration_is_new(turn& now);
     void times_are_new();
+    void slow_down(const view& now);
     void begin_log(const consensus::durable_state& stored);
     [[nodiscard]] bool note_outlived(turn& now);
     void check_lease(turn& now);

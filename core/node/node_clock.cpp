@@ -12,12 +12,20 @@ bool node_clock::begin_turn(moment now) {
 }
 
 void node_clock::take_times(const timings& newer, log_index applied) {
+    if (newer.heartbeat_interval > times.heartbeat_interval) {
+        former_interval = pace();
+        slowed_from = applied;
+    }
     auto former = std::exchange(times, newer);
     if (times.lease != former.lease || times.member_timeout != former.member_timeout) times_since = at.now;
     if (times.member_timeout < former.member_timeout) {
         paced_since = at.now + 2 * former.heartbeat_interval;
         paced_from = applied;
     }
+}
+
+duration node_clock::pace() const {
+    return former_interval.count() > 0 ? std::min(former_interval, times.heartbeat_interval) : times.heartbeat_interval;
 }
 
 void node_clock::note_wall_clock(node_id of, duration difference) {
@@ -31,8 +39,7 @@ wall_time node_clock::wall_clock_of(node_id other) const {
 }
 
 consensus::timing node_clock::of_raft() const {
-    return {times.member_timeout, times.rank_step, std::max(times.heartbeat_interval, duration{20'000}),
-            times.tie_break_timeout};
+    return {times.member_timeout, times.rank_step, std::max(pace(), duration{20'000}), times.tie_break_timeout};
 }
 
 }  // namespace mainstay::node

@@ -19,17 +19,24 @@ struct node_clock {
     // nodes that have committed the entry `paced_from`.
     time_point paced_since = time_point::min();
     log_index paced_from;
+    // After the heartbeat interval was raised: a node that has missed the entry `slowed_from` still expects beats at
+    // the former interval. 0 = all have that entry.
+    duration former_interval{0};
+    log_index slowed_from;
     std::map<node_id, duration> ahead;  // how far the wall clocks of others are ahead of ours; 0 = they are alike
 
     // True if this node was late itself. Then it listens again before it judges others.
     bool begin_turn(moment now);
     void take_times(const timings& newer, log_index applied);
+    // The time between two beats, and between two copies of a message.
+    [[nodiscard]] duration pace() const;
     void note_wall_clock(node_id of, duration difference);
     // What the clock of that node shows now, by the last difference that was noted.
     [[nodiscard]] wall_time wall_clock_of(node_id other) const;
     [[nodiscard]] consensus::timing of_raft() const;
 
-    MAINSTAY_FIELDS(at, started_at, judge_after, times_since, paced_since, paced_from, ahead)
+    MAINSTAY_FIELDS(at, started_at, judge_after, times_since, paced_since, paced_from, former_interval, slowed_from,
+                    ahead)
 };
 
 // After this time a silent node is surely written down as lost, even if it was the leader. A new leader waits before it

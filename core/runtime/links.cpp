@@ -94,7 +94,8 @@ struct links::link {
     std::string text;                // all that it was made from
     plugin::heartbeat_link transport;
     duration beat_period{0};
-    bool slow = false;  // short forms
+    duration shortest_period{0};  // the core may want beats faster than the configuration says
+    bool slow = false;            // short forms
     unsigned sent = 0;
     std::size_t in_turn = 0;  // the end that was greeted last, of those outside the audience
     time_point next_beat = time_point::min();
@@ -444,6 +445,7 @@ std::unique_ptr<links::link> links::worker::make(const cluster_config& cluster, 
     auto timing = timing_of(cluster, config);
     auto fresh = std::make_unique<link>(link{config, std::move(names), {}, text_of(cluster, wanted), std::move(*made)});
     fresh->beat_period = timing.beat_period;
+    fresh->shortest_period = 2 * timing.frame;
     fresh->slow = timing.frame.count() > 0;
     auto opened = fresh->transport.open(boot_now());
     if (!opened) tell.log("warning", "link " + config.name + ": " + opened.error().message);
@@ -500,7 +502,8 @@ void links::worker::send_beat(const bytes& published, duration waited, time_poin
         bool due = now + beat_period / 4 >= item->next_beat;
         if (!due && !(all && !item->slow)) continue;
         // By the same clock as the beats: one that came late must not make the next one look early, and be left out.
-        if (due) item->next_beat = std::max(item->next_beat + item->beat_period, now + item->beat_period / 2);
+        auto period = std::min(item->beat_period, std::max(beat_period, item->shortest_period));
+        if (due) item->next_beat = std::max(item->next_beat + period, now + period / 2);
         for (auto end : audience_on(*item)) {
             put(*item, end, plugin::heartbeat_link::send_kind::beat, sealed);
             if (now < known_at && !item->slow) greet(*item, end);

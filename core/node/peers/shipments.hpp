@@ -36,6 +36,8 @@ public:
     [[nodiscard]] std::vector<node_id> receivers() const;
     // A question to that node is overdue.
     [[nodiscard]] bool waits_in_vain(node_id to, time_point now) const;
+    // A new daemon runs there, perhaps of an older version.
+    void forget_answers_of(node_id node) { answering_.erase(node); }
     void give_up(node_id to) { queues_.erase(to); }
     // Entries, snapshots and commands are of no use when another node leads.
     void give_up_the_log();

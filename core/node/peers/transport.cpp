@@ -225,6 +225,8 @@ std::optional<received> transport::admit(turn& now, peers& heard, opened item, c
     // We take no beats of a node that we do not know, so they say nothing about the age of the log that it brings.
     bool late = !fed && came_late(now, heard, item, came.link, came.at);
     if (late && delays_election(message.body)) return now.out.drop(), std::nullopt;
+    if (const auto* known = heard.find(message.from); known != nullptr && known->boot < message.boot)
+        shipments_.forget_answers_of(message.from);
     if (!fed && !late && !heard.heard(message.from, message.boot, came.link, now.at, now.times.member_timeout))
         return now.out.drop(), std::nullopt;
     heard.told_lineage(message.from, message.lineage == now.state.lineage(), now.at);
@@ -401,7 +403,7 @@ void transport::transmit(turn& now, node_id to, wire_body body) {
 bool transport::publish(turn& now) {
     if (ends_before_it_joins(now)) return false;
     publish_beat out;
-    out.period = now.times.heartbeat_interval;
+    out.period = now.clock.pace();
     out.stale_after = now.times.member_timeout / 2;
     if (!now.cluster_name()) {
         constexpr duration lately{3'000'000};
