@@ -233,6 +233,10 @@ private:
 
     // True if the arbitrator is not gone and, as far as we know, answers one of the remaining voters.
     [[nodiscard]] bool answers(const arbitrator_config& item, const std::set<node_id>& left) const {
+        // The alarms of a node end with its daemon. So after a restart no alarm does not mean that all is well.
+        bool is_doubted_here =
+            state_.alarms.contains(cluster::arbitrator_alarm(item.name, state_.node_name(now_.self)));
+        if (now_.arbitrators_unseen.contains(item.name) && !is_doubted_here) return false;
         return !without_.takes(item, without_.arbitrator) && std::any_of(left.begin(), left.end(), [&](node_id id) {
             return now_.voters.contains(id) &&
                    !state_.alarms.contains(cluster::arbitrator_alarm(item.name, state_.node_name(id)));

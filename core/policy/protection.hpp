@@ -24,6 +24,7 @@ struct standing {
     std::string arbitrator;  // the arbitrator whose store the newest set names (R4a); empty = not known here
     // The newest set names no arbitrator, because none has answered since it was made.
     bool no_arbitrator_named = false;
+    std::set<std::string> arbitrators_unseen;  // this daemon has asked them, and has had no answer yet
     // The fencing devices that this node has never seen working, and the times when it saw the others working.
     std::set<std::string> devices_unseen;
     std::map<std::string, wall_time> devices_seen;

@@ -47,16 +47,17 @@ void machine_watch::look() {
                                   look_for_lost_addresses(*here);
                                   read_mounts_then_look_for_strays(std::move(*here));
                               });
-    auto found = std::make_shared<std::tuple<std::string, bool, bool>>();
-    auto key = around_.key_in_use();
-    auto read = [found, places = places_, key] {
-        *found = {against_key_file(places.config_dir + "/key", key),
-                  places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service"),
+    auto found = std::make_shared<std::pair<bool, bool>>();
+    auto read = [found, places = places_] {
+        *found = {places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service"),
                   ::access((places.state_dir + "/mainstay.db").c_str(), F_OK) != 0 && errno == ENOENT};
     };
-    (void)service_reader_.run(std::move(read), [this, found, key] {
-        if (key == around_.key_in_use()) std::tie(key_trouble_, service_disabled_, store_removed_) = *found;
-    });
+    (void)service_reader_.run(std::move(read), [this, found] { std::tie(service_disabled_, store_removed_) = *found; });
+}
+
+// It is read now, because an upgrade that comes a second after a mistake must be refused too.
+std::string machine_watch::key_trouble() const {
+    return against_key_file(places_.config_dir + "/key", around_.key_in_use());
 }
 
 void machine_watch::look_at_programs_now() {

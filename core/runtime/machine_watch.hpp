@@ -40,7 +40,7 @@ public:
     void halted(const std::string& package);
     // True when it is the answer to one of this class's calls.
     bool answered(const node::plugin_answer& item) { return servers_.answered(item); }
-    [[nodiscard]] const std::string& key_trouble() const { return key_trouble_; }
+    [[nodiscard]] std::string key_trouble() const;
     [[nodiscard]] bool is_service_disabled() const { return service_disabled_; }
     [[nodiscard]] bool is_store_removed() const { return store_removed_; }
 
@@ -65,7 +65,6 @@ private:
     std::map<std::string, std::string> strays_;  // as the last look found them
     node::strays_seen told_{.complete = false};
     stray_servers servers_;
-    std::string key_trouble_;
     bool service_disabled_ = false;
     bool store_removed_ = false;
 };

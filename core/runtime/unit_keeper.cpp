@@ -74,7 +74,11 @@ void unit_keeper::look(const node::node& core) {
     bool failed = !std::exchange(permit_trouble_, {}).empty();
     for (auto& [name, unit] : units_)
         if (unit.permit && (*unit.permit || failed)) set(name, unit, *unit.permit);
-    if (active_ && (boot_now() >= due_ || !lock_troubles_.empty())) write(core);
+    // `systemctl revert` removes a lock.
+    auto locks = locks_for(families_);
+    bool lacks =
+        std::any_of(locks.begin(), locks.end(), [this](const auto& item) { return !has_lock(places_, item.first); });
+    if (active_ && (boot_now() >= due_ || lacks || !lock_troubles_.empty())) write(core);
 }
 
 std::map<std::string, std::string> unit_keeper::unlocked() const {

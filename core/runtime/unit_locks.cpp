@@ -121,6 +121,10 @@ bool write_locks(const lock_places& places, const std::map<std::string, std::str
     return changed;
 }
 
+bool has_lock(const lock_places& places, const std::string& unit) {
+    return ::access((places.units + '/' + unit + ".d/" + lock_name).c_str(), F_OK) == 0;
+}
+
 result<void> set_permit(const lock_places& places, const std::string& unit, bool given) {
     auto file = places.permits + '/' + unit;
     make_open_directory(places.permits);

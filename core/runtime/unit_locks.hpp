@@ -31,6 +31,8 @@ using unit_families = std::map<std::string, std::set<std::string>>;
 [[nodiscard]] bool write_locks(const lock_places& places, const std::map<std::string, std::string>& locks,
                                std::map<std::string, std::string>& troubles);
 
+[[nodiscard]] bool has_lock(const lock_places& places, const std::string& unit);
+
 [[nodiscard]] result<void> set_permit(const lock_places& places, const std::string& unit, bool given);
 
 [[nodiscard]] bool is_booted_by_systemd();

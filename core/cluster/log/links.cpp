@@ -67,10 +67,15 @@ void apply(fold& at, const links_reached& body) {
 }
 
 void describe(story& told, const links_reached& body) {
+    if (told.state.former_links)
+        return told.say("links_reached",
+                        "node " + told.node(body.node) + " reaches the others by the new heartbeat links");
+    std::string absent;
+    for (const auto& [id, item] : told.state.nodes)
+        if (item.status != node_status::up) absent += (absent.empty() ? "" : ", ") + item.name;
+    std::string text = " reach each other by the new heartbeat links: the former ones are closed";
     told.say("links_reached",
-             told.state.former_links
-                 ? "node " + told.node(body.node) + " reaches the others by the new heartbeat links"
-                 : "all nodes reach each other by the new heartbeat links: the former ones are closed");
+             absent.empty() ? "all nodes" + text : "the nodes that are up" + text + ". Not tried: " + absent);
 }
 
 // ---- links_back ---------------------------------------------------------------------------------

@@ -24,13 +24,14 @@ bool says_it_does_not_hear(const node::view& now, node_id witness, node_id other
 
 // In a large cluster not all nodes send their beats to each other. Nodes that have just come need a moment to meet.
 std::set<std::pair<node_id, node_id>> pairs_apart(const node::view& now, std::set<node_id> present) {
-    constexpr duration time_to_meet{10'000'000};
+    const auto time_to_meet = std::max(duration{10'000'000}, now.times.member_timeout);
     std::set<std::pair<node_id, node_id>> pairs;
     if (now.state.nodes.size() > limits::all_hear_all || now.at < now.clock.started_at + time_to_meet) return pairs;
     std::erase_if(present, [&](node_id id) {
         const auto* known = now.heard.find(id);
         return id != now.self.id && (known == nullptr || now.at < known->since + time_to_meet);
     });
+    if (present.size() < 3) return pairs;  // nobody is between them
     for (node_id one : present)
         for (node_id other : present)
             if (one != other && says_it_does_not_hear(now, one, other)) pairs.insert(std::minmax(one, other));
@@ -85,6 +86,10 @@ policy::standing standing_of(const node::node& core, const std::vector<link_stat
         for (const auto& [name, item] : core.arbiters())
             if (set.arbitrator && item.store == set.arbitrator) out.arbitrator = name;
     }
+    for (const auto& item : state.config.cluster.arbitrators)
+        if (auto own = core.arbiters().find(item.name);
+            own != core.arbiters().end() && own->second.answered == time_point::min())
+            out.arbitrators_unseen.insert(item.name);
     for (const auto& device : state.config.cluster.stonith) {
         auto seen = core.devices().all().find(device.name);
         bool works = seen != core.devices().all().end() && seen->second.works.value_or(false);

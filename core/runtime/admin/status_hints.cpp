@@ -171,8 +171,9 @@ private:
     }
     static std::string deaf_hint(const std::string& name) {
         return name +
-               " is heard and does not hear this node: is the heartbeat port (UDP 405) open there? Without the " +
-               "others it ends its packages when its lease ends (hactl timing)";
+               " is heard and does not hear this node: can this node send, and is the heartbeat port (UDP 405) open "
+               "there? " +
+               "The side without a quorum ends its packages when its lease ends (hactl timing)";
     }
 
     const admin_backend& backend_;
