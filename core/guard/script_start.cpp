@@ -50,7 +50,7 @@ std::vector<std::pair<std::string, std::string>> serviceguard_environment() {
 
 std::string script_text(const std::string& path) {
     constexpr off_t bytes_max = 256 * 1024L;
-    const unique_fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+    const unique_fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));
     struct stat info {};
     if (!file || ::fstat(file.get(), &info) != 0 || !S_ISREG(info.st_mode)) return {};
     std::string text(4, '\0');

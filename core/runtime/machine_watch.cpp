@@ -1,11 +1,11 @@
 #include "runtime/machine_watch.hpp"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <memory>
-#include <tuple>
 #include <utility>
 
 #include "runtime/unit_files.hpp"
@@ -15,6 +15,12 @@
 namespace mainstay::runtime {
 
 namespace {
+
+// In nanoseconds; 0 if there is no such file.
+std::int64_t change_time_of(const std::string& file) {
+    struct stat info {};
+    return ::stat(file.c_str(), &info) == 0 ? info.st_ctim.tv_sec * 1'000'000'000 + info.st_ctim.tv_nsec : 0;
+}
 
 // This daemon has the key in its memory. The next one needs the file.
 std::string against_key_file(const std::string& file, const std::string& key_in_use) {
@@ -47,17 +53,22 @@ void machine_watch::look() {
                                   look_for_lost_addresses(*here);
                                   read_mounts_then_look_for_strays(std::move(*here));
                               });
-    auto found = std::make_shared<std::pair<bool, bool>>();
-    auto read = [found, places = places_] {
-        *found = {places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service"),
+    auto found = std::make_shared<service_files>();
+    auto read = [found, places = places_, key = around_.key_in_use()] {
+        auto key_file = places.config_dir + "/key";
+        *found = {key, change_time_of(key_file), against_key_file(key_file, key),
+                  places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service"),
                   ::access((places.state_dir + "/mainstay.db").c_str(), F_OK) != 0 && errno == ENOENT};
     };
-    (void)service_reader_.run(std::move(read), [this, found] { std::tie(service_disabled_, store_removed_) = *found; });
+    (void)service_reader_.run(std::move(read), [this, found] { files_ = *found; });
 }
 
-// It is read now, because an upgrade that comes a second after a mistake must be refused too.
+// An upgrade that comes a second after a mistake must be refused too. So a file that has changed since the last look is
+// read at once. Such a file is in the kernel's cache, and the loop does not wait for a disk.
 std::string machine_watch::key_trouble() const {
-    return against_key_file(places_.config_dir + "/key", around_.key_in_use());
+    auto file = places_.config_dir + "/key";
+    bool is_known = files_.key_in_use == around_.key_in_use() && files_.key_changed == change_time_of(file);
+    return is_known ? files_.key_trouble : against_key_file(file, around_.key_in_use());
 }
 
 void machine_watch::look_at_programs_now() {
@@ -127,7 +138,7 @@ void machine_watch::look_for_missing_programs() {
     if (!due && told_.missing.empty()) return;
     auto config = std::make_shared<configuration>(around_.core().state().config);
     auto missing = std::make_shared<std::map<std::string, std::string>>();
-    (void)program_reader_.run(
+    programs_changed_ = !program_reader_.run(
         [config, missing, places = places_] {
             *missing = missing_programs(*config, places.node);
             missing->merge(missing_plugins(*config, places.node, places.plugin_dir));

@@ -41,10 +41,19 @@ public:
     // True when it is the answer to one of this class's calls.
     bool answered(const node::plugin_answer& item) { return servers_.answered(item); }
     [[nodiscard]] std::string key_trouble() const;
-    [[nodiscard]] bool is_service_disabled() const { return service_disabled_; }
-    [[nodiscard]] bool is_store_removed() const { return store_removed_; }
+    [[nodiscard]] bool is_service_disabled() const { return files_.service_disabled; }
+    [[nodiscard]] bool is_store_removed() const { return files_.store_removed; }
 
 private:
+    // What the service needs for its next start, as of the last look.
+    struct service_files {
+        std::string key_in_use;
+        std::int64_t key_changed = 0;
+        std::string key_trouble;
+        bool service_disabled = false;
+        bool store_removed = false;
+    };
+
     [[nodiscard]] std::set<std::string> packages_begun() const;
     void read_mounts_then_look_for_strays(std::vector<host_address> here);
     void look_for_strays(const std::vector<host_address>& here, const mounted_devices& mounted);
@@ -65,8 +74,7 @@ private:
     std::map<std::string, std::string> strays_;  // as the last look found them
     node::strays_seen told_{.complete = false};
     stray_servers servers_;
-    bool service_disabled_ = false;
-    bool store_removed_ = false;
+    service_files files_;
 };
 
 }  // namespace mainstay::runtime

@@ -95,7 +95,7 @@ program_seen look_at_file(const std::string& path) {
     // Refused for root as well where nobody may execute it, or where the mount is noexec.
     if (::access(path.c_str(), X_OK) != 0) return {program_seen::kind::not_executable, 0, false, {}};
     // Should it have become a pipe meanwhile: opening one waits for a writer.
-    guard::unique_fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+    guard::unique_fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));
     if (!fd) return unreadable(errno);
     program_seen out;
     out.what = program_seen::kind::good;

@@ -133,6 +133,13 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
     auto& own = all_[name];
     own.process = request_id{};
     own.watch.stop(out);
+    // Nothing starts beside what is not gone. The halt looks for those processes again, and fails if they are there.
+    if (exit.timed_out && !now.maintained && !now.is_ending() && now.phase != runner_phase::over) {
+        constexpr const char* survives = "has ended, but not all of its processes: they survive SIGKILL";
+        for (auto admin : std::exchange(own.halters, {}))
+            out.add(admin_done{admin, admin_result::failed, "service " + name + ' ' + survives});
+        return failures_.push_back({name, survives, config.fail_fast});
+    }
     if (!own.halters.empty()) {
         held.command.clear();
         for (auto admin : std::exchange(own.halters, {}))
@@ -140,11 +147,6 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
         return;
     }
     if (now.is_ending() || now.phase == runner_phase::over || held.leaving) return;
-    // Nothing is restarted beside what is not gone. The halt looks for those processes again, and fails if they are
-    // there.
-    if (exit.timed_out && !now.maintained)
-        return failures_.push_back(
-            {name, "has ended, but not all of its processes: they survive SIGKILL", config.fail_fast});
     // The rest of the log may say that this generation is over, or that the service was taken out.
     own.unjudged = now.behind;
     if (now.behind) return;

@@ -11,8 +11,9 @@ namespace {
 constexpr std::size_t queue_max = 32;
 constexpr std::uint32_t round_min = 4;
 constexpr std::uint32_t round_first = 8;
-constexpr std::uint32_t round_max = 64;  // the usual buffer of a socket holds about 90 pieces
-constexpr duration older_version_after{1'000'000};
+constexpr std::uint32_t round_max = 64;        // the usual buffer of a socket holds about 90 pieces
+constexpr std::size_t rounds_at_once_max = 4;  // all receivers share this node's link
+constexpr std::uint32_t ignored_max = 3;
 
 bool is_held(const pieces_answer& answer, std::uint32_t index) {
     if (index < answer.first_missing) return true;
@@ -59,16 +60,19 @@ void shipments::add(node_id to, const topic& about, bytes message) {
 }
 
 void shipments::answered(node_id from, const pieces_answer& answer, time_point now, duration pace) {
+    answers_[from] = true;
     auto queue = queues_.find(from);
     if (queue == queues_.end()) return;
-    answering_.insert(from);
     auto& item = queue->second.front();
     if (answer.whole != item.whole || answer.round != item.round || item.began == never) return;
     auto arrived = static_cast<std::uint32_t>(
         std::count_if(item.pieces.begin(), item.pieces.end(), [&](auto index) { return is_held(answer, index); }));
-    if (4 * arrived < 3 * item.pieces.size() || now - item.began > 2 * pace) {
+    // A long way makes each round slow, and fills no queue.
+    item.quickest = std::min(item.quickest, now - item.began);
+    auto queued = now - item.began - std::min(item.quickest, pace);
+    if (4 * arrived < 3 * item.pieces.size() || queued > 3 * pace / 2) {
         item.size = std::max(item.size / 2, round_min);
-    } else if (now - item.began < pace) {
+    } else if (queued < pace / 2) {
         item.size = std::min(item.size * 2, round_max);
     }
     item.rounds_lost = arrived == 0 ? item.rounds_lost + 1 : 0;
@@ -87,20 +91,26 @@ void shipments::answered(node_id from, const pieces_answer& answer, time_point n
     item.ask_again = now + 2 * pace;  // nothing gets through, so there is no hurry
 }
 
-std::vector<wire_body> shipments::take_due(node_id to, time_point now, duration pace) {
+std::size_t shipments::rounds_under_way(time_point since) const {
+    return static_cast<std::size_t>(std::count_if(queues_.begin(), queues_.end(), [since](const auto& item) {
+        return item.second.front().began != never && item.second.front().began > since;
+    }));
+}
+
+std::vector<wire_body> shipments::take_due(node_id to, time_point now, duration pace, time_point echo) {
     auto queue = queues_.find(to);
     if (queue == queues_.end() || now < queue->second.front().ask_again) return {};
     auto& item = queue->second.front();
+    // A node that does not answer keeps its place only for a while.
+    item.held_back = item.began == never && rounds_under_way(now - 8 * pace) >= rounds_at_once_max;
+    if (item.held_back) return {};
     std::vector<wire_body> out;
     if (item.began == never) {
-        item.began = now;
+        item.began = item.asked = now;
         for (auto index : item.pieces) out.emplace_back(item.piece(index));
-    } else if (!answering_.contains(to) && now - item.began > older_version_after) {
-        // An older version knows no such question. It gets everything at once, as it expects.
-        for (const auto& each : queue->second)
-            for (std::uint32_t index = 0; index < each.count(); ++index) out.emplace_back(each.piece(index));
-        queues_.erase(queue);
-        return out;
+    } else if (!answers_.contains(to) && echo > item.asked) {
+        item.asked = now;
+        if (++item.ignored == ignored_max) return answers_[to] = false, give_up(to), out;
     }
     out.emplace_back(pieces_question{item.whole, item.round});
     item.ask_again = now + 2 * pace;
@@ -127,7 +137,8 @@ void shipments::give_up_the_log() {
 
 time_point shipments::deadline() const {
     auto due = never;
-    for (const auto& item : queues_) due = std::min(due, item.second.front().ask_again);
+    for (const auto& item : queues_)
+        if (!item.second.front().held_back) due = std::min(due, item.second.front().ask_again);
     return due;
 }
 

@@ -356,7 +356,7 @@ void transport::transmit(turn& now, const std::string& to, wire_body body) {
     if (data.size() > limits::message_bytes)
         return now.out.say("error", "not sent to " + to + ": a message of " + std::to_string(data.size()) + " bytes");
     bool narrow = hop && is_narrow(now, hop);
-    if (data.size() > sent_at_once_max && can_answer && !narrow) {
+    if (data.size() > sent_at_once_max && can_answer && !narrow && !shipments_.is_older(target)) {
         if (!about) about = topic{topic::kind::other, name_of_whole(data, 0)};
         return shipments_.add(target, *about, std::move(data));
     }
@@ -389,7 +389,8 @@ void transport::ship(turn& now) {
         // The message is repeated by its owner: then it goes the serial way, or finds the node again.
         bool gone = !now.state.nodes.contains(to) || (now.is_silent(to) && shipments_.waits_in_vain(to, now.at));
         if (gone || is_narrow(now, next_hop(now, to)) || ends_before_it_joins(now)) shipments_.give_up(to);
-        for (auto& body : shipments_.take_due(to, now.at, pace_of_rounds(now)))
+        for (auto& body :
+             shipments_.take_due(to, now.at, pace_of_rounds(now), now.heard.echoed(to, now.self.id, now.self.boot)))
             send_by(now, next_hop(now, to), now.state.node_name(to), datagram_of(wrap(now, std::move(body))));
     }
 }
