@@ -104,7 +104,7 @@ bool guard::prepare() {
     }
     sigset_t wanted;
     sigemptyset(&wanted);
-    for (int number : {SIGTERM, SIGINT, SIGQUIT, SIGCHLD, SIGHUP, SIGUSR1, SIGUSR2, SIGRTMIN})
+    for (int number : {SIGTERM, SIGINT, SIGQUIT, SIGCHLD, SIGHUP, SIGUSR1, SIGUSR2, SIGALRM, SIGPWR, SIGRTMIN})
         sigaddset(&wanted, number);
     ::sigprocmask(SIG_BLOCK, &wanted, nullptr);
     ::signal(SIGPIPE, SIG_IGN);

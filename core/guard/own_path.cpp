@@ -80,4 +80,14 @@ result<unique_fd> open_to_append(const place& where) {
     return file;
 }
 
+unique_fd open_regular(const std::string& path) {
+    const unique_fd named(::open(path.c_str(), O_PATH | O_CLOEXEC));
+    struct stat info {};
+    if (!named || ::fstat(named.get(), &info) != 0) return {};
+    if (!S_ISREG(info.st_mode)) return errno = EINVAL, unique_fd();
+    // The files of /proc have the size 0, and reading some of them takes their contents away.
+    auto same = info.st_size == 0 ? "/dev/null" : "/proc/self/fd/" + std::to_string(named.get());
+    return unique_fd(::open(same.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+}
+
 }  // namespace mainstay::guard

@@ -20,6 +20,10 @@ struct place {
 // Opens or creates the file for appending. It must be a regular file of root or the calling user, with only one name.
 [[nodiscard]] result<unique_fd> open_to_append(const place& where);
 
+// Opens a regular file for reading, and nothing else. Whoever may change the path could lead it to a terminal or a
+// watchdog, where the open alone has an effect. Sets errno if it fails.
+[[nodiscard]] unique_fd open_regular(const std::string& path);
+
 // True for a file system that a user may have mounted: FUSE with nosuid. It can show any file as root's.
 [[nodiscard]] bool may_be_mounted_by_a_user(int file);
 

@@ -73,13 +73,15 @@ bool guard::kill_packages() {
     auto grouped = groups_.members();
     auto all = look_at_processes();
     if (!all) return true;
+    std::vector<process_info> members;
     for (const auto& process : *all) {
         bool ours = is_of_a_package(identity_, process) || grouped.count(process.pid) != 0;
         if (process.zombie || !ours) continue;
         signal_process(process, SIGKILL);
-        alive = true;
+        members.push_back(process);
     }
-    return alive;
+    kill_groups(*all, members);
+    return alive || !members.empty();
 }
 
 }  // namespace mainstay::guard

@@ -111,6 +111,19 @@ bool read_process(const std::string& proc, pid_t pid, process_info& out, bool& b
     return !found.empty();
 }
 
+// Our children that have ended and are not collected yet.
+std::set<pid_t> ended_children(const std::string& proc) {
+    std::set<pid_t> found;
+    auto has_one = [](idtype_t kind, pid_t pid) {
+        siginfo_t info{};
+        return ::waitid(kind, static_cast<id_t>(pid), &info, WEXITED | WNOHANG | WNOWAIT) == 0 && info.si_pid != 0;
+    };
+    if (!has_one(P_ALL, 0)) return found;
+    for (pid_t pid : numbers_in(proc).value_or(std::vector<pid_t>{}))
+        if (has_one(P_PID, pid)) found.insert(pid);
+    return found;
+}
+
 std::string_view unified_group(std::string_view cgroups) {
     auto at = cgroups.starts_with("0::") ? 0 : cgroups.find("\n0::");
     return at == std::string_view::npos ? "" : cgroups.substr(at, cgroups.find('\n', at + 1) - at);
@@ -298,12 +311,28 @@ bool process_table::read_environments(const std::vector<process_info*>& processe
     return true;
 }
 
+// A look takes time. A worker can start its successor after /proc was listed, and exit before it is read. Then the look
+// shows neither. But the first of them was our child, and stays a zombie until we collect it. It keeps its brand. If it
+// counts as living, its package is looked at again.
+void process_table::keep_ended_alive(std::vector<process_info>& all, const std::set<pid_t>& ended_before) {
+    std::set<pid_t> zombies;
+    for (auto& process : all) {
+        if (!process.zombie || process.parent != root_) continue;
+        zombies.insert(process.pid);
+        // waitid does not report a zombie that a tracer holds, so the last look counts too.
+        process.zombie = ended_before.contains(process.pid) || zombies_.contains(process.pid);
+    }
+    zombies_ = std::move(zombies);
+}
+
 std::optional<std::vector<process_info>> process_table::look() {
+    auto ended_before = ended_children(proc_);
     auto all = look_at_states();
     if (!all) return std::nullopt;
     bool blind = false;
     auto own = ours(*all, blind);
     if (blind) return std::nullopt;
+    keep_ended_alive(*all, ended_before);
     auto read_its_brand = [&](process_info& process) {
         if (!process.zombie && process.parent != kernel_threads)
             process.brand = read_brand(read_short(path_of(proc_, process.pid, "limits"), blind));

@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,7 +25,7 @@ public:
     void take_over() { took_over_ = true; }
 
     // Returns all living processes with their marks. Returns nothing if we ran out of descriptors, memory or time; that
-    // says nothing about which processes live.
+    // says nothing about which processes live. A child of ours that has ended during the look counts as living.
     [[nodiscard]] std::optional<std::vector<process_info>> look();
     // Like look(), but without marks, which is cheaper.
     [[nodiscard]] std::optional<std::vector<process_info>> look_at_states() const;
@@ -38,11 +39,13 @@ public:
 
 private:
     [[nodiscard]] std::vector<process_info*> ours(std::vector<process_info>& all, bool& blind) const;
+    void keep_ended_alive(std::vector<process_info>& all, const std::set<pid_t>& ended_before);
     [[nodiscard]] bool read_environments(const std::vector<process_info*>& processes);
 
     std::string proc_;
     pid_t root_;
     bool took_over_ = false;
+    std::set<pid_t> zombies_;  // our children that the last look found dead
     std::optional<snapshot> shared_;
     bool shared_has_marks_ = false;
     timely_reader environments_;

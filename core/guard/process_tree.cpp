@@ -5,6 +5,7 @@
 #include <signal.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "guard/brand.hpp"
@@ -103,6 +104,24 @@ std::vector<process_info> call_members_of(const std::vector<process_info>& all, 
     return out;
 }
 
+void kill_groups(const std::vector<process_info>& all, const std::vector<process_info>& members) {
+    std::set<pid_t> pids;
+    std::map<pid_t, pid_t> child_in;
+    for (const auto& member : members) {
+        pids.insert(member.pid);
+        if (member.parent == ::getpid() && member.group > 1) child_in[member.group] = member.pid;
+    }
+    std::set<pid_t> seen;
+    for (const auto& other : all) {
+        seen.insert(other.pid);
+        if (!other.zombie && !pids.contains(other.pid)) child_in.erase(other.group);
+    }
+    for (auto [group, child] : child_in) {
+        bool has_unseen_leader = !seen.contains(group) && ::kill(group, 0) == 0;  // a plugin host
+        if (!has_unseen_leader && ::getpgid(child) == group) ::kill(-group, SIGKILL);
+    }
+}
+
 bool ending_tree::is_gone(const std::vector<process_info>& all, std::vector<process_info> now, int signal) {
     // What a package has left below a user's systemd is killed with all that it starts. If new processes with its mark
     // still appear there, somebody else makes them. They are killed too, but the halt does not wait for them.
@@ -131,6 +150,7 @@ bool ending_tree::is_gone(const std::vector<process_info>& all, std::vector<proc
         bool wanted = signal == SIGKILL || (signal != 0 && told_.insert(member.pid).second);
         if (wanted) signal_process(member, signal);
     }
+    if (signal == SIGKILL) kill_groups(all, members_);
     if (!members_.empty()) return false;
     // In the middle of an exec a process shows no environment: an orphan without any mark gets a
     // second and third look before it counts as somebody else's.

@@ -59,6 +59,10 @@ struct process_info {
 [[nodiscard]] std::vector<process_info> call_members_of(const std::vector<process_info>& all, pid_t root,
                                                         const std::set<std::string>& calls);
 
+// Workers that replace themselves are gone before a signal reaches them. But a signal to their process group hits all
+// of them at once. A group is killed only if it holds members alone, and if a child of ours keeps its number in use.
+void kill_groups(const std::vector<process_info>& all, const std::vector<process_info>& members);
+
 // A tree of processes that is being ended. The guard looks at it repeatedly until no member is left.
 class ending_tree {
 public:

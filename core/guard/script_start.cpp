@@ -1,6 +1,5 @@
 #include "guard/script_start.hpp"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -9,7 +8,7 @@
 
 #include "base/command_line.hpp"
 #include "base/script_text.hpp"
-#include "guard/unique_fd.hpp"
+#include "guard/own_path.hpp"
 
 namespace mainstay::guard {
 namespace {
@@ -50,7 +49,7 @@ std::vector<std::pair<std::string, std::string>> serviceguard_environment() {
 
 std::string script_text(const std::string& path) {
     constexpr off_t bytes_max = 256 * 1024L;
-    const unique_fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));
+    const auto file = open_regular(path);
     struct stat info {};
     if (!file || ::fstat(file.get(), &info) != 0 || !S_ISREG(info.st_mode)) return {};
     std::string text(4, '\0');

@@ -72,9 +72,7 @@ std::set<std::string> writers_on_the_way(const fs::path& path) {
 
 // The command behind #!. Empty if the file is no script.
 std::string interpreter_of(const std::string& path) {
-    std::error_code none;
-    if (!fs::is_regular_file(path, none)) return {};
-    unique_fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));
+    auto file = open_regular(path);
     std::array<char, 257> head{};
     if (!file || ::read(file.get(), head.data(), head.size() - 1) < 2 || head[0] != '#' || head[1] != '!') return {};
     std::string line(&head[2]);

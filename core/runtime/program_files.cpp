@@ -1,6 +1,5 @@
 #include "runtime/program_files.hpp"
 
-#include <fcntl.h>
 #include <sodium.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -14,8 +13,8 @@
 #include <utility>
 
 #include "base/script_text.hpp"
+#include "guard/own_path.hpp"
 #include "guard/script_start.hpp"
-#include "guard/unique_fd.hpp"
 #include "guard/writers.hpp"
 #include "runtime/host_addresses.hpp"
 #include "runtime/unit_files.hpp"
@@ -94,8 +93,7 @@ program_seen look_at_file(const std::string& path) {
     if (!S_ISREG(info.st_mode)) return {program_seen::kind::no_file, 0, false, {}};
     // Refused for root as well where nobody may execute it, or where the mount is noexec.
     if (::access(path.c_str(), X_OK) != 0) return {program_seen::kind::not_executable, 0, false, {}};
-    // Should it have become a pipe meanwhile: opening one waits for a writer.
-    guard::unique_fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));
+    auto fd = guard::open_regular(path);
     if (!fd) return unreadable(errno);
     program_seen out;
     out.what = program_seen::kind::good;

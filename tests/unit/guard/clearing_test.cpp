@@ -1,7 +1,9 @@
 // A package that is said to be down, under the real guard and by itself.
+#include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/wait.h>
 
 #include <catch2/catch.hpp>
@@ -250,4 +252,28 @@ TEST_CASE("what ends when it is told to is told of") {
     CHECK(item.step(3 * second, {}, {}));
     CHECK(item.result().ended == std::vector<std::string>{std::to_string(nobody) + " nginx"});
     CHECK(item.result().living.empty());
+}
+
+TEST_CASE("a worker that starts its successor and exits does not survive the halt") {
+    real_guard g;
+    g.connect();
+    // The workers share a lock, which is free when the last one has gone. `stop` ends them if the test fails.
+    auto worker = g.path("worker");
+    auto stop = g.path("stop");
+    std::ofstream(worker) << "[ -e " << stop << " ] || [ ! -e $0 ] || sh $0 &\n";
+    line_pipe pids(g.path("pids"));
+    start_process web{.label = "run_script", .package = "web"};
+    // Out of the package's control group, as on a machine that has none.
+    g.run(
+        "for root in /sys/fs/cgroup /sys/fs/cgroup/unified; do echo $$ > $root/cgroup.procs; done 2> /dev/null; exec "
+        "9> " +
+            g.path("lock") + "; flock 9; echo $$ > " + pids.path() + "; sh " + worker + " > /dev/null 2>&1",
+        web);
+    (void)pids.read_line();
+    CHECK(g.expect<exited>().exit_code == 0);
+    g.send(clear_package{request_id{70}, "web"});
+    CHECK(g.expect<package_cleared>().living.empty());
+    const unique_fd lock(::open(g.path("lock").c_str(), O_RDONLY | O_CLOEXEC));
+    CHECK(::flock(lock.get(), LOCK_EX | LOCK_NB) == 0);
+    std::ofstream(stop).flush();
 }

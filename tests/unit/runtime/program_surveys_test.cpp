@@ -3,15 +3,19 @@
 
 #include "runtime/questions.hpp"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 
+#include <atomic>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <catch2/catch.hpp>
 #include <chrono>
 #include <filesystem>
 #include <fstream>
+#include <thread>
 
+#include "guard/unique_fd.hpp"
 #include "runtime/program_files.hpp"
 #include "temp_dir.hpp"
 
@@ -106,6 +110,29 @@ TEST_CASE("files are seen as they are") {
     CHECK(round.error == ELOOP);
     REQUIRE(::mkfifo((dir.path + "/pipe").c_str(), 0755) == 0);
     CHECK(runtime::look_at_program(dir.path + "/pipe").what == kind::no_file);
+}
+
+TEST_CASE("a link that is swapped while a file is looked at does not get its target opened") {
+    temp_dir dir;
+    auto script = file(dir, "script", "#!/bin/sh\n");
+    auto pipe = dir.path + "/pipe";
+    auto link = dir.path + "/link";
+    REQUIRE(::mkfifo(pipe.c_str(), 0755) == 0);
+    std::atomic<bool> opened = false;
+    std::jthread writer([&] {
+        const guard::unique_fd end(::open(pipe.c_str(), O_WRONLY | O_CLOEXEC));  // waits for a reader
+        opened = true;
+    });
+    std::jthread swapper([&](const std::stop_token& stop) {
+        for (bool first = true; !stop.stop_requested(); first = !first) {
+            std::filesystem::create_symlink(first ? script : pipe, link + ".new");
+            std::filesystem::rename(link + ".new", link);
+        }
+    });
+    for (int i = 0; i < 3000 && !opened; ++i) (void)runtime::look_at_program(link);
+    CHECK_FALSE(opened);
+    const guard::unique_fd reader(::open(pipe.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+    writer.join();
 }
 
 TEST_CASE("a file that is too large to be compared is good all the same") {
