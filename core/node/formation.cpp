@@ -21,6 +21,15 @@ bool is_named(const cluster_config& cluster, const std::string& node) {
 // A node that was cut off together with the lost store may know lives of it that nobody here has heard of. It ignores
 // lower numbers. No machine starts this often without being heard.
 constexpr std::uint32_t unheard_lives = 1000;
+
+// The packages that the log has on that node, and that nothing has proven to be over.
+std::string packages_on(const cluster::state& state, node_id id) {
+    std::string names;
+    for (const auto& [name, item] : state.packages)
+        if (item.active() && item.owner == id) names += (names.empty() ? "" : ", ") + name;
+    return names;
+}
+
 void offer_membership(turn& now, node_id id, const form_hello& item, boot_id heard, boot_id written) {
     if (!now.raft.may_decide() || now.replicated.stopped_applying()) return;
     join_offer offer;
@@ -40,6 +49,10 @@ void offer_membership(turn& now, node_id id, const form_hello& item, boot_id hea
     // Such a life may also have written into the log.
     offer.machine = std::max(offer.machine, written.machine);
     offer.machine += unheard_lives;
+    // A second machine with the node's addresses makes the first one silent. Its boot would then pass for a reboot.
+    if (auto names = packages_on(now.state, id); !names.empty())
+        offer.refusal = "this machine has an empty store, and another machine named " + item.name + " may still run " +
+                        names + ". It can join when that one is proven to be off: see hactl status on another node";
     // A store can be lost while the machine, and packages on it, live on. Only a new life of the kernel shows
     // that they do not.
     if (known.boot && known.kernel == item.kernel)
@@ -121,11 +134,26 @@ void formation::on_hello(turn& now, const form_hello& item, boot_id boot, boot_i
         now.out.drop();
         return;
     }
+    if (!voter) empty_stores_[id] = now.at;
     if (!voter || now.raft.log().before().value > 0) return offer_membership(now, id, item, boot, written);
     form_log founding;
     for (std::uint64_t i = 1; i <= 2 && i <= now.raft.last_index().value; ++i)
         founding.entries.push_back(now.raft.at(log_index{i}));
     now.wire.transmit(now, item.name, std::move(founding));
+}
+
+std::vector<std::string> formation::kept_out(const view& now) const {
+    constexpr duration lately{3'000'000};
+    std::vector<std::string> names;
+    for (const auto& [id, when] : empty_stores_) {
+        auto known = now.state.nodes.find(id);
+        if (known == now.state.nodes.end() || now.at - when > std::max(lately, now.times.member_timeout)) continue;
+        // A node that has just come in with this store may have packages already.
+        const auto* peer = now.heard.find(id);
+        if (peer != nullptr && peer->since >= when) continue;
+        if (!packages_on(now.state, id).empty()) names.push_back(known->second.name);
+    }
+    return names;
 }
 
 // Also true if this node belongs to a cluster that its store does not know yet.

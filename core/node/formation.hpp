@@ -55,10 +55,13 @@ public:
     void on_form_log(turn& now, const form_log& item);
     // The nodes that a founder still waits for.
     [[nodiscard]] std::vector<std::string> not_heard() const;
+    // Nodes under whose name a machine with an empty store is kept out, because their packages may still run.
+    [[nodiscard]] std::vector<std::string> kept_out(const view& now) const;
     // `has_processes`: the guard has processes of packages, which this empty store knows nothing of.
     void on_offer(turn& now, const join_offer& item, bool has_processes);
 
-    MAINSTAY_FIELDS(forming_, founding_attempts_, founding_admin_, founding_until_, hellos_, join_refused_)
+    MAINSTAY_FIELDS(forming_, founding_attempts_, founding_admin_, founding_until_, hellos_, empty_stores_,
+                    join_refused_)
 
 private:
     [[nodiscard]] bool has_founded(const turn& now) const;
@@ -73,7 +76,8 @@ private:
     std::uint32_t founding_attempts_ = 0;    // in this life
     std::uint64_t founding_admin_ = 0;       // this call is answered when the cluster has a leader
     time_point founding_until_ = never;
-    std::map<std::string, store_id> hellos_;  // nodes without a cluster that were heard
+    std::map<std::string, store_id> hellos_;      // nodes without a cluster that were heard
+    std::map<node_id, time_point> empty_stores_;  // when an empty store has last asked to come in as that node
     std::string join_refused_;
 };
 

@@ -16,7 +16,7 @@ void certifier::look() {
     if (world_.leader() != nullptr) {
         without_leader_ = 0;
         off_.clear();
-        return;
+        return let_empty_stores_in();
     }
     ++without_leader_;
     if (without_leader_ == rounds_to_wait) {
@@ -25,6 +25,19 @@ void certifier::look() {
     } else if (without_leader_ == unheard && !off_.empty()) {
         world_.count("mark_certified");
         world_.admin(newest_log(), node::certify_down{{off_.begin(), off_.end()}, false});
+    }
+}
+
+// Nobody fences a node that is detached, and some clusters have no device. Its former life is over, because a simulated
+// machine loses its store only together with its power.
+void certifier::let_empty_stores_in() {
+    const auto* leader = world_.leader();
+    for (const auto& name : leader->forming().kept_out(leader->look())) {
+        auto id = leader->state().find_node(name);
+        bool is_fenced_anyway = !leader->state().is_detached(id) &&
+                                leader->state().config.cluster.fencing == cluster_config::fencing_mode::required;
+        if (!is_fenced_anyway)
+            world_.admin(std::string(leader->name()), cluster::command_body{cluster::certify_detached{name}});
     }
 }
 

@@ -1,5 +1,6 @@
 // A simulated administrator who certifies nodes down (R5). The cluster needs that when it can't elect a leader, because
-// a voter's disk was lost while the voter set that needs it was being replaced.
+// a voter's disk was lost while the voter set that needs it was being replaced. It also needs that when a node
+// that nobody fences comes back with an empty store.
 #pragma once
 
 #include <set>
@@ -19,6 +20,7 @@ public:
     [[nodiscard]] bool keeps_off(const std::string& name) const { return off_.contains(name); }
 
 private:
+    void let_empty_stores_in();
     [[nodiscard]] std::set<std::string> without_store() const;
     [[nodiscard]] std::string newest_log() const;
 

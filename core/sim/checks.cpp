@@ -263,6 +263,11 @@ void world::check_may_fence(const machine& where, const std::string& target) {
         const auto& hears = victim->second->hears;
         auto us = hears.find(where.name);
         auto silence = where.daemon->log().leader() ? where.daemon->times().lease : limit / 2;
+        // A daemon that is too old for the log ignores the beats of nodes that were added later.
+        const auto& theirs = victim->second->daemon;
+        if (theirs && theirs->look().replicated.stopped_applying() &&
+            !theirs->state().nodes.contains(state.find_node(where.name)))
+            return count("mark_fence_deaf");
         if (us == hears.end() || now_ - us->second.last > silence) return count("mark_fence_deaf");
         // It hears again for a moment only, and its word of that is still on the way.
         if (now_ - us->second.since <= limit / 2) return count("mark_fence_deaf");

@@ -158,6 +158,15 @@ verdict wait_for_run_on(const waiting& now, const std::string& name, const std::
                            now.state.node_name(item->second.owner));
 }
 
+// Of a package on a silent node we know only what it did last.
+std::string active_on(const state& current, const std::string& name, const package_state& item) {
+    auto text = std::string(to_string(item.phase)) + " on " + current.node_name(item.owner);
+    auto owner = current.nodes.find(item.owner);
+    if (owner == current.nodes.end() || owner->second.status == node_status::up)
+        return "package " + name + " is " + text;
+    return "package " + name + " was " + text + ", which is not heard now: hactl explain " + package_of(name);
+}
+
 std::string runs_already(const state& current, const std::string& package, const std::string& node) {
     std::string where;
     bool so = all_instances(current, package, node, [&](const auto& name, const auto& item) {
@@ -196,8 +205,7 @@ bool run_failover(fold& at, const std::string& name, std::string where) {
         return false;
     };
     auto& item = at.state.packages[name];
-    if (item.active())
-        return refused("package " + name + " is " + to_string(item.phase) + " on " + at.state.node_name(item.owner));
+    if (item.active()) return refused(active_on(at.state, name, item));
     if (at.state.halted) return refused("the cluster is halted: hactl cluster run");
     if (item.maintained) {
         auto own = at.state.node_name(item.maintained->node);

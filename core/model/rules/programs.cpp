@@ -314,10 +314,22 @@ void judge_writers_of_data(const named_program& item, const program_looks& looks
                                   "; use a file and directories that only root can write (namei -l shows them)");
 }
 
+// Root appends to a log and shortens it, which would ruin a file of the system.
+void judge_log(const named_program& item, const program_looks& looks, problems& found) {
+    auto path = plain_path(item.path);
+    for (const char* folder : {"/etc", "/boot", "/bin", "/sbin", "/lib", "/usr/bin", "/usr/sbin", "/usr/lib",
+                               "/run/mainstay", "/var/run/mainstay"})
+        if (!item.in_force && lies_below(path, folder) && !lies_below(path, std::string(serviceguard::conf_directory)))
+            return checking::add_error(found, item.where, item.keyword,
+                                       std::string(folder) + " has this node's own files",
+                                       "a file elsewhere, such as in /var/log");
+    judge_writers_of_data(item, looks, found);
+}
+
 void judge(const named_program& program, const program_looks& looks, problems& found) {
     if (program.path.starts_with(unit_prefix)) return judge_unit(program, looks, found);
     if (program.keyword == heartbeat_address) return judge_address(program, looks, found);
-    if (program.keyword == log_keyword) return judge_writers_of_data(program, looks, found);
+    if (program.keyword == log_keyword) return judge_log(program, looks, found);
     if (program.data && !program.code && program.package.empty()) judge_writers_of_data(program, looks, found);
     std::map<std::tuple<program_seen::kind, std::int32_t, bytes>, std::vector<std::string>> wrong;
     std::vector<std::pair<bytes, std::vector<std::string>>> versions;  // in the order of the nodes

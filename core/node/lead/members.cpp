@@ -61,7 +61,10 @@ consensus::voter_wish voter_wish(const view& now, const std::map<std::string, ar
     }
     auto could = [&](node_id id, store_id store) {
         if (id == now.self.id) return true;
-        if (now.raft.leads()) return now.raft.caught_up({id, store}, now.at);
+        // A node that is too old for the log may never learn who this leader is. Then it answers none of our beats.
+        bool ignores_us = now.state.too_old(id) && !now.raft.is_voter(id) &&
+                          now.heard.echoed(id, now.self.id, now.self.boot) == time_point::min();
+        if (now.raft.leads()) return !ignores_us && now.raft.caught_up({id, store}, now.at);
         return !now.is_silent(id);
     };
     auto longest = cluster::longest_stay(now.state, [&](node_id id) {

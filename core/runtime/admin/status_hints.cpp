@@ -28,6 +28,7 @@ public:
         for (const auto& name : heard_outside()) out.push_back(outside_hint(name));
         for (const auto& name : is_fresh() ? core_.links().unlisted() : std::vector<std::string>{})
             if (!state_.find_node(name)) out.push_back(unlisted_hint(name));
+        for (const auto& name : core_.forming().kept_out(core_.look(now_))) out.push_back(kept_out_hint(name));
         for (const auto& name : deaf()) out.push_back(deaf_hint(name));
         for (const auto& name : foreign_nodes(core_.look(now_))) out.push_back(elsewhere_hint(name));
         for (const auto& [id, item] : state_.nodes)
@@ -122,6 +123,12 @@ private:
         return name +
                " was heard in the last minute. It has the key of this cluster, and is not one of its nodes. If it was "
                "removed, there: systemctl stop mainstay, hactl node reset. Until then --certify-down is refused";
+    }
+    [[nodiscard]] std::string kept_out_hint(const std::string& name) const {
+        bool has_device = !fence_levels(state_.config.cluster, name).empty();
+        return "a machine with an empty store wants to join as " + name + ". It is kept out, because the packages of " +
+               name + " may still run. If it is a second machine, switch it off. If it is " + name +
+               " itself: " + (has_device ? "hactl node fence " : "hactl cluster run --certify-down ") + name;
     }
     static std::string outside_hint(const std::string& name) {
         return name +

@@ -354,3 +354,12 @@ TEST_CASE("a fault that a package has already does not hold up the removal of on
     spare_unchanged(all.programs, in_force, all.config);
     CHECK_THAT(all.judged().at(0), Catch::Contains("warning: resource_param: web.service starts at boot"));
 }
+
+TEST_CASE("a new log may not be a file of the system") {
+    lab system("package_name web\nscript_log_file /etc//passwd\n");
+    CHECK(system.judged() == texts{"p.conf:2: error: script_log_file: /etc has this node's own files; expected a file "
+                                   "elsewhere, such as in /var/log"});
+    system.programs.back().in_force = true;
+    CHECK(system.judged().empty());
+    CHECK(lab("package_name web\nscript_log_file /etc/cmcluster/web/log\n").judged().empty());
+}
