@@ -26,13 +26,13 @@ bool clearing::step(std::int64_t now_us, const std::vector<process_info>& all, c
                     bool group_is_populated) {
     if (now_us < due_us_) return false;
     due_us_ = now_us + look_again_us;
-    auto members = marked_members_of(all, mark_, group);
-    living_.clear();
-    for (const auto& item : members) living_[item.pid] = std::to_string(item.pid) + ' ' + item.name;
     int signal = kills() ? SIGKILL : phase_ == phase::ending ? SIGTERM : 0;
+    bool gone = tree_.is_gone(all, marked_members_of(all, mark_, group), signal);
+    living_.clear();
+    for (const auto& item : tree_.members()) living_[item.pid] = std::to_string(item.pid) + ' ' + item.name;
     if (signal != 0) told_.insert(living_.begin(), living_.end());
     if (living_.empty() && group_is_populated) living_[0] = "a process in its control group";
-    if (tree_.is_gone(all, std::move(members), signal) && !group_is_populated) return true;
+    if (gone && !group_is_populated) return true;
     if (now_us < next_phase_us_) return false;
     if (kills()) return true;
     phase_ = phase_ == phase::leaving ? phase::ending : phase::killing;

@@ -607,6 +607,13 @@ void guard::step_shutdown() {
                              return !item.second->what().package.empty();
                          });
     if (only_detached) return leave_to_keeper();
+    // A tracer or a broken device can hold a killed process for ever. That must not hold up the machine's shutdown.
+    if (impatient && !detached_) shutdown_ends_us_ = std::min(shutdown_ends_us_, now_us_ + shutdown_grace_us);
+    if (now_us_ >= shutdown_ends_us_) {
+        log("processes of packages go on after SIGKILL, and the service stops without waiting for them");
+        exit_code_ = 1;
+        return;
+    }
     if (processes_.empty()) {
         // The next look is due at once; nothing else goes on any more.
         if (!kill_packages()) exit_code_ = 0;

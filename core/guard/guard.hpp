@@ -156,6 +156,7 @@ private:
     std::int64_t reset_again_us_ = 0;
     std::int64_t collect_us_;
     std::int64_t shutdown_kill_us_ = 0;
+    std::int64_t shutdown_ends_us_ = never_us;  // the guard exits then, whatever has survived SIGKILL
     bool shutting_down_ = false;
     bool left_in_order_ = false;  // the daemon has halted what it could
     service_manager systemd_;

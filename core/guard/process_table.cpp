@@ -111,6 +111,36 @@ bool read_process(const std::string& proc, pid_t pid, process_info& out, bool& b
     return !found.empty();
 }
 
+// Reads the missing parents. A process whose parent has gone is read again, and so are its children if it has gone too.
+std::map<pid_t, process_info> with_parents(const std::string& proc, pid_t root, std::vector<process_info> all,
+                                           bool& blind) {
+    constexpr int tries_max = 4;  // for each process
+    std::map<pid_t, process_info> known;
+    std::multimap<pid_t, pid_t> children;
+    std::map<pid_t, int> tries;
+    std::vector<pid_t> open;
+    auto note = [&](process_info process) {
+        auto pid = process.pid;
+        children.emplace(process.parent, pid);
+        open.push_back(pid);
+        known[pid] = std::move(process);
+    };
+    for (auto& process : all) note(std::move(process));
+    while (!open.empty() && !blind) {
+        auto pid = open.back();
+        open.pop_back();
+        auto parent = known.contains(pid) ? known[pid].parent : 0;
+        if (parent == 0 || pid == root || known.contains(parent) || ++tries[pid] > tries_max) continue;
+        if (process_info found; read_process(proc, parent, found, blind) || read_process(proc, pid, found, blind)) {
+            note(std::move(found));
+            continue;
+        }
+        known.erase(pid);
+        for (auto [child, end] = children.equal_range(pid); child != end; ++child) open.push_back(child->second);
+    }
+    return known;
+}
+
 // Our children that have ended and are not collected yet.
 std::set<pid_t> ended_children(const std::string& proc) {
     std::set<pid_t> found;
@@ -257,40 +287,26 @@ std::optional<std::vector<process_info>> process_table::look_at_states() const {
     return blind ? std::nullopt : std::optional(std::move(all));
 }
 
-// A process whose parent is not among `all` lost it while we looked, or came since: both are looked at once more. Whose
-// parent stays unknown counts as ours, because one that is overlooked may run twice.
+// A process whose parent is not among `all` lost it while we looked, or came since: both are looked at once more. If
+// its parent stays unknown, it counts as ours, because one that is overlooked may run twice. But any user can bring
+// that about, so it does not count if its control group is somebody else's.
 std::vector<process_info*> process_table::ours(std::vector<process_info>& all, bool& blind) const {
-    constexpr int rounds_max = 4;
-    std::map<pid_t, process_info> known;
-    for (auto& process : all) known.emplace(process.pid, std::move(process));
-    bool complete = false;
-    for (int round = 0; round < rounds_max && !complete; ++round) {
-        complete = true;
-        for (auto at = known.begin(); at != known.end();) {
-            auto& process = at->second;
-            bool fits = process.parent == 0 || process.pid == root_ || known.count(process.parent) != 0;
-            complete = complete && fits;
-            process_info parent;
-            bool lives = true;
-            if (blind) return {};
-            if (!fits && read_process(proc_, process.parent, parent, blind)) {
-                known.emplace(parent.pid, std::move(parent));
-            } else if (!fits) {
-                lives = read_process(proc_, process.pid, process, blind);
-            }
-            at = lives ? std::next(at) : known.erase(at);
-        }
-    }
+    auto known = with_parents(proc_, root_, std::move(all), blind);
+    if (blind) return {};
     all.clear();
     for (auto& [pid, process] : known) all.push_back(std::move(process));
     std::set<pid_t> own{root_};
+    auto read = [&](pid_t pid, const char* file) { return read_short(path_of(proc_, pid, file), blind); };
+    auto may_be_ours = [&](pid_t pid) {
+        return !is_of_somebody_else(unified_group(read(pid, "cgroup")), unified_group(read(root_, "cgroup")),
+                                    read(pid, "loginuid") != read(root_, "loginuid"));
+    };
+    for (const auto& process : all)
+        if (process.parent != 0 && !known.contains(process.parent) && may_be_ours(process.pid)) own.insert(process.pid);
     for (bool grew = true; grew;) {
         grew = false;
-        for (const auto& process : all) {
-            bool descends = own.count(process.parent) != 0;
-            bool lost = process.parent != 0 && known.count(process.parent) == 0;
-            if ((descends || lost) && own.insert(process.pid).second) grew = true;
-        }
+        for (const auto& process : all)
+            if (own.contains(process.parent) && own.insert(process.pid).second) grew = true;
     }
     std::vector<process_info*> out;
     for (auto& process : all)

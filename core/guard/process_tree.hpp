@@ -68,6 +68,7 @@ class ending_tree {
 public:
     // Sends `signal` (0 = none) to `now`, the members in the snapshot `all`. Returns true if all are gone.
     bool is_gone(const std::vector<process_info>& all, std::vector<process_info> now, int signal);
+    [[nodiscard]] const std::vector<process_info>& members() const { return members_; }
 
 private:
     std::vector<process_info> members_;  // as of the last look

@@ -245,6 +245,15 @@ TEST_CASE("what does not end by SIGKILL is named") {
     CHECK(item.result().living == std::vector<std::string>{stuck, std::to_string(nobody + 1) + " child"});
 }
 
+TEST_CASE("what loses its mark in dying and does not end is named") {
+    clearing work("g", clear_package{request_id{1}, "web"}, 0);
+    process_info held{.pid = nobody, .session = nobody, .name = "held", .mark = "g/web/7"};
+    REQUIRE_FALSE(work.step(0, {held}, {}));
+    held.mark.clear();
+    for (std::int64_t now = second; !work.step(now, {held}, {}); now += second) REQUIRE(now < 60 * second);
+    CHECK(work.result().living == std::vector<std::string>{std::to_string(nobody) + " held"});
+}
+
 TEST_CASE("what ends when it is told to is told of") {
     clearing item("g", {request_id{7}, "web"}, 0);
     std::vector<process_info> all{{.pid = nobody, .name = "nginx", .mark = "g/web/3"}};

@@ -1,4 +1,5 @@
 // The daemon under the real guard: arguments, crashes, the hand-over, the end.
+#include <sys/ptrace.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -83,6 +84,19 @@ TEST_CASE("told to shut down, the guard ends with everything it started") {
     g.crash_daemon();
     CHECK(g.wait_for_end() == 0);
     CHECK_FALSE(is_alive(left));
+}
+
+TEST_CASE("a process that survives SIGKILL does not keep the guard from ending") {
+    real_guard g;
+    g.connect();
+    line_pipe pids(g.path("pids"));
+    g.run("echo $$ > " + pids.path() + "; exec sleep 1000", {.package = "web"});
+    auto held = static_cast<pid_t>(std::stol(pids.read_line()));
+    REQUIRE(::ptrace(PTRACE_SEIZE, held, nullptr, PTRACE_O_TRACEEXIT) == 0);
+    g.send(shut_down{});
+    g.crash_daemon();
+    CHECK(g.wait_for_end() == 1);
+    ::ptrace(PTRACE_DETACH, held, nullptr, nullptr);
 }
 
 TEST_CASE("a second guard on the same node is refused") {

@@ -113,6 +113,19 @@ TEST_CASE("a process whose parent nobody has seen counts as ours") {
     CHECK(of(*all, 11).mark == "g/web/7");
 }
 
+TEST_CASE("a process whose parent nobody has seen is not ours if it is in a user's session") {
+    made_up_proc proc;
+    proc.add(1, 0, "");
+    proc.add(10, 1, "");
+    proc.place(10, "/system.slice/mainstay.service", "4294967295");
+    proc.add(11, 9, "MAINSTAY_PROCESS=g/web/7");
+    proc.place(11, "/user.slice/user-1000.slice/session-4.scope", "1000");
+    proc.add(12, 11, "MAINSTAY_PROCESS=g/web/7");
+    auto all = process_table(proc.path(), 10).look();
+    REQUIRE(all);
+    CHECK(marked_members_of(*all, "g/web/", {}).empty());
+}
+
 TEST_CASE("an environment that is held up holds up nobody: the brand stands for it") {
     made_up_proc proc;
     proc.add(10, 0, "");
