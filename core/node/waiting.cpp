@@ -112,7 +112,9 @@ std::string waits_for_voters(const view& now, time_point since) {
     if (alone)
         text +=
             ". Nothing comes from them: are they off, is a cable out, does a firewall here close the heartbeat port "
-            "(UDP 405)? If hactl status there does not list this node any more, it was taken out: "
+            "(UDP " +
+            std::to_string(now.state.config.cluster.heartbeat_port) +
+            ")? If hactl status there does not list this node any more, it was taken out: "
             "hactl node reset";
     return text;
 }

@@ -186,6 +186,8 @@ struct links::worker {
 links::links(const std::string& own_name, const cluster_keys& keys, std::string plugin_dir, link_handlers tell)
     : shared_(std::make_unique<shared>()) {
     worker_ = std::make_unique<worker>(keys, own_name);
+    // The former daemon may have confirmed this key, and the node that has offered it counts on that.
+    if (keys.next) (void)worker_->coming.takes("another node", *keys.next, boot_now());
     worker_->plugin_dir = std::move(plugin_dir);
     worker_->tell = std::move(tell);
     event_fd_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -777,6 +779,8 @@ std::vector<link_status> links::worker::status(time_point now) const {
         link_status one{item->config.name, item->config.plugin,
                         state.local_fault, without_controls(state.text),
                         item->beat_period, {}};
+        for (const auto& param : item->config.params)
+            if (param.name == "port" && one.plugin == "heartbeat-udp") one.udp_port = param.value;
         for (const auto& peer : std::set<std::string>(item->names.begin(), item->names.end())) {
             // No beats are expected of a learner that gets none from us. Without a cluster all are of interest.
             if (peer == name || (!says_hello && !is_in_audience(*item, peer))) continue;

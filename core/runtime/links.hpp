@@ -37,6 +37,7 @@ struct link_status {
     std::string text;  // what is wrong
     duration beat_period{0};
     std::vector<peer_status> peers;
+    std::string udp_port;  // empty for other kinds of links
 };
 
 // The result of status() is at most this old.

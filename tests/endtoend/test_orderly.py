@@ -154,6 +154,23 @@ class NewKey(Services):
             os.path.exists(self.lab.path(node, "/etc/mainstay/key.next")) for node in self.lab.names))
         self.lab.wait_nodes({n: "running" for n in self.lab.names})
 
+    def restart_after_confirming(self):
+        """node1 has confirmed the key of node3. Its next daemon must not give that key up for another one."""
+        next_key = {node: self.lab.path(node, "/etc/mainstay/key.next") for node in self.lab.names}
+        former = self.keys()["node1"]
+        os.mkdir(next_key["node2"])  # so node2 is slow to take the key
+        first = self.lab.spawn("node3", program("hactl"), "cluster", "key", "new", stdout=subprocess.DEVNULL)
+        self.lab.wait("node1 has the next key", lambda: os.path.exists(next_key["node1"]))
+        joined = len(self.kinds("node3", kind="node_joined"))
+        self.lab.kill("node1", "mainstayd")
+        self.lab.wait("its next daemon is in", lambda: len(self.kinds("node1", kind="node_joined")) > joined)
+        second = self.lab.hactl("node1", "cluster", "key", "new", check=False)
+        os.rmdir(next_key["node2"])
+        self.assertIn("changes it as well", second.stderr)
+        if first.wait(timeout=60) == 0:
+            self.lab.wait("all have the new key", lambda: len(set(self.keys().values()) | {former}) == 2
+                          and former not in self.keys().values())
+
     def test_nobody_notices(self):
         former = self.keys()["node1"]
         serves = self.prober.answered_by()
@@ -170,6 +187,7 @@ class NewKey(Services):
         self.lab.wait_nodes({n: "running" for n in self.lab.names})
 
         self.two_at_once(idle)
+        self.restart_after_confirming()
         self.stop(idle)
         self.lab.wait("it has left", lambda: self.lab.node_state(idle, "node1") == "left")
         refused = self.lab.hactl("node1", "cluster", "key", "new", check=False)

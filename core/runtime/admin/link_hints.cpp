@@ -1,8 +1,18 @@
 #include "runtime/admin/link_hints.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace mainstay::runtime {
+
+std::string heartbeat_port_text(const std::vector<link_status>& links) {
+    std::set<std::string> ports;
+    for (const auto& link : links)
+        if (!link.udp_port.empty()) ports.insert(link.udp_port);
+    std::string text;
+    for (const auto& port : ports) text += (text.empty() ? " (UDP " : ", ") + port;
+    return "the heartbeat port" + (text.empty() ? text : text + ')');
+}
 
 std::vector<std::string> link_hints(const std::vector<link_status>& links, const std::vector<std::string>& expected,
                                     std::string_view said, time_point now) {
@@ -31,9 +41,8 @@ std::vector<std::string> link_hints(const std::vector<link_status>& links, const
                 "runs to the node that is left out, and restart the service of that one");
         } else if (known && !heard) {
             out.push_back("nothing has come from " + name +
-                          " over the heartbeat links as they are now: does mainstay run there, and is the heartbeat "
-                          "port (UDP 405) "
-                          "open on both?");
+                          " over the heartbeat links as they are now: does mainstay run there, and is " +
+                          heartbeat_port_text(links) + " open on both?");
         }
     }
     return out;

@@ -15,4 +15,7 @@ namespace mainstay::runtime {
                                                   const std::vector<std::string>& expected, std::string_view said,
                                                   time_point now);
 
+// "the heartbeat port (UDP 405)"
+[[nodiscard]] std::string heartbeat_port_text(const std::vector<link_status>& links);
+
 }  // namespace mainstay::runtime

@@ -176,11 +176,10 @@ private:
             if (item.status != node_status::unseen && is_deaf(core_.look(now_), id)) names.push_back(item.name);
         return names;
     }
-    static std::string deaf_hint(const std::string& name) {
-        return name +
-               " is heard and does not hear this node: can this node send, and is the heartbeat port (UDP 405) open "
-               "there? " +
-               "The side without a quorum ends its packages when its lease ends (hactl timing)";
+    [[nodiscard]] std::string deaf_hint(const std::string& name) const {
+        return name + " is heard and does not hear this node: can this node send, and is " +
+               heartbeat_port_text(links_) +
+               " open there? The side without a quorum ends its packages when its lease ends (hactl timing)";
     }
 
     const admin_backend& backend_;
