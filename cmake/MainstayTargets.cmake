@@ -22,6 +22,7 @@ function(mainstay_plugin name)
   cmake_parse_arguments(arg "" "" "LINK" ${ARGN})
   add_library(${name} MODULE ${arg_UNPARSED_ARGUMENTS})
   target_link_libraries(${name} PRIVATE mainstay_sdk ${arg_LINK})
+  mainstay_small(${name})
   set_target_properties(${name} PROPERTIES PREFIX ""
     CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON
     LIBRARY_OUTPUT_DIRECTORY ${MAINSTAY_PLUGIN_OUTPUT_DIR})

@@ -4,3 +4,4 @@ target_include_directories(mainstay_plugin_kit PUBLIC ${PROJECT_SOURCE_DIR}/plug
 set_target_properties(mainstay_plugin_kit PROPERTIES CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
 target_link_libraries(mainstay_plugin_kit PUBLIC mainstay_paths)
 target_compile_options(mainstay_plugin_kit PRIVATE -ffunction-sections -fdata-sections)
+mainstay_small(mainstay_plugin_kit)
