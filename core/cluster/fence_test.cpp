@@ -11,6 +11,7 @@ namespace mainstay::cluster {
 namespace {
 
 constexpr std::string_view asked_for = "asked for by ";
+constexpr std::string_view with_device = " with device ";
 constexpr std::string_view not_heard = ", while it was silent or being stopped";
 
 // Null also if the device has been changed since, because the result does not name it any more.
@@ -35,6 +36,22 @@ bool rests_on(const state& now, const package_state& item, const fence_state& fe
 }
 
 }  // namespace
+
+std::string actor_with_device(const std::string& actor, const std::string& device) {
+    return std::string(actor).append(with_device).append(device);
+}
+
+std::vector<std::vector<const stonith_device*>> levels_to_use(const state& now, node_id target) {
+    auto levels = fence_levels(now.config.cluster, now.node_name(target));
+    auto node = now.nodes.find(target);
+    auto at = node == now.nodes.end() ? std::string::npos : node->second.fence_asked_by.find(with_device);
+    if (at == std::string::npos) return levels;
+    auto name = node->second.fence_asked_by.substr(at + with_device.size());
+    std::erase_if(levels, [&name](const auto& level) {
+        return std::none_of(level.begin(), level.end(), [&name](const auto* device) { return device->name == name; });
+    });
+    return levels;
+}
 
 std::string reason_of_asked_fence(const std::string& asker, bool is_test) {
     return std::string(asked_for).append(asker).append(is_test ? "" : not_heard);
@@ -126,8 +143,8 @@ void fail_fence_test_of(state& now, node_id executor, wall_time when) {
     fence.done = true;
     fence.confirmed = when;
     fence.result = {fence.request.id, fence_outcome::unknown, "", text};
+    auto levels = levels_to_use(now, target);
     now.nodes.at(target).fence_asked_by.clear();
-    auto levels = fence_levels(now.config.cluster, now.node_name(target));
     if (levels.empty()) return;
     for (const auto* device : levels.front())
         now.alarms[wrong_device_alarm(device->name, now.node_name(target))] = {

@@ -14,6 +14,12 @@ namespace mainstay::cluster {
 // The node that the present life of `executor` is to switch off in a fence test; or none.
 [[nodiscard]] node_id fence_test_of(const state& now, node_id executor);
 
+// `hactl node fence --device`. The device is written after the actor of the command, because every version keeps that
+// text for the node that fences. An older version ignores it there, and uses the devices in their order.
+[[nodiscard]] std::string actor_with_device(const std::string& actor, const std::string& device);
+// The fencing levels of the target; or only the level of the device that an administrator has asked for.
+[[nodiscard]] std::vector<std::vector<const stonith_device*>> levels_to_use(const state& now, node_id target);
+
 // The reason of a request that an administrator has asked for. It records whether the request is a test.
 [[nodiscard]] std::string reason_of_asked_fence(const std::string& asker, bool is_test);
 // An administrator has asked for the fence of a node that was silent already, or being stopped. So its silence says

@@ -50,6 +50,7 @@ struct invocation {
     bool json = false;
     bool offline = false;
     bool abandon = false;
+    std::string device;
     bool force = false;
     bool yes = false;
     std::uint16_t port = 5406;

@@ -291,7 +291,7 @@ constexpr std::array table_of_commands{
     command{"node attach", "NODE", "manage the packages of a detached node again", 1, 1, "wait plan plan-id",
             on_node<node_attach>, "node1"},
     command{"node fence", "NODE", "switch the node's power off, even if it still answers", 1, 1,
-            "wait plan plan-id force yes", node_fence, "node1"},
+            "wait plan plan-id force yes device", node_fence, "node1"},
     command{"node reset", "",
             "delete the stored state of this node, so that it joins as a new node; stop mainstayd first", 0, 0,
             "node state-dir yes", node_reset, "--yes"},

@@ -125,7 +125,8 @@ exit_code stonith_add(context& c) {
     return finish_change(c, *change,
                          "fencing device " + device->name + " is added. " +
                              (unused ? "It is not used while the cluster has `fencing none`: hactl edit"
-                                     : "It has not switched anything yet: hactl node fence NODE tries it"));
+                                     : "It has not switched anything yet: hactl node fence NODE --device " +
+                                           device->name + " tries it"));
 }
 
 }  // namespace mainstay::hactl

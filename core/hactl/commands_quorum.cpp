@@ -124,9 +124,11 @@ exit_code node_fence(context& c) {
     if (auto stopped = text_of(plan, "stopped"); !stopped.empty())
         return refuse(c, "the cluster would stop without " + node + " (" + stopped +
                              "). Bring the other nodes back first. To switch it off all the same: --force");
-    if (c.given.plan) return act(c, "node.fence", {{"node", node}});
+    json asked{{"node", node}};
+    if (!c.given.device.empty()) asked["device"] = c.given.device;
+    if (c.given.plan) return act(c, "node.fence", asked);
     if (!may_cut_packages(c, node, plan)) return refuse(c, "nothing was changed");
-    auto fenced = perform(c, "node.fence", {{"node", node}});
+    auto fenced = perform(c, "node.fence", asked);
     // The leader calls a proof broken when it still hears the node after twice the member_timeout.
     auto known = fenced ? begin_change(c) : tl::make_unexpected(fenced.error());
     auto watched = known ? 2 * known->before.cluster.member_timeout + 2s : 0us;

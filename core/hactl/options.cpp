@@ -99,6 +99,8 @@ po::options_description describe(invocation& out, raw_values& raw) {
     add("remove", po::value(&out.remove)->value_name("NAMES"),
         "remove these packages and nodes, which are in no file, such as web,node3; the value `all` removes every such "
         "package");
+    add("device", po::value(&out.device)->value_name("NAME"),
+        "use only this fencing device, and those of its level: that is how a second device is tested");
     add("abandon", po::bool_switch(&out.abandon),
         "allow --certify-down for more than half of the voters; wipe their stores before they start again");
     add("state-dir", po::value(&out.state_dir)->value_name("DIR"),

@@ -67,8 +67,9 @@ std::string render_history(const json& history, const console& to) {
     std::string out;
     if (is_set(history, "more")) out += to.paint("... earlier entries: --limit\n", tone::dim);
     for (const auto& entry : member(history, "entries")) out += render_entry(entry, to);
-    return out.empty() ? "The history has no such entry. It keeps the newest 4000; mainstayd.log may have older ones.\n"
-                       : out;
+    return out.empty()
+               ? "The history has no such entry. It keeps only the newest ones; mainstayd.log may have older ones.\n"
+               : out;
 }
 
 std::string render_plugins(const json& plugins, const console& to) {

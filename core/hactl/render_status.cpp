@@ -183,6 +183,8 @@ std::string fencing_text(const json& status, const console& to, std::int64_t now
     auto nodes = member(status, "nodes").size();
     if (auto untested = member(fencing, "untested").size(); state == "verified" && untested > 0)
         return fmt::format("fencing verified for {} of {}", nodes - untested, nodes);
+    if (auto devices = joined(member(fencing, "verified_with"), ","); state == "verified" && !devices.empty())
+        return "fencing verified by " + devices;
     if (state == "verified" && at) return "fencing verified " + age_text(now - *at) + " ago";
     return state == "answers" ? "fencing answers" : "fencing not tried yet";
 }

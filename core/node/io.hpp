@@ -203,9 +203,10 @@ struct strays_seen {
     std::map<std::string, std::string> parts;
     std::map<std::string, std::string> missing;
     std::map<std::string, std::string> unlocked;  // why the unit of a package has no lock
-    bool complete = true;  // false: this daemon has not looked often enough to say that something is gone
+    bool complete = true;        // false: this daemon has not looked often enough to say that something is gone
+    bool programs_seen = false;  // `missing` is complete already
     bool operator==(const strays_seen&) const = default;
-    MAINSTAY_FIELDS(complete, parts, missing, unlocked)
+    MAINSTAY_FIELDS(complete, programs_seen, parts, missing, unlocked)
 };
 
 // All heartbeat links of this node, each with its fault on this machine in words: device gone, set down, nothing can be

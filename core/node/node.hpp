@@ -52,6 +52,7 @@ public:
     [[nodiscard]] const node_lease& lease() const { return lease_; }
     [[nodiscard]] const packages& here() const { return packages_; }
     [[nodiscard]] const formation& forming() const { return formation_; }
+    [[nodiscard]] const std::vector<tie_attempt>& tie_attempts() const { return fencing_.tied().all(); }
     [[nodiscard]] const device_probes& devices() const { return fencing_.devices(); }
     [[nodiscard]] const std::map<std::string, arbitrator_view>& arbiters() const { return arbitrators_.all(); }
     [[nodiscard]] std::vector<std::string> active_packages() const { return packages_.active(journal_.record()); }

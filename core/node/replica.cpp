@@ -13,14 +13,13 @@ namespace mainstay::node {
 namespace {
 
 constexpr std::size_t history_max = 4000;
-constexpr std::size_t snapshot_history = 300;
 
 // Frequent events of machines must not push the commands of people out of the history.
 bool is_posted(const applied_entry& done) {
     const auto* event = done.command ? std::get_if<cluster::cluster_event>(&done.command->body) : nullptr;
     const auto& name = done.record->event;
     return (event != nullptr && (!event->source.empty() || !done.record->package.empty())) || name == "resource_set" ||
-           name == "service_restarted" || name == "resource_restarted";
+           name == "service_restarted" || name == "resource_restarted" || name == "notified" || name == "notify_failed";
 }
 
 }  // namespace
@@ -141,8 +140,7 @@ void replica::take_snapshot() {
     snapshot_body body;
     body.state = state_;
     if (mutated(mutation::snapshot_without_last)) body.state.packages.begin()->second.generation.value -= 1;
-    auto from = history_.size() - std::min(history_.size(), snapshot_history);
-    body.history.assign(history_.begin() + static_cast<std::ptrdiff_t>(from), history_.end());
+    body.history = history_for_snapshot(history_, state_.applied);
     raft_.compact(state_.applied, encode(body), std::max<std::uint64_t>(snapshot_every_ / 4, 1));
 }
 

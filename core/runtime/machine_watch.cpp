@@ -144,6 +144,7 @@ void machine_watch::look_for_missing_programs() {
             missing->merge(missing_plugins(*config, places.node, places.plugin_dir));
         },
         [this, missing] {
+            programs_seen_ = true;
             tell({told_.parts, std::move(*missing)});
         });
 }
@@ -151,6 +152,7 @@ void machine_watch::look_for_missing_programs() {
 void machine_watch::tell(node::strays_seen now) {
     // A server has to be seen twice, and each answer counts at the next look.
     now.complete = looks_ > 2;
+    now.programs_seen = programs_seen_;
     now.unlocked = around_.unlocked();
     if (now == told_) return;
     told_ = now;

@@ -71,6 +71,7 @@ private:
     std::uint64_t looks_ = 0;
     bool reads_mounts_ = false;
     bool programs_changed_ = false;
+    bool programs_seen_ = false;
     std::map<std::string, std::string> strays_;  // as the last look found them
     node::strays_seen told_{.complete = false};
     stray_servers servers_;

@@ -35,6 +35,17 @@ class Fencing(MachinesCase):
         self.assertIn("fences nobody", self.on("node2", "hactl status --json"))
         self.on("node2", SWAP)
         self.assertNotIn("fences nobody", self.on("node2", "hactl status --json"))
+        self.second_device_is_tested_by_its_name()
+
+    def second_device_is_tested_by_its_name(self):
+        self.until("node2", "hactl status", "2/2 nodes")
+        self.assertIn("--device pdu", self.on("node1", "hactl stonith add pdu stonith-exec command=true"))
+        self.assertIn("it has: bmc, pdu", self.refused("node1", "hactl node fence node2 --device pud"))
+        self.on("node2", "touch /run/same-boot")
+        self.assertIn("pdu: ", self.refused("node1", "hactl node fence node2 --device pdu --yes"))
+        self.on("node2", "test -e /run/same-boot")
+        self.on("node1", "hactl node fence node2 --device bmc --yes")
+        self.until("node1", "hactl status --json | tr -d ' \\n'", '"verified_with":["bmc"]')
 
     def test_the_standby_loses_its_way_to_the_bmcs(self):
         self.form_as_the_readme_says(networks=2)

@@ -46,8 +46,11 @@ void fencer::begin(const cluster::state& state, const cluster::fence_request& re
     if (auto target = cluster::fence_test_of(state, request.node); target && !tried)
         return finish(number, fence_outcome::failed, "",
                       cluster::failed_fence_test_text(state, request.node, target) + " Switch it on by hand");
+    // A tie is broken with any device that works.
+    auto levels = request.id == 0 ? fence_levels(state.config.cluster, state.node_name(request.node))
+                                  : cluster::levels_to_use(state, request.node);
     std::string wrong;
-    for (const auto& level : fence_levels(state.config.cluster, state.node_name(request.node))) {
+    for (const auto& level : levels) {
         std::vector<std::string> names;
         names.reserve(level.size());
         for (const auto* found : level) names.push_back(found->name);

@@ -78,7 +78,8 @@ void conditions::report_strays(turn& now, const std::map<std::string, runner>& r
 
 // Reports only what differs from the log. `said` empty: nothing is wrong with the package here.
 void conditions::report_of_package(turn& now, const std::string& package, const char* event, const std::string& said) {
-    if (said.empty() && !strays_.complete) return;
+    bool is_known = strays_.complete || (strays_.programs_seen && std::string_view(event) == cluster::program_event);
+    if (said.empty() && !is_known) return;
     auto subject = package + ' ' + event + ' ' + now.self.name;
     if (said.empty() != now.state.alarms.contains(subject) || now.ask.is_open(subject)) return;
     string_pairs details{{"target", now.self.name}};

@@ -36,8 +36,14 @@ duration growing_pause(const service_watch::terms& now, duration wanted, duratio
 }  // namespace
 
 void service_watch::begin(const terms& now) {
+    bool was_failing = standing_.event == "service_check_failed" && !now.probes.check_command.empty();
     failure_.clear();
-    if (now.probes.ready_command.empty()) return become_ready("has started again");
+    if (now.probes.ready_command.empty()) {
+        become_ready("has started again");
+        // The check may be about another process, which this restart has not touched.
+        if (was_failing) warn("service_check_failed", "has started again, and has not passed a check since");
+        return;
+    }
     stage_ = stage::awaited;
     was_ready_ = false;
     failed_ = 0;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "cluster/fence_test.hpp"
 #include "cluster/staying.hpp"
 #include "model/problem.hpp"
 #include "runtime/admin/handlers.hpp"
@@ -88,6 +89,22 @@ void node_run(admin_request& r) {
 }
 
 // Without `confirm` it only shows what the administrator has to see first (R5).
+void node_fence(admin_request& r) {
+    auto node = r.text("node");
+    if (auto name = r.text("device"); !name.empty() && r.state().find_node(node)) {
+        std::string others;
+        bool found = false;
+        for (const auto& level : fence_levels(r.state().config.cluster, node))
+            for (const auto* device : level) {
+                found = found || device->name == name;
+                others += (others.empty() ? "; it has: " : ", ") + device->name;
+            }
+        if (!found) return r.error(refused, "node " + node + " has no fencing device " + name + others);
+        r.act_as(cluster::actor_with_device(r.actor(), name));
+    }
+    submit(r, cluster::fence_node{node});
+}
+
 void cluster_certify(admin_request& r) {
     node::certify_down asked;
     asked.nodes = r.names_in("nodes");

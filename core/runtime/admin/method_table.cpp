@@ -63,8 +63,7 @@ const std::vector<admin_method> table{
      [](request& r) { submit(r, cluster::node_detach{r.text("node"), r.text("reason")}); }},
     {"node.attach", changes, root, {text("node").required()},
      [](request& r) { submit(r, cluster::node_attach{r.text("node")}); }},
-    {"node.fence", changes, root, {text("node").required()},
-     [](request& r) { submit(r, cluster::fence_node{r.text("node")}); }},
+    {"node.fence", changes, root, {text("node").required(), text("device")}, handlers::node_fence},
     {"node.report", reads, root, {text("node").required(), text("log"), number("offset")}, handlers::node_report},
 
     {"cluster.run", changes, full_admin, {}, [](request& r) { submit(r, cluster::cluster_admin{true}); }},

@@ -48,6 +48,7 @@ public:
     [[nodiscard]] std::shared_ptr<const cluster::state> copy_of_state() const;
     [[nodiscard]] const admin_caller& caller() const { return caller_; }
     [[nodiscard]] const std::string& actor() const { return actor_; }
+    void act_as(std::string actor) { actor_ = std::move(actor); }
 
     // A parameter that is not given reads as empty or false.
     [[nodiscard]] const json& params() const;

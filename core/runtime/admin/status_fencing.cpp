@@ -22,7 +22,7 @@ public:
     [[nodiscard]] json summary() const {
         bool none = state_.config.cluster.fencing == cluster_config::fencing_mode::none;
         wall_time verified;
-        bool failed = false;
+        bool failed = !unfenced_in_tie().empty();
         for (const auto& [target, fence] : state_.fences) {
             if (!fence.done) continue;
             if (cluster::has_hit(state_, target)) verified.us = std::max(verified.us, fence.confirmed.us);
@@ -57,6 +57,7 @@ public:
                                              : "unverified"},
                  {"verified_at", verified.us > 0 ? json(verified.us) : json(nullptr)},
                  {"untested", never_switched()}};
+        if (auto names = verified_devices(); !names.empty()) out["verified_with"] = names;
         if (!only_from.empty()) out["only_from"] = only_from;
         if (others_remain) out["only_devices"] = failing;
         return out;
@@ -74,7 +75,9 @@ public:
         auto seen = core_.devices().all().find(device.name);
         bool newer = seen != core_.devices().all().end() && seen->second.works &&
                      (out["checked_at"].is_null() || seen->second.when.us > out["checked_at"]);
-        if (cluster::fences_in_vain(state_, device) || fails_about(device, name)) {
+        if (unfenced_in_tie().contains(id)) {
+            out["state"] = "failed";
+        } else if (cluster::fences_in_vain(state_, device) || fails_about(device, name)) {
             if (auto from = fails_only_from(device, name); !from.empty() && out["state"] != "failed")
                 out["only_from"] = from;
             out["state"] = "failed";
@@ -88,6 +91,26 @@ public:
 
 private:
     [[nodiscard]] bool is_fresh() const { return is_led(core_.look(now_)); }
+
+    // No device could switch these nodes off just now. Without a leader the log can't say so.
+    [[nodiscard]] std::set<node_id> unfenced_in_tie() const {
+        std::set<node_id> nodes;
+        for (const auto& attempt : core_.tie_attempts())
+            if (attempt.fence_failed) nodes.insert(attempt.wanted.silent.begin(), attempt.wanted.silent.end());
+        return nodes;
+    }
+
+    // The devices whose last fence has hit its node. Empty if that holds for all of them.
+    [[nodiscard]] std::vector<std::string> verified_devices() const {
+        std::vector<std::string> names;
+        for (const auto& device : state_.config.cluster.stonith)
+            if (std::any_of(state_.fences.begin(), state_.fences.end(), [&](const auto& item) {
+                    return cluster::has_hit(state_, item.first) &&
+                           cluster::names_device(item.second.result, device.name);
+                }))
+                names.push_back(device.name);
+        return names.size() < state_.config.cluster.stonith.size() ? names : std::vector<std::string>();
+    }
 
     // All devices have told a status after that.
     [[nodiscard]] bool seen_since(wall_time failure) const {

@@ -102,3 +102,13 @@ TEST_CASE("a machine that goes by another name than in the log says so") {
         CHECK(machine.waiting_for(nodes::at(2)).find("in the cluster it is n1") != std::string::npos);
     }
 }
+
+TEST_CASE("a flood of restarts pushes no command out of a snapshot's history") {
+    std::deque<nodes::happened> history{{log_index{1}, {}, "root@n1", "package_move_asked"}};
+    for (std::uint64_t index = 2; index <= 1000; ++index)
+        history.push_back({log_index{index}, {}, "n1", "service_restarted"});
+    auto kept = nodes::history_for_snapshot(history, log_index{1000});
+    REQUIRE(kept.size() == 301);
+    CHECK(kept.front().actor == "root@n1");
+    CHECK(kept.back().index == log_index{1000});
+}

@@ -154,6 +154,21 @@ TEST_CASE("failed checks in a row end a service: a restart first, then the packa
     }
 }
 
+TEST_CASE("a restart alone does not end the warning of a failed check") {
+    auto config = db_package(1);
+    config.services[0].probes.ready_command.clear();
+    answers_lab lab(config);
+    lab.item.start(lab.out);
+    for (int i = 0; i < 2; ++i) lab.pass(i);
+    for (int i = 0; i < 3; ++i) lab.check(1);
+    (void)lab.told();
+    CHECK(lab.ends("run service:s", 0) == words{"run service:s"});
+    lab.pass(0);
+    CHECK_THAT(lab.told(), Contains("has not passed a check since") && !Contains("service_warning_over"));
+    lab.check(0);
+    CHECK(lab.told() == "service_warning_over: service s answers again");
+}
+
 TEST_CASE("a check and a service that survive SIGKILL still fail") {
     auto config = db_package(5);
     config.services[0].fail_fast = true;
