@@ -9,6 +9,7 @@ namespace {
 // Long enough for everything the nodes can do themselves; then until nobody hears the one that was switched off.
 constexpr int rounds_to_wait = 20;
 constexpr int unheard = rounds_to_wait + 8;
+constexpr int rounds_for_a_fence = 10;
 
 }  // namespace
 
@@ -28,17 +29,15 @@ void certifier::look() {
     }
 }
 
-// Nobody fences a node that is detached, and some clusters have no device. Its former life is over, because a simulated
-// machine loses its store only together with its power.
+// Nobody fences a node that is detached or was stopped in good order, and some clusters have no device. The node's
+// former life is over, because a simulated machine loses its store only together with its power.
 void certifier::let_empty_stores_in() {
     const auto* leader = world_.leader();
-    for (const auto& name : leader->forming().kept_out(leader->look())) {
-        auto id = leader->state().find_node(name);
-        bool is_fenced_anyway = !leader->state().is_detached(id) &&
-                                leader->state().config.cluster.fencing == cluster_config::fencing_mode::required;
-        if (!is_fenced_anyway)
-            world_.admin(std::string(leader->name()), cluster::command_body{cluster::certify_detached{name}});
-    }
+    auto names = leader->forming().kept_out(leader->look());
+    with_somebody_kept_out_ = names.empty() ? 0 : with_somebody_kept_out_ + 1;
+    if (with_somebody_kept_out_ < rounds_for_a_fence) return;
+    for (const auto& name : names)
+        world_.admin(std::string(leader->name()), cluster::command_body{cluster::certify_detached{name}});
 }
 
 // Voters of some node's sets by another store than the machine has now.

@@ -26,6 +26,7 @@ private:
 
     world& world_;
     int without_leader_ = 0;
+    int with_somebody_kept_out_ = 0;
     std::set<std::string> off_;
 };
 
