@@ -246,6 +246,8 @@ process::news process::step(std::int64_t now_us) {
                 due_us_ = now_us + kill_again_us;
                 if (whole) (void)tree_is_gone(SIGKILL);
                 signal(SIGKILL);
+            } else if (whole_tree_ && tree_.missed_some()) {
+                (void)tree_is_gone(SIGTERM);
             }
             break;
         case phase::killing:

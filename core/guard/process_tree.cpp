@@ -142,13 +142,16 @@ bool ending_tree::is_gone(const std::vector<process_info>& all, std::vector<proc
         if (known && !listed && !other.zombie) now.push_back(other);
     }
     members_ = std::move(now);
+    missed_some_ = false;
     for (const auto& member : members_) {
         // It ends with its child. Told to end, it would kill that child after 2 s, whatever time the halt allows.
         auto is_its_child = [&member](const process_info& other) { return other.parent == member.pid; };
         if (signal != SIGKILL && is_su(member) && std::any_of(members_.begin(), members_.end(), is_its_child)) continue;
         // SIGTERM once: some take a second one for impatience.
-        bool wanted = signal == SIGKILL || (signal != 0 && told_.insert(member.pid).second);
-        if (wanted) signal_process(member, signal);
+        bool wanted = signal == SIGKILL || (signal != 0 && !told_.contains(member.pid));
+        if (!wanted) continue;
+        // A process that has made a session of its own since the look gets no signal. It is told at the next look.
+        signal_process(member, signal) ? void(told_.insert(member.pid)) : void(missed_some_ = true);
     }
     if (signal == SIGKILL) kill_groups(all, members_);
     if (!members_.empty()) return false;

@@ -68,11 +68,14 @@ class ending_tree {
 public:
     // Sends `signal` (0 = none) to `now`, the members in the snapshot `all`. Returns true if all are gone.
     bool is_gone(const std::vector<process_info>& all, std::vector<process_info> now, int signal);
+    // The last signal has not reached all members.
+    [[nodiscard]] bool missed_some() const { return missed_some_; }
     [[nodiscard]] const std::vector<process_info>& members() const { return members_; }
 
 private:
     std::vector<process_info> members_;  // as of the last look
-    std::set<pid_t> told_;               // members that got a signal other than SIGKILL
+    std::set<pid_t> told_;               // members that got a signal
+    bool missed_some_ = true;            // also before the first look
     int kills_ = 0;                      // looks with SIGKILL
     int looks_ = 0;                      // looks that found the tree empty, but unidentified orphans elsewhere
 };

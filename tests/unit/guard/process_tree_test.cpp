@@ -1,6 +1,7 @@
 #include <fcntl.h>
 
 #include <catch2/catch.hpp>
+#include <csignal>
 
 #include "guard/brand.hpp"
 #include "guard/launch.hpp"
@@ -117,6 +118,20 @@ TEST_CASE("this process stands in the snapshot, and is not signalled under a wro
     auto other = *self;
     other.session += 1;
     CHECK_FALSE(signal_process(other, 0));
+}
+
+TEST_CASE("a process that has changed its session since the look is told at the next one") {
+    auto all = process_table().look();
+    REQUIRE(all);
+    auto self = std::find_if(all->begin(), all->end(), [](const auto& p) { return p.pid == ::getpid(); });
+    REQUIRE(self != all->end());
+    auto before = *self;
+    before.session += 1;
+    ending_tree tree;
+    CHECK_FALSE(tree.is_gone({before}, {before}, SIGCONT));
+    CHECK(tree.missed_some());
+    CHECK_FALSE(tree.is_gone({*self}, {*self}, SIGCONT));
+    CHECK_FALSE(tree.missed_some());
 }
 
 TEST_CASE("who can't look says so, and takes nobody for ended") {
