@@ -2,7 +2,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <chrono>
 #include <nlohmann/json.hpp>
+#include <thread>
 
 #include "hactl/fields.hpp"
 #include "hactl/one_change.hpp"
@@ -65,6 +67,22 @@ exit_code finish_with_protection(const context& c, const one_change& change, con
     return code;
 }
 
+// The cluster learns only from its silence that a halted node has stopped its service. That takes a moment.
+void wait_until_it_has_left(const context& c, const std::string& name, duration member_timeout) {
+    using namespace std::chrono_literals;
+    auto is_halted = [&](const auto& node) {
+        return text_of(node, "name") == name && text_of(node, "state") == "halted";
+    };
+    auto end = std::chrono::steady_clock::now() + 2 * member_timeout + 1s;
+    for (bool first = true; std::chrono::steady_clock::now() < end; first = false) {
+        auto status = ask_daemon(c, "status", nlohmann::json::object());
+        if (!status || std::none_of(member(*status, "nodes").begin(), member(*status, "nodes").end(), is_halted))
+            return;
+        if (first && !c.to.json) c.to.line(name + " is halted: waiting to see whether its service has stopped");
+        std::this_thread::sleep_for(100ms);  // pace: silence is no event
+    }
+}
+
 }  // namespace
 
 exit_code node_add(context& c) {
@@ -102,6 +120,7 @@ exit_code node_remove(context& c) {
     if (!wanted) return refuse(c, wanted.error().message);
     change->wanted = std::move(*wanted);
     change->remove = {name};
+    wait_until_it_has_left(c, name, change->before.cluster.member_timeout);
     return finish_with_protection(
         c, *change,
         name +

@@ -70,14 +70,13 @@ std::vector<std::string> switching_texts(const json& package, std::int64_t now_u
 }
 
 std::string each_error_once(std::string text, const json& status) {
-    constexpr std::string_view above = "the error that is shown above";
     for (const auto& package : member(status, "packages"))
         for (const auto& item : member(package, "disabled_by")) {
             auto reason = text_of(item, "reason");
             auto first = text.find(reason);
             if (reason.size() < 42 || first == std::string::npos) continue;
             for (std::size_t at = 0; (at = text.find(reason, first + reason.size())) != std::string::npos;)
-                text.replace(at, reason.size(), above);
+                text.replace(at, reason.size(), "the error that is shown above for " + text_of(package, "name"));
         }
     return text;
 }

@@ -74,8 +74,9 @@ std::vector<named_text> read_own_files(const std::string& config_dir) {
 std::string against_own_file(const std::string& path) {
     auto who = guard::other_writer(path);
     if (who.empty()) return {};
-    return "says what root runs, and " + who + " may change it. Read it, then give it and its directories to root " +
-           "(chown root:, chmod go-w; namei -l shows them)";
+    return "says what root runs, and " + who +
+           " may change it. Read it, then replace it by a copy that root has made, in directories that only root may "
+           "write (namei -l shows them)";
 }
 
 result<void> write_private_file(const std::string& path, std::string_view text) {

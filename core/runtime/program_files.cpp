@@ -90,7 +90,8 @@ program_seen as_script(const std::string& text, program_seen seen) {
 program_seen look_at_file(const std::string& path) {
     struct stat info {};
     if (::stat(path.c_str(), &info) != 0) return unreadable(errno);
-    if (!S_ISREG(info.st_mode)) return {program_seen::kind::no_file, 0, false, {}};
+    if (!S_ISREG(info.st_mode))
+        return {program_seen::kind::no_file, 0, false, S_ISBLK(info.st_mode) ? std::to_string(info.st_rdev) : ""};
     // Refused for root as well where nobody may execute it, or where the mount is noexec.
     if (::access(path.c_str(), X_OK) != 0) return {program_seen::kind::not_executable, 0, false, {}};
     auto fd = guard::open_regular(path);

@@ -160,6 +160,10 @@ public:
         if (!link) return {sdk::outcome::unknown, describe(problem)};
         if (!link->up || !link->carrier)
             return {sdk::outcome::unknown, describe("interface " + link->name + " is down or has no carrier")};
+        if (auto there = find_address(); there && there->foreign && !started_)
+            return {sdk::outcome::ok,
+                    describe("is an address of this machine's own, on " + name_of(there->link_index)),
+                    {{"owner", "this machine"}}};
         if (find_address()) return {sdk::outcome::ok, describe("is already here")};
         auto seen = ip::probe(sender_, address_, link->index, link->hardware, params_.duration("probe_time"));
         if (!seen.problem.empty()) return {sdk::outcome::unknown, describe(seen.problem)};

@@ -127,6 +127,16 @@ class TieByServer(WithServer):
         checked = self.lab.hactl("node1", "cluster", "check", *self.lab.files("node1"), check=False)
         self.assertIn("/etc/mainstay/arbitrator.key is missing on node2", checked.stdout + checked.stderr)
 
+    def test_an_arbitrator_at_a_new_address_is_no_protection_until_it_answers(self):
+        def survives():
+            return "survives the loss of any one of 2 nodes" in self.lab.hactl("node1", "status", check=False).stdout
+        self.lab.wait("the cluster is protected", survives)
+        with open(self.lab.path("node1", "/etc/mainstay/cluster.conf")) as f:
+            text = f.read()
+        self.lab.write("node1", "/etc/mainstay/cluster.conf", text.replace("10.77.0.200", "10.77.0.201"))
+        self.lab.apply("node1")
+        self.assertFalse(survives())
+
     def test_what_was_halted_without_a_quorum_is_not_shown_as_running(self):
         self.lab.wait("the voter set names the arbitrator", self.taken_up)
         self.lab.end(self.server)

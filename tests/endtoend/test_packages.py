@@ -396,6 +396,9 @@ class AddressTakenAway(PackageCase):
         self.assertRegex(refused.stderr, r"slow.conf:\d+: error: ip_address: 10.77.0.123 is in use by ")
         self.assertIn(" 10.77.0.121/", self.lab.run("node1", "ip", "-o", "addr").stdout)
         self.lab.run("node3", "ip", "addr", "del", "10.77.0.123/24", "dev", "eth0")
+        self.lab.run("node1", "ip", "addr", "add", "10.77.0.123/24", "dev", "eth0")
+        self.assertIn("is an address of this machine's own", self.lab.apply("node1", check=False).stderr)
+        self.lab.run("node1", "ip", "addr", "del", "10.77.0.123/24", "dev", "eth0")
         self.lab.apply("node1")
         self.lab.wait("the address is there",
                       lambda: " 10.77.0.123/" in self.lab.run("node1", "ip", "-o", "addr").stdout)

@@ -435,7 +435,10 @@ void apply(fold& at, const package_move& body) {
         item->wish.anywhere = true;
     } else {
         if (at.state.find_node(body.node) == item->owner && item->owner)
-            return at.refuse("package " + body.package + " runs on " + body.node + " already");
+            return at.refuse(item->phase == package_phase::running &&
+                                     at.state.nodes[item->owner].status == node_status::up
+                                 ? "package " + body.package + " runs on " + body.node + " already"
+                                 : active_on(at.state, body.package, *item));
         auto id = destination(at, body.package, *item, body.node);
         if (!id) return;
         drop_wish(*item);

@@ -29,6 +29,8 @@ void check_packages(const configuration& config, problems& found);
 void check_placement(const configuration& config, problems& found);
 void check_sites(const configuration& config, problems& found);
 void check_together(const configuration& config, problems& found);
+// True for a file system on a device that only one machine may have mounted.
+[[nodiscard]] bool is_local(const filesystem_config& item);
 void check_storage(const configuration& config, problems& found);
 void check_filesystems(const configuration& config, problems& found);
 void check_access(const configuration& config, problems& found);

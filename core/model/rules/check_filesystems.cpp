@@ -28,10 +28,6 @@ bool has_no_device(std::string_view type) {
     return std::find(types.begin(), types.end(), type) != types.end();
 }
 
-bool is_local(const filesystem_config& item) {
-    return !item.type.empty() && !is_shared(item.type) && !has_no_device(item.type);
-}
-
 struct logical_volume {
     std::string group;
     std::string volume;
@@ -312,6 +308,10 @@ void check_filesystems(const configuration& config, problems& found) {
         check_shared(config, package, found);
         check_nesting(config, package, found);
     }
+}
+
+bool is_local(const filesystem_config& item) {
+    return !item.type.empty() && !is_shared(item.type) && !has_no_device(item.type);
 }
 
 }  // namespace mainstay::checking

@@ -264,7 +264,8 @@ void judge_unit(const named_program& item, const program_looks& looks, problems&
         const auto& seen = look->second.seen.at(item.path);
         if (seen.what != program_seen::kind::good) missing.push_back(node);
         if (seen.at_boot) enabled[seen.writer].push_back(node);
-        if (seen.script && !seen.at_boot && item.is_new) active[seen.writer].push_back(node);
+        bool is_new = std::count(item.new_on.begin(), item.new_on.end(), node) > 0;
+        if (seen.script && !seen.at_boot && is_new) active[seen.writer].push_back(node);
     }
     auto unit = item.path.substr(unit_prefix.size());
     if (!missing.empty()) {
@@ -378,10 +379,9 @@ void judge(const named_program& program, const program_looks& looks, problems& f
                                   ": it could run on two nodes; systemctl disable " +
                                   program.path.substr(program.path.rfind('/') + 1) + " there");
     for (const auto& [who, nodes] : writers) {
-        auto text =
-            program.path + " runs as root, and " + who + " may change it on " + listed(nodes) +
-            "; give it and the directories above it to root, and take the right to write from others (namei -l " +
-            program.path + " shows them)";
+        auto text = program.path + " runs as root, and " + who + " may change it on " + listed(nodes) +
+                    "; replace it by a copy that root has made, in directories that only root may write (namei -l " +
+                    program.path + " shows them)";
         if (program.keyword.starts_with("service_"))
             text += ", or run it as that user: /usr/bin/setpriv --reuid USER --regid GROUP --init-groups PROGRAM";
         if (!program.in_force) {
@@ -395,6 +395,31 @@ void judge(const named_program& program, const program_looks& looks, problems& f
     for (std::size_t i = 0; i < versions.size(); ++i)
         text += (i == 0 ? " one on " : ", another on ") + listed(versions[i].second);
     checking::add_warning(found, program.where, program.keyword, text + "; copy the right one to the others");
+}
+
+// The configuration shows only names. But a node knows that UUID=... and /dev/disk/by-id/... are one disk.
+void judge_shared_devices(const configuration& config, const std::vector<named_program>& programs,
+                          const program_looks& looks, problems& found) {
+    std::map<std::pair<std::string, bytes>, const named_program*> owners;  // by node and device number
+    for (const auto& item : programs) {
+        if (item.keyword != "fs_name") continue;
+        const auto& mounts = find_package(config, item.package)->filesystems;
+        auto is_it = [&](const auto& one) { return device_path(one.name) == item.path && checking::is_local(one); };
+        if (std::none_of(mounts.begin(), mounts.end(), is_it)) continue;
+        for (const auto& [node, look] : looks) {
+            auto seen = look.seen.find(item.path);
+            if (seen == look.seen.end() || seen->second.what != program_seen::kind::no_file) continue;
+            if (seen->second.digest.empty() || std::count(item.nodes.begin(), item.nodes.end(), node) == 0) continue;
+            const auto& other = *owners.try_emplace({node, seen->second.digest}, &item).first->second;
+            if (other.package == item.package || other.path == item.path) continue;
+            auto text = item.path + " and " + other.path + " of package " + other.package + " are one device on " +
+                        node + ": on two nodes at once its data would be destroyed. Give it to one package only";
+            // An error that is in force already must not block the change that mends another one.
+            item.in_force&& other.in_force ? checking::add_warning(found, item.where, item.keyword, std::move(text))
+                                           : checking::add_error(found, item.where, item.keyword, std::move(text));
+            break;
+        }
+    }
 }
 
 std::string value_of(const plugin_instance& from, const std::string& node, const param_schema& param) {
@@ -509,13 +534,17 @@ void spare_unchanged(std::vector<named_program>& programs, const configuration& 
     const auto& after = wanted.cluster.arbitrators;
     bool same_arbitrators = std::equal(before.begin(), before.end(), after.begin(), after.end(), same_values);
     bool same_cluster = print_cluster(kept.cluster) == print_cluster(wanted.cluster);
-    std::set<std::string> known;
-    for (const auto& item : programs_of(in_force)) known.insert(item.path);
+    std::set<std::pair<std::string, std::string>> known;
+    for (const auto& item : programs_of(in_force))
+        if (item.path.starts_with(unit_prefix))
+            for (const auto& node : item.nodes) known.emplace(item.path, node);
     std::set<std::string> failover;
     for (const auto& package : wanted.packages)
         if (!package.everywhere()) failover.insert(package.name);
     for (auto& program : programs) {
-        program.is_new = failover.contains(program.package) && !known.contains(program.path);
+        if (failover.contains(program.package) && program.path.starts_with(unit_prefix))
+            for (const auto& node : program.nodes)
+                if (!known.contains({program.path, node})) program.new_on.push_back(node);
         program.in_force = program.package.empty() ? same_cluster : unchanged.contains(program.package);
         if (program.data && same_arbitrators) program.required = false;
         bool in_use = program.keyword == heartbeat_address && addresses.contains({program.nodes.front(), program.path});
@@ -548,6 +577,7 @@ problems judge_programs(const configuration& config, const std::vector<named_pro
     }
     for (const auto& program : programs) judge(program, looks, found);
     judge_shared_units(config, programs, looks, found);
+    judge_shared_devices(config, programs, looks, found);
     if (found.size() > limits::problems) {
         auto more = found.size() - limits::problems;
         std::stable_partition(found.begin(), found.end(),

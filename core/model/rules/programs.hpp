@@ -32,6 +32,7 @@ struct program_seen {
     bool script = false;     // for good: the file begins with #!
     bytes digest;            // for good: SHA-256 of the contents; empty = too large to be compared
     bool at_boot = false;    // an init script or a unit that the machine starts by itself
+    // For a block device, `digest` is its number.
     // For a unit, `digest` has its real name and those of the units that start with it, with a blank after each.
     // For a unit, `script` says that it is active.
     // For a unit that starts at boot, `writer` is the enabled unit that starts it. If only a part of a unit is
@@ -73,7 +74,8 @@ struct named_program {
     bool in_force = false;   // its package, or the cluster's own section, does not change
     bool code = false;       // for data: root runs the file's content
     bool needed = false;     // the start fails without it, and no earlier script could provide it
-    bool is_new = false;     // for a unit: it may run on one node only, and no package in force has it
+    // For a unit that may run on one node only: the nodes on which no package in force has it.
+    std::vector<std::string> new_on;
 };
 
 // Returns the script of an init-script resource, as the plugin resolves it, and sets `where` to its line. Empty = none.

@@ -146,6 +146,7 @@ bool fencer::answered(const cluster::state& state, const plugin_answer& answer, 
 void fencer::give_up(const cluster::state& state, std::uint64_t number, time_point now) {
     auto item = jobs_.at(number);
     finish(number, fence_outcome::cancelled, "", "no longer to be fenced by this node");
+    news_.back().device_was_asked = item.asked;
     bool cycles = state.config.cluster.fence_action == cluster_config::after_off::cycle;
     if (!item.asked || !cycles || item.levels.empty()) return;
     item.given_up.insert(item.given_up.end(), item.levels.front().begin(), item.levels.front().end());

@@ -19,8 +19,9 @@ struct fence_news {
     // True: this is the result of switching the node on again after a confirmed off (`fence_action cycle`).
     bool power_on = false;
     node_id node;
-    boot_id boot;  // the node's boot that was known when the request was made
-    MAINSTAY_FIELDS(result, power_on, node, boot)
+    boot_id boot;                   // the node's boot that was known when the request was made
+    bool device_was_asked = false;  // of a cancelled fence: the device was told to switch off, and may still do it
+    MAINSTAY_FIELDS(result, power_on, node, boot, device_was_asked)
 };
 
 class fencer {

@@ -241,6 +241,15 @@ void ties::tell_failed_tie(turn& now, const fence_news& news) {
 void ties::fence_ended(turn& now, const fence_news& news) {
     bool tried = news.result.outcome != cluster::fence_outcome::cancelled;
     if (tried && news.result.outcome != cluster::fence_outcome::off_confirmed) tell_failed_tie(now, news);
+    // A command that is under way may still switch the node off, and then nothing else would say why.
+    if (!tried && news.device_was_asked)
+        now.submit(cluster::cluster_event{
+            now.self.id,
+            "",
+            cluster::tie_fence_failed_event,
+            "warning",
+            {{"target", now.state.node_name(news.node)},
+             {"said", "the fence was given up, but the device had been told, and may still act"}}});
     for (auto& attempt : ties_) {
         if (std::count(attempt.wanted.silent.begin(), attempt.wanted.silent.end(), news.node) == 0) continue;
         attempt.fencing = false;

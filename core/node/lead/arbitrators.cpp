@@ -19,6 +19,17 @@ std::string field_of(const std::string& text, const std::string& key) {
     return text.substr(begin, text.find(' ', begin) - begin);
 }
 
+// Earlier answers say nothing about an arbitrator at another address. So it is asked again at once.
+void note_settings(const arbitrator_config& item, arbitrator_view& known) {
+    auto settings = item.plugin;
+    for (const auto& param : item.params) settings.append("\n").append(param.name).append(" ").append(param.value);
+    auto former = std::exchange(known.settings, settings);
+    if (former.empty() || former == settings) return;
+    known.changed = true;
+    known.open = {};
+    known.asked = time_point::min();
+}
+
 void say_of_arbitrator(turn& now, const std::string& name, arbitrator_view& known, bool lost) {
     bool stands = now.state.alarms.contains(cluster::arbitrator_alarm(name, now.self.name));
     if (known.lost_said.value_or(stands) == lost) return;
@@ -42,6 +53,7 @@ void arbitrators::ask(turn& now) {
     const auto& base = now.raft.active().front();
     for (const auto& item : now.state.config.cluster.arbitrators) {
         auto& known = arbitrators_[item.name];
+        note_settings(item, known);
         // A new version is told at once, but repeated only after a pause: a call to a broken arbitrator fails without
         // delay.
         bool news = std::max(known.told, known.tried) < base.set.version;
@@ -78,6 +90,7 @@ void arbitrators::answered(turn& now, const plugin_answer& item) {
     auto [name, version] = asked->second;
     arbitrators_asked_.erase(asked);
     auto& known = arbitrators_[name];
+    if (known.open == item.request && item.outcome == call_outcome::ok) known.changed = false;
     if (known.open == item.request) known.open = {};
     if (item.outcome != call_outcome::ok) return;
     known.answered = now.at;

@@ -19,7 +19,9 @@ struct arbitrator_view {
     bool used_up = false;           // it holds a grant of the present version
     std::optional<bool> lost_said;  // to the cluster, in this life
     request_id open;
-    MAINSTAY_FIELDS(store, since, asked, answered, told, tried, used_up, lost_said, open)
+    std::string settings;  // its plugin and parameters, when it was asked last
+    bool changed = false;  // it has not answered with these settings yet
+    MAINSTAY_FIELDS(store, since, asked, answered, told, tried, used_up, lost_said, open, settings, changed)
 };
 
 class arbitrators {

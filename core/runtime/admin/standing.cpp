@@ -88,7 +88,7 @@ policy::standing standing_of(const node::node& core, const std::vector<link_stat
     }
     for (const auto& item : state.config.cluster.arbitrators)
         if (auto own = core.arbiters().find(item.name);
-            own != core.arbiters().end() && own->second.answered == time_point::min())
+            own != core.arbiters().end() && (own->second.answered == time_point::min() || own->second.changed))
             out.arbitrators_unseen.insert(item.name);
     for (const auto& device : state.config.cluster.stonith) {
         auto seen = core.devices().all().find(device.name);

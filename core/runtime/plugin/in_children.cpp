@@ -138,7 +138,8 @@ bool is_address(const instance_config& config) { return config.file.ends_with("/
 
 void ask_for_owner(instance& address, trial& seen) {
     auto told = address.perform({1, verb::prepare, {}, {}});
-    if (told.outcome == outcome::failed && told.extra.contains("owner")) seen.taken = told.text;
+    // The owner may be this very machine. That is no failure of the question, but the start would fail.
+    if (told.extra.contains("owner")) seen.taken = told.text;
 }
 
 void try_here(const instance_config& config, int out) {

@@ -86,10 +86,8 @@ TEST_CASE("a script or program that others than root may change is an error") {
     auto found = all.judged();
     REQUIRE(found.size() == 2);
     CHECK(found[0] ==
-          "p.conf:4: error: run_script: /s/run runs as root, and uid 1001 may change it on n2; give it and the "
-          "directories "
-          "above "
-          "it to root, and take the right to write from others (namei -l /s/run shows them)");
+          "p.conf:4: error: run_script: /s/run runs as root, and uid 1001 may change it on n2; replace it by a copy "
+          "that root has made, in directories that only root may write (namei -l /s/run shows them)");
     CHECK(found[1].find("error: service_cmd: /s/probe runs as root") != std::string::npos);
     spare_unchanged(all.programs, all.config, all.config);
     CHECK(all.judged().at(1).find("warning") != std::string::npos);
@@ -362,4 +360,28 @@ TEST_CASE("a new log may not be a file of the system") {
     system.programs.back().in_force = true;
     CHECK(system.judged().empty());
     CHECK(lab("package_name web\nscript_log_file /etc/cmcluster/web/log\n").judged().empty());
+}
+
+TEST_CASE("one disk under two names may not be in two packages") {
+    lab two(
+        "package_name a\nfs_name UUID=1\nfs_type ext4\nfs_directory /a\n"
+        "package_name b\nfs_name /dev/disk/by-id/x\nfs_type ext4\nfs_directory /b\n");
+    auto device = [&](const char* path, const char* number) {
+        two.looks["n2"].seen[path] = {.what = kind::no_file, .digest = number};
+    };
+    device("/dev/disk/by-uuid/1", "2049");
+    device("/dev/disk/by-id/x", "2050");
+    CHECK(two.judged().empty());
+    device("/dev/disk/by-id/x", "2049");
+    REQUIRE(two.judged().size() == 1);
+    CHECK(two.judged()[0].starts_with(
+        "p.conf:6: error: fs_name: /dev/disk/by-id/x and /dev/disk/by-uuid/1 of package a are one device on n2"));
+}
+
+TEST_CASE("a unit may not run already on a node that is added to its package") {
+    const std::string unit = "resource_name r\nresource_plugin systemd-unit\nresource_param unit x\n";
+    lab more("package_name web\nnode_name n1\nnode_name n2\n" + unit);
+    spare_unchanged(more.programs, parsed("package_name web\nnode_name n1\n" + unit), more.config);
+    REQUIRE(more.judged().size() == 1);
+    CHECK_THAT(more.judged()[0], Catch::Contains("x.service runs already on n2,"));
 }
