@@ -198,6 +198,32 @@ void drop_foreign_marks(std::string_view group, process_info& process) {
     if (std::count(process.mark.begin(), process.mark.end(), '/') < 3) process.call.clear();
 }
 
+// What the control group of a process says about its marks.
+struct group_seen {
+    bool unknown = false;  // the group could not be read, because the process has gone
+    bool below_user = false;
+    std::string package_group;  // "GUARD-PACKAGE", or empty
+};
+
+group_seen look_at_group(std::string_view group, const std::string& own) {
+    auto of_packages = own + (own.ends_with('/') ? "mainstay-" : "/mainstay-");
+    group_seen out;
+    out.unknown = group.empty() && !own.empty();
+    out.below_user = !group.starts_with(of_packages) && group.find("/user@") != std::string_view::npos;
+    // Only root makes groups further down, and nobody lists their members.
+    if (group.starts_with(of_packages) && group.find('/', of_packages.size()) == std::string_view::npos)
+        out.package_group = group.substr(of_packages.size());
+    return out;
+}
+
+// A failed read must never give a process more trust than a successful one: any user can make it fail.
+void keep_marks_that_fit(const group_seen& where, process_info& process) {
+    process.below_user = where.below_user;
+    if (where.unknown || !where.package_group.empty()) drop_foreign_marks(where.package_group, process);
+    // Another mark is another one's, whatever brand it has inherited.
+    if (!process.mark.empty()) process.brand = 0;
+}
+
 // A user can give thousands of processes a large environment, and the guard's memory is locked.
 std::string only_marks(std::string_view environment) {
     constexpr std::size_t mark_max = 512;
@@ -353,7 +379,8 @@ std::optional<std::vector<process_info>> process_table::look() {
         if (!process.zombie && process.parent != kernel_threads)
             process.brand = read_brand(read_short(path_of(proc_, process.pid, "limits"), blind));
     };
-    auto own_groups = read_short(path_of(proc_, root_, "cgroup"), blind);
+    const std::string own_group(unified_group(read_short(path_of(proc_, root_, "cgroup"), blind)));
+    std::map<pid_t, group_seen> places;
     if (took_over_) {
         auto own_login = read_short(path_of(proc_, root_, "loginuid"), blind);
         for (auto& process : *all) {
@@ -361,25 +388,21 @@ std::optional<std::vector<process_info>> process_table::look() {
             if (process.brand == 0) continue;
             auto groups = read_short(path_of(proc_, process.pid, "cgroup"), blind);
             bool other_login = read_short(path_of(proc_, process.pid, "loginuid"), blind) != own_login;
-            if (is_of_somebody_else(unified_group(groups), unified_group(own_groups), other_login)) process.brand = 0;
+            if (is_of_somebody_else(unified_group(groups), own_group, other_login))
+                process.brand = 0;
+            else
+                places[process.pid] = look_at_group(unified_group(groups), own_group);
         }
     }
-    for (auto* process : own) read_its_brand(*process);
-    if (blind || !read_environments(own)) return std::nullopt;
-    std::string of_packages(unified_group(own_groups));
-    of_packages += of_packages.ends_with('/') ? "mainstay-" : "/mainstay-";
-    const std::set<const process_info*> descendants(own.begin(), own.end());
-    for (auto& process : *all) {
-        if (process.brand == 0 && !descendants.contains(&process)) continue;
-        auto groups = read_short(path_of(proc_, process.pid, "cgroup"), blind);
-        auto group = unified_group(groups);
-        process.below_user = !group.starts_with(of_packages) && group.find("/user@") != std::string_view::npos;
-        // Only root makes groups further down, and nobody lists their members.
-        if (group.starts_with(of_packages) && group.find('/', of_packages.size()) == std::string_view::npos)
-            drop_foreign_marks(group.substr(of_packages.size()), process);
-        // Another mark is another one's, whatever brand it has inherited.
-        if (!process.mark.empty()) process.brand = 0;
+    // The group is read before the marks. A process that ends in between then loses its marks, and not its group.
+    for (auto* process : own) {
+        auto groups = read_short(path_of(proc_, process->pid, "cgroup"), blind);
+        places[process->pid] = look_at_group(unified_group(groups), own_group);
+        read_its_brand(*process);
     }
+    if (blind || !read_environments(own)) return std::nullopt;
+    for (auto& process : *all)
+        if (auto found = places.find(process.pid); found != places.end()) keep_marks_that_fit(found->second, process);
     return all;
 }
 

@@ -126,6 +126,20 @@ TEST_CASE("a process whose parent nobody has seen is not ours if it is in a user
     CHECK(marked_members_of(*all, "g/web/", {}).empty());
 }
 
+TEST_CASE("a process can't keep the mark of another package by ending before its control group is read") {
+    made_up_proc proc;
+    proc.add(10, 0, "");
+    proc.place(10, "/system.slice/mainstay.service", "0");
+    for (pid_t pid : {11, 12, 13}) proc.add(pid, 10, "MAINSTAY_PROCESS=g/db/7");
+    proc.place(11, "/system.slice/mainstay.service/mainstay-g-db", "0");
+    proc.place(12, "/system.slice/mainstay.service/mainstay-g-app", "0");  // and the group of 13 can't be read
+    auto all = process_table(proc.path(), 10).look();
+    REQUIRE(all);
+    auto members = marked_members_of(*all, "g/db/", {});
+    REQUIRE(members.size() == 1);
+    CHECK(members.front().pid == 11);
+}
+
 TEST_CASE("an environment that is held up holds up nobody: the brand stands for it") {
     made_up_proc proc;
     proc.add(10, 0, "");
