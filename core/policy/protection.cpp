@@ -237,10 +237,20 @@ private:
         bool is_doubted_here =
             state_.alarms.contains(cluster::arbitrator_alarm(item.name, state_.node_name(now_.self)));
         if (now_.arbitrators_unseen.contains(item.name) && !is_doubted_here) return false;
+        auto misses_it = [&](node_id id) {
+            return state_.alarms.contains(cluster::arbitrator_alarm(item.name, state_.node_name(id)));
+        };
+        bool is_missed = std::any_of(now_.present.begin(), now_.present.end(), misses_it);
         return !without_.takes(item, without_.arbitrator) && std::any_of(left.begin(), left.end(), [&](node_id id) {
-            return now_.voters.contains(id) &&
-                   !state_.alarms.contains(cluster::arbitrator_alarm(item.name, state_.node_name(id)));
+            return now_.voters.contains(id) && !misses_it(id) && !(is_missed && is_too_new_to_miss_it(id));
         });
+    }
+    // A daemon raises its alarm only when it has asked in vain for 15 s. This node knows its own answers.
+    [[nodiscard]] bool is_too_new_to_miss_it(node_id id) const {
+        constexpr duration until_alarm{21'000'000};
+        auto found = state_.nodes.find(id);
+        return id != now_.self && found != state_.nodes.end() &&
+               duration{now_.at.us - found->second.status_by.when.us} < until_alarm;
     }
     [[nodiscard]] bool arbitrator_works(const std::set<node_id>& left) const {
         const auto& list = state_.config.cluster.arbitrators;

@@ -40,6 +40,10 @@ void say_of_arbitrator(turn& now, const std::string& name, arbitrator_view& know
 
 }  // namespace
 
+bool arbitrator_view::has_just_answered(time_point at) const {
+    return answered != time_point::min() && at - answered <= 2 * arbitrator_again;
+}
+
 void arbitrators::forget() {
     for (auto& [name, item] : arbitrators_) item = arbitrator_view{};
     arbitrators_asked_.clear();
@@ -57,7 +61,8 @@ void arbitrators::ask(turn& now) {
         // A new version is told at once, but repeated only after a pause: a call to a broken arbitrator fails without
         // delay.
         bool news = std::max(known.told, known.tried) < base.set.version;
-        bool again = known.told < base.set.version;
+        // The only voter needs a fresh answer before it shares its vote.
+        bool again = known.told < base.set.version || (now.raft.leads() && base.set.voters.size() == 1);
         auto due = known.asked == time_point::min() || (news && !known.open) ? now.at
                    : again                                                   ? known.asked + arbitrator_again
                                                                              : known.asked + arbitrator_period;
@@ -80,7 +85,7 @@ void arbitrators::ask(turn& now) {
                                    {"node", std::to_string(now.self.id.value)}},
                                   item.timeout);
         arbitrators_asked_[known.open] = {item.name, base.set.version};
-        look_at_arbitrators_ = std::min(look_at_arbitrators_, now.at + arbitrator_period);
+        look_at_arbitrators_ = std::min(look_at_arbitrators_, now.at + (again ? arbitrator_again : arbitrator_period));
     }
 }
 

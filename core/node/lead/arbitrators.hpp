@@ -21,6 +21,7 @@ struct arbitrator_view {
     request_id open;
     std::string settings;  // its plugin and parameters, when it was asked last
     bool changed = false;  // it has not answered with these settings yet
+    [[nodiscard]] bool has_just_answered(time_point at) const;
     MAINSTAY_FIELDS(store, since, asked, answered, told, tried, used_up, lost_said, open, settings, changed)
 };
 

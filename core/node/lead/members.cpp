@@ -57,7 +57,10 @@ consensus::voter_wish voter_wish(const view& now, const std::map<std::string, ar
             if (!wish.arbitrator || item.store == named) wish.arbitrator = item.store;
             if (item.store == named) wish.renew = item.used_up && item.told == now.raft.active().back().set.version;
         }
-        wish.tie_works = static_cast<bool>(wish.arbitrator);
+        // A second voter makes the only one depend on the arbitrator. Its alarm would come too late for that.
+        bool seen_now = std::any_of(arbiters.begin(), arbiters.end(),
+                                    [&](const auto& item) { return item.second.has_just_answered(now.at); });
+        wish.tie_works = wish.arbitrator && (seen_now || base.voters.size() > 1);
     }
     auto could = [&](node_id id, store_id store) {
         if (id == now.self.id) return true;

@@ -256,6 +256,19 @@ TEST_CASE("arbitrators are asked about only where they break ties") {
     CHECK(s.told().find("tie") == std::string::npos);  // what is lost already is no loss to survive
 }
 
+TEST_CASE("a node that has just started does not vouch for an arbitrator that another node misses") {
+    situation s(
+        text(two_strips, "tie_break arbitrator", "arbitrator_name tie\n  arbitrator_plugin arbitrator-server\n"));
+    s.now.tie = cluster_config::tie::arbitrator;
+    s.gone(n3);
+    s.now.voters = {n1, n2};
+    CHECK(s.lab.say(cluster::cluster_event{n1, "tie", "arbitrator_lost", "alarm", {{"target", "n1"}}}).accepted);
+    s.now.at = s.lab.state.nodes.at(n2).status_by.when;
+    CHECK(s.told().starts_with("n1: 1 of 2 voters would be left\n"));
+    s.now.at.us += 60'000'000;
+    CHECK(s.told().starts_with("n1 ok\n"));
+}
+
 TEST_CASE("a spare arbitrator breaks no tie until a voter set names it") {
     auto two =
         "arbitrator_name tie\n  arbitrator_plugin arbitrator-server\n"
