@@ -11,13 +11,27 @@ std::string in_maintenance(const std::string& package, const std::string& node) 
     return "package " + package + " is in maintenance on " + node + ": hactl package maintenance off " + package;
 }
 
+bool has_active_package(const state& current, node_id id) {
+    return std::any_of(current.packages.begin(), current.packages.end(),
+                       [id](const auto& item) { return item.second.active() && item.second.owner == id; });
+}
+
+// A reload and an upgrade detach their node for some seconds. cmake/service-steps writes these reasons.
+bool ends_by_itself(const detachment& item, const std::string& node) {
+    const auto& reason = item.by.reason;
+    bool by_service = reason.starts_with("systemctl reload on ") || reason.starts_with("upgrade to ");
+    return !item.attach_asked_by.empty() || (by_service && reason.ends_with(" on " + node));
+}
+
 // Nothing may be under way on the node, because after the detach nobody would finish it.
 std::string against_detaching(const fold& at, node_id id) {
     const auto& node = at.state.nodes.at(id);
     if (at.state.is_detached(id)) return "node " + node.name + " is detached already";
     if (node.status != node_status::up) return "node " + node.name + " is " + to_string(node.status);
     if (at.state.too_old(id)) return "node " + node.name + " is too old for the cluster's feature level";
-    if (node.halted) return "node " + node.name + " is halted: it runs nothing that could be detached";
+    // An upgrade takes this sentence as its permission to stop the service.
+    if (node.halted && !has_active_package(at.state, id))
+        return "node " + node.name + " is halted: it runs nothing that could be detached";
     if (at.state.halted) return "the cluster is halted: hactl cluster run";
     if (node.power_away) return "node " + node.name + " is on battery and gives its packages away";
     if (!node.fence_asked_by.empty()) return "node " + node.name + " is about to be fenced";
@@ -33,7 +47,7 @@ std::string against_detaching(const fold& at, node_id id) {
                    (item.phase == package_phase::running ? "about to leave" : to_string(item.phase)) + " on " +
                    node.name + ": wait until it is through";
     }
-    return {};
+    return node.halted ? "node " + node.name + " is being halted: wait until it is through" : "";
 }
 
 // Refused when there is no such node.
@@ -51,8 +65,7 @@ std::vector<node_id> named_or_all(fold& at, const std::string& name) {
 
 bool has_nothing_to_detach(const fold& at, node_id id) {
     const auto& node = at.state.nodes.at(id);
-    bool runs = std::any_of(at.state.packages.begin(), at.state.packages.end(),
-                            [id](const auto& item) { return item.second.active() && item.second.owner == id; });
+    bool runs = has_active_package(at.state, id);
     return at.state.is_detached(id) || (!runs && (node.status != node_status::up || node.halted));
 }
 
@@ -87,6 +100,16 @@ verdict done(const waiting& now, const node_detach& asked) {
         asked.node.empty() ? !now.state.detached.empty() : now.state.is_detached(now.state.find_node(asked.node));
     if (!holds)
         return verdict::failed((asked.node.empty() ? "the cluster" : "node " + asked.node) + " was attached again");
+    for (const auto& [id, node] : now.state.nodes) {
+        auto item = now.state.detached.find(id);
+        bool stays = item == now.state.detached.end() ? !has_active_package(now.state, id)
+                                                      : !ends_by_itself(item->second, node.name);
+        if (asked.node.empty() && !stays)
+            return verdict::failed("node " + node.name +
+                                   " does NOT stay detached: a reload, an upgrade or an attach was under way there. "
+                                   "The other nodes are detached. When it is attached: hactl node detach " +
+                                   node.name);
+    }
     for (const auto& [id, item] : now.state.detached) {
         const auto& node = now.state.nodes.at(id);
         if (item.let_go || (!asked.node.empty() && node.name != asked.node)) continue;

@@ -1,5 +1,6 @@
 // Detached nodes (SG 7.4): what refuses it, what it refuses, what ends it, and what proves that a package is over.
 #include "../text.hpp"
+#include "cluster/log/waiting.hpp"
 #include "cluster/newer_keywords.hpp"
 #include "refusal.hpp"
 #include "support/small_cluster.hpp"
@@ -96,6 +97,8 @@ TEST_CASE("what a node can't be detached in the middle of") {
     lab.lose(n3);
     CHECK(has(refusal(lab.detach("n3")), "is lost"));
     lab.say(cluster::node_admin{"n2", false}, "shutdown@n2");
+    CHECK(has(refusal(lab.detach("n2")), "failed to halt"));  // an upgrade that stops the service would reset it
+    lab.report("db", report::halted);
     CHECK(has(refusal(lab.detach("n2")), "is halted"));
 
     detach_lab other;
@@ -183,4 +186,16 @@ TEST_CASE("detached nodes survive the byte form, and only of nodes that there ar
     CHECK(again->is_detached(n1));
     lab.state.detached[node_id{9}] = {};
     CHECK_FALSE(cluster::decode_state(encode(lab.state)));
+}
+
+TEST_CASE("a detach of the cluster says that a node in an upgrade does not stay detached") {
+    detach_lab lab;
+    bool upgrade = GENERATE(true, false);
+    REQUIRE(lab.detach("n1", upgrade ? "upgrade to 0.2 on n1" : "switch").accepted);
+    REQUIRE(lab.detach("").accepted);
+    for (auto node : {n1, n2, n3}) lab.tells(node, false);
+    auto told = cluster::verdict_on({lab.state, {}, n2, {}}, cluster::node_detach{"", "switch"});
+    CHECK(told.over);
+    CHECK(told.has_failed == upgrade);
+    CHECK(has(told.text, "hactl node detach n1") == upgrade);
 }
