@@ -78,6 +78,8 @@ void machine_watch::look_at_programs_now() {
 
 void machine_watch::halted(const std::string& package) {
     servers_.forget(package);
+    // A halt leaves an address or a mount of the machine's own in place. The next look shows whether it is there.
+    if (strays_.contains(package) && told_.parts.contains(package)) return;
     strays_.erase(package);
     auto left = told_;
     if (left.parts.erase(package) > 0) tell(std::move(left));
@@ -111,7 +113,11 @@ void machine_watch::read_mounts_then_look_for_strays(std::vector<host_address> h
 void machine_watch::look_for_strays(const std::vector<host_address>& here, const mounted_devices& mounted) {
     const auto& config = around_.core().state().config;
     auto begun = packages_begun();
-    auto now = stray_parts(config, begun, here, mounted);
+    // A part that was reported stays reported during a start, which may fail because of it.
+    auto own = begun;
+    for (const auto& [name, item] : around_.core().state().packages)
+        if (item.phase != cluster::package_phase::running && told_.parts.contains(name)) own.erase(name);
+    auto now = stray_parts(config, own, here, mounted);
     auto both = now;
     std::erase_if(both, [this](const auto& item) { return !strays_.contains(item.first); });
     strays_ = std::move(now);

@@ -109,7 +109,9 @@ program_seen look_at_program(const std::string& path) {
     if (path.starts_with(unit_prefix)) return look_at_unit(path.substr(unit_prefix.size()));
     if (auto address = parse_address(path)) {
         auto here = host_addresses();
-        bool there = std::any_of(here.begin(), here.end(), [&](const auto& item) { return item.address == *address; });
+        // The address of a package goes with its package.
+        bool there = std::any_of(here.begin(), here.end(),
+                                 [&](const auto& item) { return item.address == *address && !is_of_package(item); });
         return {there ? program_seen::kind::good : program_seen::kind::missing, 0, false, {}};
     }
     auto seen = look_at_file(path);

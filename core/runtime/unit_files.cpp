@@ -238,6 +238,10 @@ program_seen look_at_unit(const std::string& unit) {
     for (const char* key : {"PartOf", "Conflicts"})
         for (const auto& other : named_by(own, {key}))
             if (out.digest.size() < unit_names_max) out.digest.append(key).append("=").append(real_name(other)) += ' ';
+    auto is_yes = [](const auto& word) { return word == "yes" || word == "true" || word == "on" || word == "1"; };
+    for (const char* key : {"RefuseManualStart", "RefuseManualStop"})
+        if (auto words = named_by(own, {key}); !words.empty() && is_yes(words.back()))
+            out.digest.append(key).append("=yes ");
     return out;
 }
 

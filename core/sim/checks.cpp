@@ -123,7 +123,10 @@ void world::check_feature_level(const consensus::entry& committed) {
     auto configured = told != nullptr ? told->state().nodes.size() : names_.size();
     if (told != nullptr)  // who was taken out has no say
         std::erase_if(announced_, [told](const auto& each) { return !told->state().nodes.contains(each.first); });
-    if (announced_.size() < configured) violated("the feature level rises before every node has announced one");
+    // A node may have been added by a later entry that was committed together with this one.
+    bool has_gone_on = told != nullptr && told->state().applied.value > ghost_.size();
+    if (announced_.size() < configured && !has_gone_on)
+        violated("the feature level rises before every node has announced one");
     for (const auto& [node, level] : announced_)
         if (level < raised->level)
             violated("the feature level rises to " + std::to_string(raised->level) + ", node " +

@@ -96,7 +96,7 @@ class OneChange(MainstayCase):
             self.lab.wait(f"alarm: {alarm}", lambda: ("watchdog" in str(self.lab.status("node1")["alarms"])) == alarm)
 
     def units_that_end_each_other(self):
-        for name, line in (("one", "PartOf=two.service"), ("two", "Conflicts=one.service")):
+        for name, line in (("one", "PartOf=two.service"), ("two", "Conflicts=one.service\nRefuseManualStop=on")):
             self.lab.write("node1", f"/var/{name}.conf", f"package_name {name}\nnode_name node1\nresource_name r\n"
                            f"resource_plugin systemd-unit\nresource_param unit {name}\n")
             self.lab.run("node1", "sh", "-c", "mkdir -p /run/systemd/system; cat >/run/systemd/system/$0.service", name,
@@ -106,6 +106,7 @@ class OneChange(MainstayCase):
         self.lab.run("node1", "rm", "-r", "/run/systemd/system")
         self.assertIn("one.service has PartOf=two.service", done.stdout + done.stderr)
         self.assertIn("two.service has Conflicts=one.service", done.stdout + done.stderr)
+        self.assertIn("two.service has RefuseManualStop=yes on node1", done.stdout + done.stderr)
 
     def report(self):
         self.lab.write("node3", "/var/log/mainstay/own.log", "old\n" * 20000 + f"last words s3cr3t {self.lab.key()}")

@@ -386,6 +386,25 @@ class AddressTakenAway(PackageCase):
         said = [item["text"] for item in self.lab.history() if item.get("package") == "slow"]
         self.assertTrue(any("address 10.77.0.121 is gone" in text for text in said), said)
 
+    def test_a_start_that_fails_does_not_end_the_alarm_about_a_stray_address(self):
+        def said(words):
+            return any(words in item["text"] for item in self.lab.history())
+        self.lab.run("node2", "ip", "addr", "add", "10.77.0.121/24", "dev", "eth0")
+        self.lab.wait("the alarm stands", lambda: said("node2 has a part of package slow"))
+        self.lab.power_off("node1")
+        self.lab.wait("the start has failed", lambda: said("on node2: start_exit_2"))
+        self.assertFalse(said("by itself any more"))
+        self.lab.run("node2", "ip", "addr", "del", "10.77.0.121/24", "dev", "eth0")
+        self.lab.wait("the alarm ends", lambda: said("by itself any more"))
+
+    def test_it_can_not_become_a_heartbeat_address(self):
+        """The package would remove it a moment after the new links have passed their trial."""
+        with open(self.lab.path("node1", "/etc/mainstay/cluster.conf")) as f:
+            text = f.read()
+        self.lab.write("node1", "/etc/mainstay/cluster.conf", text.replace("10.77.0.1/24", "10.77.0.121/24"))
+        self.lab.write("node1", "/etc/mainstay/packages/slow.conf", SLOW.replace("10.77.0.121", "10.77.0.123"))
+        self.assertIn("no interface of node1 has the address 10.77.0.121", self.lab.apply("node1", check=False).stderr)
+
     def test_another_one_that_somebody_has(self):
         """It would give up its own for one that it can't get."""
         before = self.lab.package("slow")["generation"]

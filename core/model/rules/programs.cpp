@@ -217,7 +217,7 @@ void judge_address(const named_program& item, const program_looks& looks, proble
     auto seen = look->second.seen.find(item.path);
     if (seen == look->second.seen.end() || seen->second.what == program_seen::kind::good) return;
     auto text = "no interface of " + node + " has the address " + item.path +
-                ": the others would not reach it there; give it the address first, or mend the line";
+                " as its own: the others would not reach it there; give it the address first, or mend the line";
     if (item.required) return checking::add_error(found, item.where, item.keyword, std::move(text));
     checking::add_warning(found, item.where, item.keyword, std::move(text));
 }
@@ -249,12 +249,28 @@ bool names_unit_of_the_machine(const named_program& item, const program_looks& l
            });
 }
 
+void judge_refusals_of_unit(const named_program& item, const program_looks& looks, problems& found) {
+    for (const std::string line : {"RefuseManualStart=yes", "RefuseManualStop=yes"}) {
+        std::vector<std::string> nodes;
+        for (const auto& node : item.nodes)
+            if (auto look = looks.find(node); look != looks.end() && look->second.seen.contains(item.path) &&
+                                              look->second.seen.at(item.path).digest.find(line) != std::string::npos)
+                nodes.push_back(node);
+        if (nodes.empty()) continue;
+        auto text = item.path.substr(unit_prefix.size()) + " has " + line + " on " + listed(nodes) +
+                    ", so systemd would refuse what the package asks; switch that off with systemctl edit";
+        if (item.required) return checking::add_error(found, item.where, item.keyword, std::move(text));
+        checking::add_warning(found, item.where, item.keyword, std::move(text));
+    }
+}
+
 void judge_unit(const named_program& item, const program_looks& looks, problems& found) {
     if (names_unit_of_the_machine(item, looks))
         return checking::add_error(found, item.where, item.keyword,
                                    item.path.substr(unit_prefix.size()) +
                                        " belongs to the machine itself, so no package may start and stop it: name the "
                                        "unit of your server");
+    judge_refusals_of_unit(item, looks, found);
     std::vector<std::string> missing;
     std::map<std::string, std::vector<std::string>> active;   // nodes, by the part that runs; empty = the unit
     std::map<std::string, std::vector<std::string>> enabled;  // nodes, by the unit to disable

@@ -69,8 +69,12 @@ void conditions::report_strays(turn& now, const std::map<std::string, runner>& r
         return found == all.end() ? std::string() : found->second;
     };
     for (const auto& package : now.state.config.packages) {
-        bool here = runners.contains(package.name);
-        report_of_package(now, package.name, cluster::stray_event, here ? "" : said(strays_.parts, package.name));
+        // A start says nothing about what the node has by itself, until the start has succeeded.
+        auto here = runners.find(package.name);
+        if (here == runners.end())
+            report_of_package(now, package.name, cluster::stray_event, said(strays_.parts, package.name));
+        else if (here->second.phase() == runner_phase::running)
+            report_of_package(now, package.name, cluster::stray_event, "");
         report_of_package(now, package.name, cluster::program_event, said(strays_.missing, package.name));
         report_of_package(now, package.name, cluster::unlocked_event, said(strays_.unlocked, package.name));
     }

@@ -58,6 +58,9 @@ public:
                  {"verified_at", verified.us > 0 ? json(verified.us) : json(nullptr)},
                  {"untested", never_switched()}};
         if (auto names = verified_devices(); !names.empty()) out["verified_with"] = names;
+        // Only a test shows how long the standby has to wait before it fences.
+        bool waits = core_.times().tie_break == cluster_config::tie::proof && !state_.config.cluster.tie_break_delay;
+        if (waits && verified.us > 0 && state_.off_times.longest.count() == 0) out["untimed"] = true;
         if (!only_from.empty()) out["only_from"] = only_from;
         if (others_remain) out["only_devices"] = failing;
         return out;
