@@ -37,6 +37,19 @@ struct target {
     socklen_t size = 0;
 };
 
+std::optional<target> target_of(const std::string& address, std::uint16_t port) {
+    addrinfo wish{};
+    wish.ai_flags = AI_NUMERICHOST;
+    wish.ai_socktype = SOCK_DGRAM;
+    addrinfo* found = nullptr;
+    if (::getaddrinfo(address.c_str(), std::to_string(port).c_str(), &wish, &found) != 0) return std::nullopt;
+    target out;
+    std::memcpy(&out.address, found->ai_addr, found->ai_addrlen);
+    out.size = found->ai_addrlen;
+    ::freeaddrinfo(found);
+    return out;
+}
+
 std::vector<target> resolve(const server_place& where, std::string& problem) {
     std::vector<target> list;
     std::string_view rest = where.hosts;
@@ -44,22 +57,10 @@ std::vector<target> resolve(const server_place& where, std::string& problem) {
         auto word = std::string(rest.substr(0, rest.find(' ')));
         rest.remove_prefix(std::min(word.size() + 1, rest.size()));
         if (word.empty()) continue;
-        addrinfo wish{};
-        wish.ai_family = AF_UNSPEC;
-        wish.ai_socktype = SOCK_DGRAM;
-        addrinfo* found = nullptr;
-        int code = ::getaddrinfo(word.c_str(), std::to_string(where.port).c_str(), &wish, &found);
-        if (code != 0) {
-            problem = word + ": " + ::gai_strerror(code);
-            continue;
-        }
-        for (const auto* item = found; item != nullptr; item = item->ai_next) {
-            target next;
-            std::memcpy(&next.address, item->ai_addr, item->ai_addrlen);
-            next.size = item->ai_addrlen;
-            list.push_back(next);
-        }
-        ::freeaddrinfo(found);
+        auto found = where.names->look_up(word);
+        if (found.code != 0) problem = word + ": " + ::gai_strerror(found.code);
+        for (const auto& address : found.addresses)
+            if (auto next = target_of(address, where.port)) list.push_back(*next);
     }
     return list;
 }

@@ -114,8 +114,9 @@ kit::command_end bmc::run(const std::string& action, clock::time_point deadline)
         if (guid.empty()) guid = named;
         return named == guid && (!node_.params.boolean("check_guid") || guids_.fits(guid));
     };
-    auto end =
-        through_relay(node_.params.text("host"), node_.params.text("port"), is_welcome, [&](const std::string& port) {
+    auto end = through_relay(
+        names_->look_up(node_.params.text("host")).addresses, node_.params.text("port"), is_welcome,
+        [&](const std::string& port) {
             argv.insert(argv.end(), {"-H", "127.0.0.1", "-p", port, "chassis", "power", action});
             return kit::run_command({.argv = std::move(argv),
                                      .timeout = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock::now()),

@@ -3,12 +3,14 @@
 
 #include <mainstay/setup.hpp>
 
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "common/run_command.hpp"
 #include "knock.hpp"
 #include "known_guids.hpp"
+#include "secret/name_memory.hpp"
 
 namespace mainstay::ipmi {
 
@@ -37,6 +39,7 @@ private:
 
     sdk::node node_;
     known_guids guids_;
+    std::shared_ptr<secret::name_memory> names_ = std::make_shared<secret::name_memory>();
     std::vector<std::string> ciphers_;  // the one that worked last comes first
 };
 

@@ -73,13 +73,14 @@ kit::command_end run_with_relay(int bmc, const guid_check& is_welcome, const rel
 
 }  // namespace
 
-kit::command_end through_relay(const std::string& host, const std::string& port, const guid_check& is_welcome,
-                               const relay_client& client) {
-    const addrinfo hints{.ai_socktype = SOCK_DGRAM};
-    addrinfo* found = nullptr;
-    if (::getaddrinfo(host.c_str(), port.c_str(), &hints, &found) != 0) return {.output = "Address lookup has failed"};
-    const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(found, ::freeaddrinfo);
-    for (; found != nullptr; found = found->ai_next) {
+kit::command_end through_relay(const std::vector<std::string>& addresses, const std::string& port,
+                               const guid_check& is_welcome, const relay_client& client) {
+    if (addresses.empty()) return {.output = "Address lookup has failed"};
+    for (const auto& address : addresses) {
+        const addrinfo hints{.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_DGRAM};
+        addrinfo* found = nullptr;
+        if (::getaddrinfo(address.c_str(), port.c_str(), &hints, &found) != 0) return {.code = EINVAL};
+        const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(found, ::freeaddrinfo);
         auto bmc = udp_socket(found->ai_family);
         secret::bind_any_port(bmc.get(), found->ai_family);
         if (::connect(bmc.get(), found->ai_addr, found->ai_addrlen) == 0)

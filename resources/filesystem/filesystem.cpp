@@ -182,8 +182,16 @@ private:
             }
             auto busy = fs::hidden_by_mount(point.path);
             bool again = tried < retries && !busy.empty();
-            if (!again) return {sdk::outcome::failed, "mount of " + source_ + ": " + wrong + kept_busy_by(busy)};
+            if (!again)
+                return {sdk::outcome::failed,
+                        "mount of " + source_ + ": " + wrong + kept_busy_by(busy) + about_space(wrong)};
         }
+    }
+
+    // The kernel copies each mount into the namespaces of users, and refuses it if one of those is full.
+    static std::string about_space(const std::string& error) {
+        if (error.find("No space left on device") == std::string::npos) return {};
+        return "; a mount namespace may have reached fs.mount-max, perhaps a user's: see lsns -t mnt";
     }
 
     void end_holders(const std::function<std::vector<kit::process>()>& find) const {

@@ -60,12 +60,14 @@ esac
     test::child bmc;
 };
 
-// Puts another file in the place of ipmitool, for this process and its children.
-void replace_ipmitool(const std::string& file) {
+// Puts another file in that place, for this process and its children.
+void replace_file(const char* place, const std::string& file) {
     if (::unshare(CLONE_NEWNS) != 0 || ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0 ||
-        ::mount(file.c_str(), "/usr/bin/ipmitool", nullptr, MS_BIND, nullptr) != 0)
+        ::mount(file.c_str(), place, nullptr, MS_BIND, nullptr) != 0)
         ::_exit(1);
 }
+
+void replace_ipmitool(const std::string& file) { replace_file("/usr/bin/ipmitool", file); }
 
 }  // namespace
 
@@ -77,6 +79,14 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: off is read back until the power is gon
     CHECK(host.call(verb::off, "b").outcome == outcome::off);
     CHECK(host.call(verb::on, "b").outcome == outcome::on);
     CHECK(host.call(verb::off, "c").outcome == outcome::failed);
+}
+
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a fence does not need the name server, if the name was known before") {
+    test::write_file(dir / "hosts", "127.0.0.1 bmc.lab\n");
+    test::host_process host(config({{"host", "bmc.lab"}}), &net, [this] { replace_file("/etc/hosts", dir / "hosts"); });
+    CHECK(host.call(verb::status, "b").outcome == outcome::on);
+    REQUIRE(::truncate((dir / "hosts").c_str(), 0) == 0);  // and no name server can be reached from this network
+    CHECK(host.call(verb::off, "b").outcome == outcome::off);
 }
 
 TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a BMC that takes the command and stays on proves nothing") {
