@@ -1,6 +1,7 @@
 #include "policy/plan.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "base/assert.hpp"
 #include "cluster/silent_subnet.hpp"
@@ -306,13 +307,63 @@ bool plan::settle_somewhere(std::size_t index) {
     // If switching is off and the command named a node, try no other node.
     bool anywhere = now.switching || now.wish.anywhere || now.wish.avoid;
     std::vector<node_id> sorted;
+    auto begun = prepared_node(index);
     for (auto node : by_policy(index, sorted)) {
         if (!anywhere || node == now.wish.avoid || (node == item.here && !item.may_stay())) continue;
         if (drains && weak(node)) continue;
+        // A node that comes back must not break a failover off that is half done.
+        if (begun && begun != node && would_fit(index, node) && attempt(index, begun, prepared)) return true;
         if (attempt(index, node, weak(node) ? no_better : by_list)) return true;
     }
     if (item.may_stay() && attempt(index, item.here, drains ? runs_there : no_other)) return true;
     return now.wish.avoid != item.here && attempt(index, now.wish.avoid, no_better);
+}
+
+node_id plan::prepared_node(std::size_t index) const {
+    const auto& now = *all_[index].now;
+    if (now.phase != package_phase::down || all_[index].of->needs.empty()) return {};
+    auto since = std::max(now.phase_by.when, now.switching_by.when);
+    std::set<std::size_t> seen;
+    std::pair<wall_time, node_id> newest;
+    for (std::vector<std::size_t> open{index}; !open.empty();) {
+        const auto& needs = all_[open.back()].of->needs;
+        open.pop_back();
+        for (const auto& link : needs) {
+            if (link.location != place::same_node || link.targets.size() != 1) continue;
+            const auto& other = all_[link.targets.front()];
+            if (other.settled || other.of->everywhere || !seen.insert(link.targets.front()).second) continue;
+            if (other.may_stay() && other.now->start_by.when >= since)
+                newest = std::max(newest, {other.now->start_by.when, other.here});
+            open.push_back(link.targets.front());
+        }
+    }
+    return newest.second == now.wish.avoid || weak(newest.second) ? node_id{} : newest.second;
+}
+
+bool plan::would_fit(std::size_t index, node_id node) {
+    tries_left_ = tries_each + std::min(more_tries_, more_tries_each);
+    bool found = fits(index, node);
+    trial_.back_to(0);
+    return found;
+}
+
+bool plan::harms_in_vain() {
+    if (state_->alarms.empty()) return false;
+    auto moves = [this](std::size_t index) { return all_[index].here != trial_.at[index]; };
+    bool drags = std::any_of(trial_.order.begin() + 1, trial_.order.end(),
+                             [&](std::size_t other) { return moves(other) && all_[other].may_stay(); });
+    auto takes_a_place = [&](std::size_t index) {
+        const auto& item = all_[index];
+        return moves(index) &&
+               (!in_the_way_now(item, trial_.at[index]).empty() || used_now().too_heavy(trial_.at[index], *item.of));
+    };
+    auto unfit = std::find_if(trial_.order.begin(), trial_.order.end(), [&](std::size_t index) {
+        return moves(index) && cluster::is_unfit(*state_, all_[index].name(), trial_.at[index]);
+    });
+    if (unfit == trial_.order.end()) return false;
+    if (!drags && std::none_of(trial_.order.begin(), trial_.order.end(), takes_a_place)) return false;
+    refuse(*unfit, trial_.at[*unfit], refusal::kind::unfit);
+    return true;
 }
 
 bool plan::attempt(std::size_t index, node_id node, subject::choice why) {
@@ -322,7 +373,7 @@ bool plan::attempt(std::size_t index, node_id node, subject::choice why) {
     if (!node || known) return false;
     auto more = std::min(more_tries_, more_tries_each);
     tries_left_ = tries_each + more;
-    bool taken = fits(index, node);
+    bool taken = fits(index, node) && (why == subject::choice::asked_for || !harms_in_vain());
     more_tries_ -= more - std::min(more, tries_left_);
     if (taken) {
         item.why = why;

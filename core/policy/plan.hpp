@@ -23,7 +23,18 @@ namespace mainstay::policy {
 
 // The reason why a package could not go to a node that was tried.
 struct refusal {
-    enum class kind : std::uint8_t { switching, limited, not_listed, site, node, excluded, no_room, disturbs, unmet };
+    enum class kind : std::uint8_t {
+        switching,
+        limited,
+        not_listed,
+        site,
+        node,
+        excluded,
+        no_room,
+        disturbs,
+        unfit,
+        unmet
+    };
     node_id node;  // the node that was tried
     kind what = kind::switching;
     // The unit that was refused, and on which node. It is the package itself, or one that it would have taken along.
@@ -48,6 +59,7 @@ struct subject {
         back_to_first,
         first_again,
         by_list,
+        prepared,
         no_better,
         no_other,
         taken_along,
@@ -143,6 +155,12 @@ private:
     [[nodiscard]] bool uprooted(std::size_t index) const;
     void settle(std::size_t index);
     [[nodiscard]] bool settle_somewhere(std::size_t index);
+    // The node where packages that it needs have been started since it went down; or none.
+    [[nodiscard]] node_id prepared_node(std::size_t index) const;
+    // Tries the node, and settles nothing.
+    [[nodiscard]] bool would_fit(std::size_t index, node_id node);
+    // The trial would halt a package that serves, for a start that is known to fail.
+    [[nodiscard]] bool harms_in_vain();
     // Settles the package on the node if it fits there.
     bool attempt(std::size_t index, node_id node, subject::choice why);
     void put(std::size_t index, node_id node);

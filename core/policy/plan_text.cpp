@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "cluster/silent_subnet.hpp"
+#include "cluster/unfit_node.hpp"
 #include "model/value.hpp"
 #include "policy/decide.hpp"
 #include "policy/plan.hpp"
@@ -40,6 +41,8 @@ std::string plan::reason(const subject& item) const {
             return "first of its node list (failback automatic)" + skipped(item);
         case subject::choice::by_list:
             return by_list_text(item) + skipped(item);
+        case subject::choice::prepared:
+            return "what it needs has been started there for it" + skipped(item);
         case subject::choice::no_better:
             if (item.pinned != nullptr && item.pinned->node == item.where) return by_list_text(item) + skipped(item);
             return "no better node can run it" + skipped(item);
@@ -125,6 +128,9 @@ std::string plan::text_of(const refusal& item) const {
             return text + subject.name() + " has used up its failover_limit";
         case refusal::kind::disturbs:
             return text + state_->against_start(subject.name(), item.at);
+        case refusal::kind::unfit:
+            return text + "other packages are not halted for a start that is likely to fail, because " +
+                   cluster::why_unfit(*state_, subject.name(), item.at);
         case refusal::kind::not_listed:
             return text + "not in its node list";
         case refusal::kind::site:

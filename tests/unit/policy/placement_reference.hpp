@@ -158,6 +158,21 @@ private:
         }
         return false;
     }
+    // The last start of what `name` needs beside it, since `waiting` is down and switched on.
+    [[nodiscard]] std::pair<wall_time, node_id> last_start_for(const std::string& waiting,
+                                                               const std::string& name) const {
+        std::pair<wall_time, node_id> last;
+        for (const auto& link : config(name).dependencies) {
+            if (!link.up || link.location != place::same_node || config(link.package).everywhere() ||
+                settled_.contains(link.package))
+                continue;
+            auto when = now(link.package).start_by.when;
+            if (may_stay(link.package) && when >= now(waiting).phase_by.when && when >= now(waiting).switching_by.when)
+                last = std::max(last, {when, here(link.package)});
+            last = std::max(last, last_start_for(waiting, link.package));
+        }
+        return last;
+    }
     // All nodes that it would like to be on, the best first.
     [[nodiscard]] std::vector<node_id> wishes(const std::string& name) const {
         const auto& item = now(name);
@@ -169,8 +184,11 @@ private:
         if (auto first = goes_back_to(name)) out.push_back(first);
         bool starts_anew = stays && loses_its_ground(name);
         if (stays && item.wish.avoid != here(name) && !starts_anew) out.push_back(here(name));
+        auto begun = item.phase == cluster::package_phase::down ? last_start_for(name, name).second : node_id{};
+        bool anywhere = item.switching || item.wish.anywhere || item.wish.avoid;
+        if (begun && anywhere && begun != item.wish.avoid) out.push_back(begun);
         // Asked for on one node alone it goes nowhere else.
-        if (item.switching || item.wish.anywhere || item.wish.avoid)
+        if (anywhere)
             for (auto node : list(name))
                 if ((node != here(name) || starts_anew) && node != item.wish.avoid) out.push_back(node);
         if (stays) out.push_back(here(name));
