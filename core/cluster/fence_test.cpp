@@ -70,6 +70,14 @@ bool failed_by_executor(const state& now, node_id target) {
     });
 }
 
+bool has_failed_its_test(const state& now, const std::string& device, node_id target) {
+    auto found = now.fences.find(target);
+    if (found == now.fences.end() || !found->second.done) return false;
+    const auto& fence = found->second;
+    return fence.result.outcome == fence_outcome::unknown && names_device(fence.result, device) &&
+           fence.request.reason.starts_with(asked_for);
+}
+
 // The device may have switched another machine. So this one must have booted since. If it had failed before the fence,
 // that boot says something only where the device has switched it on.
 bool has_hit(const state& now, node_id target) {

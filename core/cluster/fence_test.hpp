@@ -30,6 +30,10 @@ namespace mainstay::cluster {
 // the failure says nothing about a fence by another node.
 [[nodiscard]] bool failed_by_executor(const state& now, node_id target);
 
+// The last fence of this node was a test, in which the device took the command and was not seen to switch the node off.
+// Such a device may still answer every status request.
+[[nodiscard]] bool has_failed_its_test(const state& now, const std::string& device, node_id target);
+
 // The last fence of this node has shown that the device switches this very machine.
 [[nodiscard]] bool has_hit(const state& now, node_id target);
 

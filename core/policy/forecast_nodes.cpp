@@ -3,6 +3,7 @@
 
 #include "cluster/configuration.hpp"
 #include "cluster/fail_fast.hpp"
+#include "cluster/fence_test.hpp"
 #include "cluster/tie_preference.hpp"
 #include "cluster/unfit_node.hpp"
 #include "consensus/voters.hpp"
@@ -144,6 +145,7 @@ std::vector<const stonith_device*> forecaster::working_level(node_id target, nod
     for (auto& level : fence_levels(state_.config.cluster, name)) {
         bool fails = std::any_of(level.begin(), level.end(), [&](const auto* device) {
             return cluster::fences_in_vain(state_, *device) ||
+                   cluster::has_failed_its_test(state_, device->name, target) ||
                    cluster::device_fails(state_, device->name, state_.node_name(from), name);
         });
         if (!fails) return level;

@@ -316,7 +316,7 @@ private:
 
     // As far as we know, a remaining node can use the device. A node that can't use it has reported that.
     [[nodiscard]] bool works_against(const stonith_device& device, node_id target) const {
-        if (has_failed(device)) return false;
+        if (has_failed(device) || cluster::has_failed_its_test(state_, device.name, target)) return false;
         return std::any_of(now_.present.begin(), now_.present.end(), [&](node_id id) {
             if (id == target || (id == now_.self && now_.devices_unseen.contains(device.name))) return false;
             return !cluster::device_fails(state_, device.name, state_.node_name(id), state_.node_name(target));

@@ -126,16 +126,17 @@ public:
         std::vector<std::string> all;
         if (machine_->is_service_disabled())
             all.emplace_back("this node would not come back after a boot or a fence: systemctl enable mainstay");
-        if (machine_->is_store_removed())
-            all.push_back("the store in " + options_.state_dir +
-                          " was removed, and no new daemon could go on here: reboot this machine");
         if (!files_.trouble().empty())
             all.push_back("the files of this node are not what is in force: " + files_.trouble());
         if (!units_.trouble().empty())
             all.push_back("this node can't lock or unlock the unit of a package: " + units_.trouble());
         return all;
     }
-    [[nodiscard]] std::string key_trouble() const override { return machine_->key_trouble(); }
+    [[nodiscard]] std::string restart_trouble() const override {
+        if (!machine_->is_store_removed()) return machine_->key_trouble();
+        return "the store in " + options_.state_dir +
+               " was removed, and no new daemon could go on here: reboot this machine";
+    }
     [[nodiscard]] std::string initial_problem() const override { return initial_problem_; }
     void ask(node::admin_body body, const std::string& actor, duration patience, progress_handler progress,
              done_handler done) override {

@@ -65,7 +65,8 @@ def check_plugin(name, number, line):
     # What an arbitrator may say has to be written once: its plugins do nothing but its I/O.
     also = ("arbitrator/",) if name.startswith("plugins/arbitrator-") else ()
     # So have the rules for the paths and ports that root may trust, and for the names of units.
-    also += ("guard/writers.hpp", "guard/own_path.hpp", "secret/root_port.hpp", "base/unit_name.hpp")
+    also += ("guard/writers.hpp", "guard/own_path.hpp", "secret/root_port.hpp", "secret/name_memory.hpp",
+             "base/unit_name.hpp")
     if hit and "/" in hit.group(1) and not hit.group(1).startswith(("mainstay/", "common/", *also)):
         yield f"{name}:{number}: a plugin includes the SDK, plugins/common and its own folder alone, not {hit.group(1)}"
 

@@ -275,7 +275,7 @@ class PowerLoss(QuorumCase):
         folder = self.lab.path("node3", "/var/lib/mainstay")
         for file in os.listdir(folder):
             os.unlink(os.path.join(folder, file))
-        self.lab.wait("its status says so", lambda: "was removed" in str(self.lab.status("node3")["hints"]))
+        self.lab.wait("its status says so", lambda: "was removed" in str(self.lab.status("node3")["alarms"]))
         self.lab.power_off("node3")
         self.lab.wait("node3 is lost", lambda: self.lab.node_state("node3", "node1") in ("lost", "fenced"))
         self.lab.power_on("node3")

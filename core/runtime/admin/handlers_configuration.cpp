@@ -141,7 +141,7 @@ void answer_check(admin_request& r, candidate& c, comparison found) {
     add_problems(c.checked, c.files, std::move(found.wrong_now));
     add_problems(c.checked, c.files, std::move(found.gone));
     if (!found.changes.empty()) add_problems(c.checked, c.files, taken_from_older(r, c.files));
-    if (auto trouble = r.backend().key_trouble(); !trouble.empty())
+    if (auto trouble = r.backend().restart_trouble(); !trouble.empty())
         add_problems(c.checked, c.files, {{problem::level::warning, {}, {}, std::move(trouble), {}, {}}});
     r.answer({{"ok", c.checked.ok()},
               {"problems", json::parse(problems_json(c.checked.found))},

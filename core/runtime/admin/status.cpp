@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "cluster/fence_test.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
@@ -75,7 +76,8 @@ public:
         for (const auto& [one, other] : standing.apart)
             out["alarms"].push_back({{"severity", "warning"}, {"since", nullptr}, {"text", apart_text(one, other)}});
         add_stall(out["alarms"]);
-        if (auto trouble = backend_.key_trouble(); !trouble.empty())
+        add_failed_fence_tests(out["alarms"]);
+        if (auto trouble = backend_.restart_trouble(); !trouble.empty())
             out["alarms"].push_back({{"severity", "warning"}, {"since", nullptr}, {"text", trouble}});
         if (auto names = foreign_with_packages(); !names.empty())
             out["alarms"].push_back({{"severity", "critical"},
@@ -104,6 +106,20 @@ public:
 private:
     [[nodiscard]] bool present(node_id id) const {
         return id == core_.self() || (seems_there(core_.look(now_), id) && !has_other_history(core_.look(now_), id));
+    }
+
+    // The alarm of a failed fence ends when its node boots, but that repairs no device.
+    void add_failed_fence_tests(json& alarms) const {
+        for (const auto& device : state_.config.cluster.stonith)
+            for (const auto& [id, item] : state_.nodes)
+                if (cluster::has_failed_its_test(state_, device.name, id) &&
+                    !state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::fence_failed, item.name)))
+                    alarms.push_back(
+                        {{"severity", "warning"},
+                         {"since", state_.fences.at(id).confirmed.us},
+                         {"text", "fencing device " + device.name + " did not switch " + item.name +
+                                      " off when it was last asked to. Repair it, then: hactl node fence " + item.name +
+                                      " --device " + device.name}});
     }
 
     void add_stall(json& alarms) const {

@@ -78,7 +78,7 @@ public:
         auto seen = core_.devices().all().find(device.name);
         bool newer = seen != core_.devices().all().end() && seen->second.works &&
                      (out["checked_at"].is_null() || seen->second.when.us > out["checked_at"]);
-        if (unfenced_in_tie().contains(id)) {
+        if (unfenced_in_tie().contains(id) || cluster::has_failed_its_test(state_, device.name, id)) {
             out["state"] = "failed";
         } else if (cluster::fences_in_vain(state_, device) || fails_about(device, name)) {
             if (auto from = fails_only_from(device, name); !from.empty() && out["state"] != "failed")

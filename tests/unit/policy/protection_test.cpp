@@ -482,3 +482,17 @@ TEST_CASE("the clients' network is one of the faults, and is counted once") {
     CHECK_THAT(told("package_name idle\n  ip_subnet 10.79.0.0/24\n    ip_address 10.79.0.100\n"),
                Catch::Contains("eth0 ok\neth1 ok\nstrip ok\n"));
 }
+
+TEST_CASE("a device that has failed its test is no protection, although its node has booted since") {
+    situation s(text(strip));
+    s.lab.ask_fence(n1);
+    auto& fence = s.lab.state.fences.at(n1);
+    fence.request.reason = cluster::reason_of_asked_fence("alice@n2", true);
+    auto outcome = GENERATE(cluster::fence_outcome::unknown, cluster::fence_outcome::failed);
+    REQUIRE(s.lab.say(cluster::fence_result{fence.request.id, outcome, "strip", "read back: on"}).accepted);
+    s.lab.boot(n1, {2, 2});
+    s.lab.run("web", n1);
+    s.now.devices_seen["strip"] = wall_time{1'000'000'000};
+    // A device that has refused the command, and answers now, may have been repaired.
+    CHECK(s.told().starts_with("n1 ok\n") == (outcome == cluster::fence_outcome::failed));
+}
