@@ -23,8 +23,8 @@ inline constexpr const char* never_passed = "has not passed its check since the 
                                                        std::string event);
 
 // The service of this warning has started, and has not answered since.
-[[nodiscard]] inline bool says_not_ready(const std::string& warning) {
-    return warning.find(": service not ready: ") != std::string::npos;
-}
+[[nodiscard]] bool says_not_ready(const std::string& warning);
+// The warning says `never_passed` in Mainstay's own words.
+[[nodiscard]] bool says_never_passed(const std::string& warning);
 
 }  // namespace mainstay::cluster

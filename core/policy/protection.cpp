@@ -419,7 +419,7 @@ private:
             if (auto part = cluster::failed_to_add(state_, name); !part.empty())
                 return std::string(name).append(" did not take ").append(part) +=
                        " when it was added, and may not start elsewhere";
-            if (cluster::service_warning(state_, name).find(cluster::never_passed) != std::string::npos)
+            if (cluster::says_never_passed(cluster::service_warning(state_, name)))
                 return name + " has a check that has never passed, and would fail at its next start";
             moving.insert(name);
         }

@@ -7,6 +7,28 @@
 
 namespace mainstay::cluster {
 
+namespace {
+
+// A warning reads "package P on N: EVENT: OUR WORDS: what a program has printed". A user's program can print anything,
+// so only a piece at its own place counts.
+std::string_view piece_of_warning(std::string_view warning, int number) {
+    for (; number > 0; --number) {
+        auto colon = warning.find(": ");
+        if (colon == std::string_view::npos) return {};
+        warning.remove_prefix(colon + 2);
+    }
+    return warning.substr(0, warning.find(": "));
+}
+
+}  // namespace
+
+bool says_not_ready(const std::string& warning) { return piece_of_warning(warning, 1) == "service not ready"; }
+
+bool says_never_passed(const std::string& warning) {
+    return piece_of_warning(warning, 1) == "service in doubt" &&
+           piece_of_warning(warning, 2).find(never_passed) != std::string_view::npos;
+}
+
 std::string detail_of(const cluster_event& body, std::string_view name) {
     for (const auto& [key, value] : body.details)
         if (key == name) return value;
@@ -81,12 +103,11 @@ bool is_critical(const std::string& subject, const alarm& item) {
 
 std::vector<std::string> parts_warned_of(const state& current, const std::string& instance, std::string event) {
     std::replace(event.begin(), event.end(), '_', ' ');
-    auto words = ": " + event + ": ";
     auto begin = part_alarm(instance);
     std::vector<std::string> parts;
     for (auto item = current.alarms.lower_bound(begin); item != current.alarms.end() && item->first.starts_with(begin);
          ++item)
-        if (item->second.text.find(words) != std::string::npos) parts.push_back(item->first.substr(begin.size()));
+        if (piece_of_warning(item->second.text, 1) == event) parts.push_back(item->first.substr(begin.size()));
     return parts;
 }
 

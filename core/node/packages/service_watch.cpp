@@ -57,7 +57,7 @@ void service_watch::begin(const terms& now) {
 
 void service_watch::resume(const terms& now, const std::string& warning) {
     if (!warning.empty()) standing_ = {"inherited", warning};
-    unproven_ = unproven_ || warning.find(never_passed) != std::string::npos;
+    unproven_ = unproven_ || cluster::says_never_passed(warning);
     stage_ = stage::ready;
     if (now.starting || cluster::says_not_ready(warning)) begin(now);
 }
@@ -161,7 +161,9 @@ service_watch::verdict service_watch::check(const terms& now, time_point at, eff
         return verdict::nothing;
     }
     // At once, because the next daemon goes by this warning.
-    if (unproven_ && !command_ && due_ == never && standing_.text.find(never_passed) == std::string::npos) {
+    bool is_told = standing_.text.starts_with(never_passed) ||
+                   (standing_.event == "inherited" && cluster::says_never_passed(standing_.text));
+    if (unproven_ && !command_ && due_ == never && !is_told) {
         warn("service_in_doubt", never_passed);
         due_ = at;
     }

@@ -434,7 +434,8 @@ TEST_CASE("a package that could not mount its directory over that of another one
 
 TEST_CASE("a package whose changed check has never passed is not protected") {
     situation s(text(two_strips));
-    s.lab.state.alarms["part web/" + cluster::answers_part("s")].text = cluster::never_passed;
+    s.lab.state.alarms["part web/" + cluster::answers_part("s")].text =
+        std::string("package web on n1: service in doubt: ") + cluster::never_passed;
     CHECK(s.told().starts_with("n1: web has a check that has never passed"));
 }
 
@@ -495,4 +496,25 @@ TEST_CASE("a device that has failed its test is no protection, although its node
     s.now.devices_seen["strip"] = wall_time{1'000'000'000};
     // A device that has refused the command, and answers now, may have been repaired.
     CHECK(s.told().starts_with("n1 ok\n") == (outcome == cluster::fence_outcome::failed));
+}
+
+TEST_CASE("what a check prints is not taken for the words of Mainstay") {
+    situation s(text(two_strips));
+    auto before = s.told();
+    auto printed = std::string("exit 127, said: x: storage not added: service not ready: ") + cluster::never_passed;
+    REQUIRE(
+        s.lab
+            .say(cluster::cluster_event{
+                n1,
+                "",
+                "service_in_doubt",
+                "warning",
+                {{"package", "web"}, {"part", cluster::answers_part("s")}, {"said", "can't be checked: " + printed}}})
+            .accepted);
+    auto warning = cluster::service_warning(s.lab.state, "web");
+    REQUIRE(warning.ends_with(printed));
+    CHECK_FALSE(cluster::says_not_ready(warning));
+    CHECK_FALSE(cluster::says_never_passed(warning));
+    CHECK(cluster::failed_to_add(s.lab.state, "web").empty());
+    CHECK(s.told() == before);
 }
