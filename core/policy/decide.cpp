@@ -174,11 +174,12 @@ private:
         if (able.empty()) return {};
         // A node that has reported a failing device would only use up the device's time limit.
         const auto& devices = state_.config.cluster.stonith;
-        std::stable_partition(able.begin(), able.end(), [&](node_id id) {
+        auto broken = std::stable_partition(able.begin(), able.end(), [&](node_id id) {
             return std::none_of(devices.begin(), devices.end(), [&](const auto& device) {
                 return cluster::device_fails(state_, device.name, state_.node_name(id), state_.node_name(target));
             });
         });
+        if (broken != able.begin()) able.erase(broken, able.end());
         auto tries = seen_.fence_tries.find(target);
         std::size_t turn = tries == seen_.fence_tries.end() ? 0 : tries->second;
         return able[turn % able.size()];

@@ -202,6 +202,10 @@ void describe(story& told, const cluster_event& body) {
         told.node(body.node);
         return told.say(body.event, body.severity, stray_text(body));
     }
+    if (body.event == device_event && !detail_of(body, "now").empty())
+        return told.say(body.event, body.severity,
+                        "fencing device " + body.source + " from " + detail_of(body, "target") +
+                            ": this alarm is replaced by the one for all nodes");
     if (body.event == device_event) {
         auto text = "fencing device " + body.source + (body.severity == "alarm" ? " does not work" : " works again") +
                     " from " + detail_of(body, "target");
