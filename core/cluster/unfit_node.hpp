@@ -23,6 +23,9 @@ inline constexpr std::string_view stray_blocks_start = "and the package can't st
         if (auto text = alarm_of(stray_event, id);
             other.status == node_status::up && text.ends_with(stray_blocks_start))
             return text;
+    // The plugin systemd-unit refuses to start beside such a server.
+    if (auto text = alarm_of(stray_event, node); text.find(" runs outside of systemd") != std::string::npos)
+        return text;
     return alarm_of(program_event, node);
 }
 

@@ -76,7 +76,15 @@ void machine_watch::look_at_programs_now() {
     look_for_missing_programs();
 }
 
+bool machine_watch::is_starting(const std::string& package) const {
+    const auto& packages = around_.core().state().packages;
+    auto found = packages.find(package);
+    return found != packages.end() && found->second.phase == cluster::package_phase::starting;
+}
+
 void machine_watch::halted(const std::string& package) {
+    // A start that is undone may have failed because of a stray part, which is then still there.
+    if (is_starting(package) && told_.parts.contains(package)) return;
     servers_.forget(package);
     // A halt leaves an address or a mount of the machine's own in place. The next look shows whether it is there.
     if (strays_.contains(package) && told_.parts.contains(package)) return;
@@ -121,7 +129,11 @@ void machine_watch::look_for_strays(const std::vector<host_address>& here, const
     auto both = now;
     std::erase_if(both, [this](const auto& item) { return !strays_.contains(item.first); });
     strays_ = std::move(now);
-    for (auto& call : servers_.look(config, places_.node, begun, around_.new_request)) around_.call(std::move(call));
+    std::set<std::string> starting;
+    for (const auto& name : begun)
+        if (is_starting(name)) starting.insert(name);
+    for (auto& call : servers_.look(config, places_.node, begun, around_.new_request, starting))
+        around_.call(std::move(call));
     both.merge(servers_.found());
     tell({std::move(both), told_.missing});
 }

@@ -55,6 +55,7 @@ private:
     };
 
     [[nodiscard]] std::set<std::string> packages_begun() const;
+    [[nodiscard]] bool is_starting(const std::string& package) const;
     void read_mounts_then_look_for_strays(std::vector<host_address> here);
     void look_for_strays(const std::vector<host_address>& here, const mounted_devices& mounted);
     void look_for_lost_addresses(const std::vector<host_address>& here) const;

@@ -93,7 +93,9 @@ program_seen look_at_file(const std::string& path) {
     if (!S_ISREG(info.st_mode))
         return {program_seen::kind::no_file, 0, false, S_ISBLK(info.st_mode) ? std::to_string(info.st_rdev) : ""};
     // Refused for root as well where nobody may execute it, or where the mount is noexec.
-    if (::access(path.c_str(), X_OK) != 0) return {program_seen::kind::not_executable, 0, false, {}};
+    if (::access(path.c_str(), X_OK) != 0)
+        return {program_seen::kind::not_executable, 0, false,
+                std::to_string(info.st_dev) + ':' + std::to_string(info.st_ino)};
     auto fd = guard::open_regular(path);
     if (!fd) return unreadable(errno);
     program_seen out;

@@ -36,7 +36,8 @@ bool may_run_on(const package_config& package, const std::string& node) {
 
 std::vector<node::call_plugin> stray_servers::look(const configuration& config, const std::string& own_node,
                                                    const std::set<std::string>& begun,
-                                                   const std::function<request_id()>& new_request) {
+                                                   const std::function<request_id()>& new_request,
+                                                   const std::set<std::string>& starting) {
     // Two packages may name the same server. It is no stray while one of them runs here.
     std::set<std::string> wanted;
     for (const auto& package : config.packages)
@@ -48,10 +49,16 @@ std::vector<node::call_plugin> stray_servers::look(const configuration& config, 
         if (package.everywhere() || !may_run_on(package, own_node)) continue;
         for (const auto& resource : package.resources) {
             auto name = server_of(resource, own_node);
-            if (name.empty() || wanted.contains(name)) continue;
             auto instance = package.name + "/" + resource.name;
+            // What was seen still holds until the start has succeeded.
+            if (starting.contains(package.name) && former[instance].seen == seen_enough) {
+                (servers_[instance] = former[instance]).call = {};
+                continue;
+            }
+            if (name.empty() || wanted.contains(name)) continue;
             auto& item = servers_[instance] = former[instance];
             item.package = package.name;
+            item.of_systemd = resource.plugin == "systemd-unit";
             auto without_arguments = name.substr(0, name.find(' '));  // users may not see them
             item.words =
                 "resource " + resource.name + " (" + resource.plugin + " " + without_arguments + ") is running";
@@ -75,6 +82,8 @@ bool stray_servers::answered(const node::plugin_answer& item) {
         } else if (item.outcome == node::call_outcome::not_running || each.seen < seen_enough) {
             each.seen = 0;
         }
+        // The words of an init script stay out, because all users may read an alarm.
+        if (runs) each.said = each.of_systemd && item.outcome == node::call_outcome::failed ? ": " + item.text : "";
         each.looks_left = runs ? 1 : looks_between;
         return true;
     }
@@ -88,7 +97,7 @@ void stray_servers::forget(const std::string& package) {
 std::map<std::string, std::string> stray_servers::found() const {
     std::map<std::string, std::string> all;
     for (const auto& [instance, item] : servers_)
-        if (item.seen == seen_enough) all.emplace(item.package, item.words);
+        if (item.seen == seen_enough) all.emplace(item.package, item.words + item.said);
     return all;
 }
 

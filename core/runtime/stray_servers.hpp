@@ -18,10 +18,12 @@ public:
     // A resource that was not running is asked again at every sixth look.
     static constexpr int looks_between = 6;
 
-    // The calls to make now. `begun` are the packages that start, run or halt on `own_node`.
+    // The calls to make now. `begun` are the packages that start, run or halt on `own_node`; `starting` are those that
+    // start.
     [[nodiscard]] std::vector<node::call_plugin> look(const configuration& config, const std::string& own_node,
                                                       const std::set<std::string>& begun,
-                                                      const std::function<request_id()>& new_request);
+                                                      const std::function<request_id()>& new_request,
+                                                      const std::set<std::string>& starting = {});
     // True when it is the answer to one of these calls.
     bool answered(const node::plugin_answer& item);
     // The package has been halted here, so what was seen of it before is over.
@@ -33,6 +35,8 @@ private:
     struct server {
         std::string package;
         std::string words;
+        std::string said;  // by the plugin
+        bool of_systemd = false;
         request_id call;  // 0 = none is under way
         int looks_left = 0;
         int seen = 0;  // times in a row

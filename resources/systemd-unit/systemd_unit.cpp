@@ -65,6 +65,11 @@ public:
         auto systemd = reach_systemd();
         auto before = systemd.look_at(unit_);
         if (before.load != "loaded") return {sdk::outcome::not_running, unit_ + " is " + before.load + " on this node"};
+        // The start would fail, and systemd would remove the pid file, which is all that shows that server.
+        if (auto pid = systemd.is_down_for_good(unit_) ? server_outside(before) : 0)
+            return {sdk::outcome::not_running, unit_ +
+                                                   " is not started: its server runs outside of systemd, as process " +
+                                                   std::to_string(pid) + ". End that first"};
         // After a boot of a node that does not run the package, the unit would run twice.
         if (before.file == "enabled")
             host_.log(sdk::severity::warning, unit_ + " is started at boot as well: systemctl disable " + unit_);

@@ -284,6 +284,18 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "hactl package halt web; hactl package remove web")
         self.until("node2", "systemctl start nginx; systemctl is-active nginx && echo runs", "runs")
 
+    def test_a_failed_start_does_not_hide_a_server_that_was_started_by_its_own_tool(self):
+        self.form_as_the_readme_says()
+        self.only_the_node_of_the_package_starts_its_unit()
+        self.on("node2", "nginx")
+        self.until("node1", "hactl status | tr -s ' \\n' ' '", "outside of systemd, as process")
+        self.assertIn("(unfit)", self.on("node1", "hactl status", check=False))
+        self.on("node1", "hactl node halt node1 --yes", check=False)
+        self.until("node1", "hactl history", "End that first")
+        self.assertNotIn("by itself any more", self.on("node1", "hactl history"))
+        self.on("node2", "nginx -s stop")
+        self.until("node1", "hactl history", "by itself any more")
+
     def wait_for_the_lock(self, node, unit):
         self.until(node, f"systemctl show -p DropInPaths {unit}", "zz-mainstay-lock.conf")
 

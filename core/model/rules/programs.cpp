@@ -424,7 +424,7 @@ void judge_shared_devices(const configuration& config, const std::vector<named_p
         if (std::none_of(mounts.begin(), mounts.end(), is_it)) continue;
         for (const auto& [node, look] : looks) {
             auto seen = look.seen.find(item.path);
-            if (seen == look.seen.end() || seen->second.what != program_seen::kind::no_file) continue;
+            if (seen == look.seen.end() || seen->second.what == program_seen::kind::good) continue;
             if (seen->second.digest.empty() || std::count(item.nodes.begin(), item.nodes.end(), node) == 0) continue;
             const auto& other = *owners.try_emplace({node, seen->second.digest}, &item).first->second;
             if (other.package == item.package || other.path == item.path) continue;

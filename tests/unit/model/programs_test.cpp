@@ -366,8 +366,9 @@ TEST_CASE("one disk under two names may not be in two packages") {
     lab two(
         "package_name a\nfs_name UUID=1\nfs_type ext4\nfs_directory /a\n"
         "package_name b\nfs_name /dev/disk/by-id/x\nfs_type ext4\nfs_directory /b\n");
+    auto what = GENERATE(kind::no_file, kind::not_executable);  // a block device, or an image
     auto device = [&](const char* path, const char* number) {
-        two.looks["n2"].seen[path] = {.what = kind::no_file, .digest = number};
+        two.looks["n2"].seen[path] = {.what = what, .digest = number};
     };
     device("/dev/disk/by-uuid/1", "2049");
     device("/dev/disk/by-id/x", "2050");
