@@ -17,6 +17,8 @@ namespace mainstay::guard {
 
 namespace {
 
+using clock = std::chrono::steady_clock;
+
 constexpr std::chrono::milliseconds answer_patience{200};  // with one file
 constexpr std::size_t left_at_once = 4;                    // so long the guard may stand still
 constexpr std::size_t left_max = 64;                       // each has a stack in locked memory
@@ -59,9 +61,9 @@ public:
     }
 
     // As many as came in time. When some are missing, the one after them is the one that holds it up.
-    std::vector<answer> wait() {
+    std::vector<answer> wait(clock::time_point end = clock::time_point::max()) {
         std::unique_lock lock(mutex_);
-        for (std::size_t seen = 0; !over_; seen = answers_.size())
+        for (std::size_t seen = 0; !over_ && clock::now() < end; seen = answers_.size())
             if (!came_.wait_for(lock, answer_patience, [&] { return over_ || answers_.size() > seen; })) break;
         left_behind_ = !over_;
         auto out = answers_;
@@ -90,6 +92,7 @@ private:
 
 std::optional<std::vector<timely_reader::answer>> timely_reader::read(const std::vector<std::string>& paths,
                                                                       std::size_t bytes_max, excerpt keep) {
+    auto end = clock::now() + walk_time_;
     std::erase_if(left_, [](const auto& item) { return item->is_over(); });
     std::vector<answer> out(paths.size());
     std::vector<std::size_t> wanted;
@@ -97,7 +100,7 @@ std::optional<std::vector<timely_reader::answer>> timely_reader::read(const std:
         auto holds = [&](const auto& item) { return item->stands_at() == paths[i]; };
         if (std::none_of(left_.begin(), left_.end(), holds)) wanted.push_back(i);
     }
-    for (std::size_t held = 0; !wanted.empty() && left_.size() < left_max; ++held) {
+    for (std::size_t held = 0; !wanted.empty() && left_.size() < left_max && clock::now() < end; ++held) {
         if (held == left_at_once) return std::nullopt;
         std::vector<std::string> asked;
         asked.reserve(wanted.size());
@@ -105,9 +108,11 @@ std::optional<std::vector<timely_reader::answer>> timely_reader::read(const std:
         auto walk = std::make_shared<errand>(std::move(asked), bytes_max, keep);
         // Where no thread is to be had, who is to be ended has to be found all the same.
         if (!run_beside([walk] { walk->run(); })) walk->run();
-        auto came = walk->wait();
+        auto came = walk->wait(end);
         for (std::size_t i = 0; i < came.size(); ++i) out[wanted[i]] = std::move(came[i]);
         if (came.size() == wanted.size()) break;
+        // A file that is blocked has its own limit, `left_at_once`.
+        if (clock::now() < end) end += answer_patience;
         left_.push_back(std::move(walk));
         wanted.erase(wanted.begin(), wanted.begin() + static_cast<std::ptrdiff_t>(came.size()) + 1);
     }

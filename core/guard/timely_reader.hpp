@@ -17,6 +17,10 @@ public:
         std::string text;
         int error = 0;  // errno
     };
+    // A user can also make each of many files a little slow. So read() gives up after `walk_time`, and leaves the other
+    // answers empty. The daemon resets the node if the guard is silent for some seconds.
+    explicit timely_reader(std::chrono::milliseconds walk_time = std::chrono::seconds(1)) : walk_time_(walk_time) {}
+
     // Returns the part of a file's text that is kept.
     using excerpt = std::string (*)(std::string_view);
     // Returns one answer for each path; its text is empty if the file was blocked before and still is. Returns nothing
@@ -31,6 +35,7 @@ public:
 private:
     class errand;
 
+    std::chrono::milliseconds walk_time_;
     std::vector<std::shared_ptr<errand>> left_;  // reads whose threads have not returned yet
 };
 

@@ -213,3 +213,17 @@ TEST_CASE("new processes with a copied mark below a user's systemd do not hold a
     CHECK_FALSE(ends_with(of_user, false));
     CHECK_FALSE(ends_with("/system.slice/mainstay.service/mainstay-g-web", true));
 }
+
+TEST_CASE("many slow files together hold a look up only for its own time") {
+    made_up_proc proc;
+    std::vector<std::string> paths;
+    for (pid_t pid = 10; pid < 20; ++pid) {
+        proc.add(pid, 0, "MAINSTAY_PROCESS=g/web/7");
+        paths.push_back(proc.path() + '/' + std::to_string(pid) + "/environ");
+    }
+    proc.hold(10);
+    auto found = timely_reader(std::chrono::milliseconds(100)).read(paths, 100);
+    REQUIRE(found);
+    CHECK(found->back().text.empty());  // the time was over before its turn
+    const std::fstream end_of_waiting(paths.front(), std::ios::in | std::ios::out);
+}
