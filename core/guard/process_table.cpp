@@ -290,8 +290,7 @@ bool has_ended(pid_t pid) {
 
 std::uint64_t start_of(pid_t pid) {
     constexpr std::size_t line_max = 4096;
-    auto told = timely_reader().read({path_of("/proc", pid, "stat")}, line_max);
-    return told ? parse_start(told->front().text) : 0;
+    return parse_start(timely_reader().read({path_of("/proc", pid, "stat")}, line_max).front().text);
 }
 
 std::uint64_t parse_start(std::string_view line) {
@@ -345,10 +344,9 @@ bool process_table::read_environments(const std::vector<process_info*>& processe
     paths.reserve(processes.size());
     for (const auto* process : processes) paths.push_back(path_of(proc_, process->pid, "environ"));
     auto found = environments_.read(paths, environment_bytes_max, only_marks);
-    if (!found) return false;
     for (std::size_t i = 0; i < processes.size(); ++i) {
-        if (is_our_trouble((*found)[i].error)) return false;
-        read_marks((*found)[i].text, *processes[i]);
+        if (is_our_trouble(found[i].error)) return false;
+        read_marks(found[i].text, *processes[i]);
     }
     return true;
 }

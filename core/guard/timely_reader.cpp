@@ -90,8 +90,8 @@ private:
     bool left_behind_ = false;
 };
 
-std::optional<std::vector<timely_reader::answer>> timely_reader::read(const std::vector<std::string>& paths,
-                                                                      std::size_t bytes_max, excerpt keep) {
+std::vector<timely_reader::answer> timely_reader::read(const std::vector<std::string>& paths, std::size_t bytes_max,
+                                                       excerpt keep) {
     auto end = clock::now() + walk_time_;
     std::erase_if(left_, [](const auto& item) { return item->is_over(); });
     std::vector<answer> out(paths.size());
@@ -100,8 +100,8 @@ std::optional<std::vector<timely_reader::answer>> timely_reader::read(const std:
         auto holds = [&](const auto& item) { return item->stands_at() == paths[i]; };
         if (std::none_of(left_.begin(), left_.end(), holds)) wanted.push_back(i);
     }
-    for (std::size_t held = 0; !wanted.empty() && left_.size() < left_max && clock::now() < end; ++held) {
-        if (held == left_at_once) return std::nullopt;
+    for (std::size_t held = 0; !wanted.empty() && held < left_at_once && left_.size() < left_max && clock::now() < end;
+         ++held) {
         std::vector<std::string> asked;
         asked.reserve(wanted.size());
         for (auto i : wanted) asked.push_back(paths[i]);

@@ -23,10 +23,10 @@ public:
 
     // Returns the part of a file's text that is kept.
     using excerpt = std::string (*)(std::string_view);
-    // Returns one answer for each path; its text is empty if the file was blocked before and still is. Returns nothing
-    // if too many files blocked just now; the next call knows those files.
-    [[nodiscard]] std::optional<std::vector<answer>> read(const std::vector<std::string>& paths, std::size_t bytes_max,
-                                                          excerpt keep = nullptr);
+    // Returns one answer for each path. Its text is empty if the file is blocked, or if other files have used up the
+    // time. It never fails as a whole, because then one user could blind the guard for all packages.
+    [[nodiscard]] std::vector<answer> read(const std::vector<std::string>& paths, std::size_t bytes_max,
+                                           excerpt keep = nullptr);
     // For files that hold up one reader, but not the next: such a file is read again. Returns nothing if that happens
     // too often.
     [[nodiscard]] static std::optional<std::vector<answer>> read_all(std::vector<std::string> paths,

@@ -150,10 +150,11 @@ TEST_CASE("an environment that is held up holds up nobody: the brand stands for 
     }
     proc.add(30, 10, "MAINSTAY_PROCESS=g/web/7");
     process_table table(proc.path(), 10);
-    // More than one look may stand still for: it says that it has not seen all.
-    CHECK_FALSE(table.look());
-    std::optional<std::vector<process_info>> all;
-    while (!all) all = table.look();
+    // More than one look may stand still for. It must not fail, or no end of any process would be seen.
+    auto all = table.look();
+    REQUIRE(all);
+    CHECK(of(*all, 30).brand == 77);
+    for (int i = 0; i < held && of(*all, 30).mark.empty(); ++i) all = table.look().value();
     CHECK(of(*all, 11).brand == 77);
     CHECK(of(*all, 30).mark == "g/web/7");
     for (pid_t pid = 11; pid < 11 + held; ++pid) proc.let_go(pid);
@@ -223,7 +224,6 @@ TEST_CASE("many slow files together hold a look up only for its own time") {
     }
     proc.hold(10);
     auto found = timely_reader(std::chrono::milliseconds(100)).read(paths, 100);
-    REQUIRE(found);
-    CHECK(found->back().text.empty());  // the time was over before its turn
+    CHECK(found.back().text.empty());  // the time was over before its turn
     const std::fstream end_of_waiting(paths.front(), std::ios::in | std::ios::out);
 }
