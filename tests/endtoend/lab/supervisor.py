@@ -178,13 +178,16 @@ class Supervisor:
             pass  # whoever asked is gone: a node that cut its own power
         connection.close()
 
-    def serve(self, listener):
+    def serve(self, listener, signals):
         self.later = []
         selector = selectors.DefaultSelector()
         selector.register(listener, selectors.EVENT_READ)
+        selector.register(signals, selectors.EVENT_READ)
         while True:
             due = min((t for t, _, _ in self.later), default=None)
-            for _ in selector.select(None if due is None else max(0, due - time.monotonic())):
+            for key, _ in selector.select(None if due is None else max(0, due - time.monotonic())):
+                if key.fileobj == signals:
+                    return
                 self.serve_one(listener.accept()[0])
             now = time.monotonic()
             ready = [e for e in self.later if e[0] <= now]
@@ -204,6 +207,9 @@ class Supervisor:
 
 def main():
     directory = os.path.abspath(sys.argv[1])
+    # Python drops the exit of a handler that runs inside a finalizer. So a signal also writes into this pipe.
+    signals, wake = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
+    signal.set_wakeup_fd(wake)
     for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
         signal.signal(number, lambda *_: sys.exit(0))
     if len(sys.argv) > 2:
@@ -226,7 +232,7 @@ def main():
         listener.bind(path)
         listener.listen(64)
         print("ready", flush=True)
-        lab.serve(listener)
+        lab.serve(listener, signals)
     except (OSError, ValueError) as problem:
         print(f"failed {problem}", flush=True)
         return 1
