@@ -8,6 +8,7 @@ mainstay_library(guard
   client.cpp
   directories.cpp
   detached.cpp
+  environments.cpp
   guard.cpp
   keeper.cpp
   launch.cpp

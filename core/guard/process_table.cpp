@@ -19,13 +19,7 @@ namespace mainstay::guard {
 
 namespace {
 
-constexpr std::string_view mark_variable = "MAINSTAY_PROCESS=";
-constexpr std::string_view call_variable = "MAINSTAY_CALL=";
-constexpr std::size_t environment_bytes_max = 256U << 10U;
 constexpr pid_t kernel_threads = 2;  // the parent of all of them
-
-// What is wrong here, not with the process: one that is gone, or another user's, can't be read either.
-bool is_our_trouble(int code) { return code == EMFILE || code == ENFILE || code == ENOMEM; }
 
 // A short file that nobody can hold up. Empty for a process that is gone. `blind`: it may live, and could not be looked
 // at.
@@ -62,7 +56,7 @@ std::string only_state(std::string_view status) {
     while (!status.empty()) {
         auto line = status.substr(0, status.find('\n'));
         status.remove_prefix(std::min(line.size() + 1, status.size()));
-        for (const char* name : {"Name:", "State:", "Threads:", "Pid:", "PPid:", "NSpgid:", "NSsid:"})
+        for (const char* name : {"Name:", "State:", "Threads:", "Pid:", "PPid:", "Uid:", "NSpgid:", "NSsid:"})
             if (line.starts_with(name)) kept.append(line).push_back('\n');
     }
     return kept;
@@ -224,32 +218,7 @@ void keep_marks_that_fit(const group_seen& where, process_info& process) {
     if (!process.mark.empty()) process.brand = 0;
 }
 
-// A user can give thousands of processes a large environment, and the guard's memory is locked.
-std::string only_marks(std::string_view environment) {
-    constexpr std::size_t mark_max = 512;
-    std::string_view mark;
-    std::string_view call;
-    while (!environment.empty()) {
-        auto entry = environment.substr(0, environment.find('\0'));
-        if (entry.starts_with(mark_variable)) mark = entry;
-        if (entry.starts_with(call_variable)) call = entry;
-        environment.remove_prefix(std::min(entry.size() + 1, environment.size()));
-    }
-    return std::string(mark.substr(0, mark_max)).append(1, '\0').append(call.substr(0, mark_max));
-}
-
 }  // namespace
-
-void read_marks(std::string_view environment, process_info& out) {
-    std::string_view call;
-    while (!environment.empty()) {
-        auto entry = environment.substr(0, environment.find('\0'));
-        if (entry.substr(0, mark_variable.size()) == mark_variable) out.mark = entry.substr(mark_variable.size());
-        if (entry.substr(0, call_variable.size()) == call_variable) call = entry.substr(call_variable.size());
-        environment.remove_prefix(std::min(entry.size() + 1, environment.size()));
-    }
-    if (!call.empty()) out.call = call_mark(out.mark.substr(0, out.mark.find('/')), call);
-}
 
 bool parse_status(std::string_view text, process_info& out) {
     auto number = [](std::string_view value) {
@@ -269,6 +238,7 @@ bool parse_status(std::string_view text, process_info& out) {
         if (name == "Threads") out.has_threads = number(value) > 1;
         if (name == "Pid") out.pid = number(value);
         if (name == "PPid") out.parent = number(value);
+        if (name == "Uid") std::from_chars(value.data(), value.data() + value.size(), out.user);
         // The first number is the one in our own process namespace.
         if (name == "NSpgid") out.group = number(value);
         if (name == "NSsid") out.session = number(value);
@@ -339,18 +309,6 @@ std::vector<process_info*> process_table::ours(std::vector<process_info>& all, b
     return out;
 }
 
-bool process_table::read_environments(const std::vector<process_info*>& processes) {
-    std::vector<std::string> paths;
-    paths.reserve(processes.size());
-    for (const auto* process : processes) paths.push_back(path_of(proc_, process->pid, "environ"));
-    auto found = environments_.read(paths, environment_bytes_max, only_marks);
-    for (std::size_t i = 0; i < processes.size(); ++i) {
-        if (is_our_trouble(found[i].error)) return false;
-        read_marks(found[i].text, *processes[i]);
-    }
-    return true;
-}
-
 // A look takes time. A worker can start its successor after /proc was listed, and exit before it is read. Then the look
 // shows neither. But the first of them was our child, and stays a zombie until we collect it. It keeps its brand. If it
 // counts as living, its package is looked at again.
@@ -396,9 +354,10 @@ std::optional<std::vector<process_info>> process_table::look() {
     for (auto* process : own) {
         auto groups = read_short(path_of(proc_, process->pid, "cgroup"), blind);
         places[process->pid] = look_at_group(unified_group(groups), own_group);
+        process->in_package_group = !places[process->pid].package_group.empty();
         read_its_brand(*process);
     }
-    if (blind || !read_environments(own)) return std::nullopt;
+    if (blind || !environments_.read(proc_, own)) return std::nullopt;
     for (auto& process : *all)
         if (auto found = places.find(process.pid); found != places.end()) keep_marks_that_fit(found->second, process);
     return all;

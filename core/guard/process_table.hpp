@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
+#include "guard/environments.hpp"
 #include "guard/process_tree.hpp"
-#include "guard/timely_reader.hpp"
 
 namespace mainstay::guard {
 
@@ -40,7 +40,6 @@ public:
 private:
     [[nodiscard]] std::vector<process_info*> ours(std::vector<process_info>& all, bool& blind) const;
     void keep_ended_alive(std::vector<process_info>& all, const std::set<pid_t>& ended_before);
-    [[nodiscard]] bool read_environments(const std::vector<process_info*>& processes);
 
     std::string proc_;
     pid_t root_;
@@ -48,7 +47,7 @@ private:
     std::set<pid_t> zombies_;  // our children that the last look found dead
     std::optional<snapshot> shared_;
     bool shared_has_marks_ = false;
-    timely_reader environments_;
+    environments environments_;
 };
 
 // Returns the start time of a process in clock ticks since boot. Together with the pid it identifies the process.
@@ -65,8 +64,6 @@ void collect_threads(pid_t child);
 [[nodiscard]] bool parse_status(std::string_view text, process_info& out);
 // The start time in the text of /proc/PID/stat, or 0.
 [[nodiscard]] std::uint64_t parse_start(std::string_view line);
-// Takes the marks from the text of /proc/PID/environ.
-void read_marks(std::string_view environment, process_info& out);
 
 // Checks the session of the process again, then sends the signal through a pidfd. So it never hits another process that
 // has reused the pid. Returns false if the process is gone.

@@ -151,7 +151,10 @@ bool ending_tree::is_gone(const std::vector<process_info>& all, std::vector<proc
         bool wanted = signal == SIGKILL || (signal != 0 && !told_.contains(member.pid));
         if (!wanted) continue;
         // A process that has made a session of its own since the look gets no signal. It is told at the next look.
-        signal_process(member, signal) ? void(told_.insert(member.pid)) : void(missed_some_ = true);
+        if (signal_process(member, signal))
+            told_.insert(member.pid);
+        else
+            missed_some_ = true;
     }
     if (signal == SIGKILL) kill_groups(all, members_);
     if (!members_.empty()) return false;

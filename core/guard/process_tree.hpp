@@ -26,6 +26,8 @@ struct process_info {
     std::string call;          // the plugin call that started it (call_mark), or empty
     std::uint64_t brand = 0;   // read only if there is no mark; 0 = none
     bool below_user = false;   // in a user's own systemd, where that user can give it any mark
+    bool in_package_group = false;
+    uid_t user = 0;  // the real one
 };
 
 [[nodiscard]] bool is_su(const process_info& process);  // or runuser

@@ -39,6 +39,8 @@ timely_reader::answer read_whole(const std::string& path, std::size_t bytes_max)
 
 }  // namespace
 
+bool is_our_trouble(int code) { return code == EMFILE || code == ENFILE || code == ENOMEM; }
+
 // One walk over the files, in a thread of its own.
 class timely_reader::errand {
 public:

@@ -11,6 +11,9 @@
 
 namespace mainstay::guard {
 
+// True for an errno that says that we are short of something. Other errors are about the process that we look at.
+[[nodiscard]] bool is_our_trouble(int code);
+
 class timely_reader {
 public:
     struct answer {

@@ -35,6 +35,9 @@ public:
         std::ofstream(path_ + '/' + std::to_string(pid) + "/cgroup") << "0::" << group << '\n';
         std::ofstream(path_ + '/' + std::to_string(pid) + "/loginuid") << login;
     }
+    void give(pid_t pid, uid_t user) const {
+        std::ofstream(path_ + '/' + std::to_string(pid) + "/status", std::ios::app) << "Uid:\t" << user << "\t0\n";
+    }
     // Whoever reads it waits for ever.
     void hold(pid_t pid, const char* name = "environ") const {
         auto file = path_ + '/' + std::to_string(pid) + '/' + name;
@@ -158,6 +161,33 @@ TEST_CASE("an environment that is held up holds up nobody: the brand stands for 
     CHECK(of(*all, 11).brand == 77);
     CHECK(of(*all, 30).mark == "g/web/7");
     for (pid_t pid = 11; pid < 11 + held; ++pid) proc.let_go(pid);
+}
+
+TEST_CASE("a user who blocks environments hides nobody else's marks, and is left out of the next looks") {
+    made_up_proc proc;
+    proc.add(10, 0, "");
+    constexpr pid_t held = 4;
+    for (pid_t pid = 11; pid < 11 + held; ++pid) {
+        proc.add(pid, 10, "");
+        proc.give(pid, 1000);
+        proc.hold(pid);
+    }
+    for (auto [pid, user] : {std::pair{30, 0U}, {31, 1000U}, {32, 1001U}, {33, 1000U}}) {
+        proc.add(pid, 10, "MAINSTAY_PROCESS=g/web/7");
+        proc.give(pid, user);
+    }
+    std::filesystem::remove(proc.path() + "/33/limits");
+    process_table table(proc.path(), 10);
+    for (int look = 0; look < 2; ++look) {
+        auto all = table.look().value();
+        CHECK(of(all, 30).mark == "g/web/7");
+        CHECK(of(all, 32).mark == "g/web/7");
+        CHECK(of(all, 31).mark.empty());
+        CHECK(of(all, 31).brand == 77);
+        CHECK(of(all, 33).mark == "g/web/7");  // it has no brand and no group, so only its mark says whose it is
+    }
+    for (pid_t pid = 11; pid < 11 + held; ++pid)
+        const std::fstream end_of_waiting(proc.path() + '/' + std::to_string(pid) + "/environ");
 }
 
 TEST_CASE("a status that is held up holds up nobody, and its process is not taken for gone") {
