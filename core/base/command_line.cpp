@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -124,6 +125,15 @@ std::string plain_name(const std::string& word) {
     return name.erase(name.find_last_not_of("0123456789.") + 1);
 }
 
+// env -S cuts its value into words, and goes on with them and its other arguments. Returns the part of that value that
+// stands in the option's own word, or nothing for another option.
+std::optional<std::string> split_string_of(const std::string& word) {
+    if (word.starts_with("--s")) return word.find('=') == nowhere ? "" : word.substr(word.find('=') + 1);
+    auto letter = word.starts_with('-') ? word.find_first_not_of("iv0", 1) : nowhere;
+    if (letter == nowhere || word[letter] != 'S') return std::nullopt;
+    return word.substr(letter + 1);
+}
+
 class file_finder {
 public:
     void line(const std::string& text) {
@@ -131,6 +141,7 @@ public:
             for (const auto& words : line_cutter().cut(text)) command(words);
         --depth_;
     }
+    void begin_in(const std::string& directory) { change_directory(directory.substr(0, directory.size() - 1)); }
     files_run found;
 
 private:
@@ -151,8 +162,7 @@ private:
             interpreted(arguments, is_among(shells, name), first ? &found.script : nullptr);
     }
 
-    void evaluated(rest_of_command words) {
-        std::string text;
+    void evaluated(rest_of_command words, std::string text = {}) {
         for (const auto& word : words) text += word + ' ';
         line(text);
     }
@@ -162,6 +172,7 @@ private:
         constexpr std::size_t former_max = 8;
         if (directory_ != "/" && former_directories_.size() < former_max) former_directories_.push_back(directory_);
         directory_ = absolute(word) + '/';
+        found.directories.push_back(directory_);
     }
 
     rest_of_command unwrapped(rest_of_command words) {
@@ -170,7 +181,8 @@ private:
             const auto& word = words.front();
             auto known = std::find_if(wrappers.begin(), wrappers.end(),
                                       [&word](const auto& item) { return is_among(item.names, plain_name(word)); });
-            if (word.starts_with("--split-string=")) return line(word.substr(word.find('=') + 1)), rest_of_command();
+            if (auto first = open.names == " env " ? split_string_of(word) : std::nullopt)
+                return evaluated(words.subspan(1), "env " + *first + ' '), rest_of_command();
             if (word.starts_with('-') && words.size() > 1) {
                 if (has_option(open.changes_user, word)) {
                     bool joined = !is_among(open.changes_user, word);
@@ -180,7 +192,7 @@ private:
                     continue;
                 }
                 if (open.names == " systemd-run " && (word + words[1]).find("User=") != nowhere) return {};
-                if (is_among(open.names == " flock " ? " -c --command " : " -S --split-string ", word))
+                if (open.names == " flock " && is_among(" -c --command ", word))
                     return line(words[1]), rest_of_command();
                 if (word.starts_with("--chdir=")) change_directory(word.substr(word.find('=') + 1));
                 if (word == "-C" && open.names == " env ") change_directory(words[1]);
@@ -294,8 +306,9 @@ private:
 
 }  // namespace
 
-files_run files_run_by(const std::string& command) {
+files_run files_run_by(const std::string& command, const std::vector<std::string>& directories) {
     file_finder finder;
+    for (const auto& directory : directories) finder.begin_in(directory);
     finder.line(command);
     return std::move(finder.found);
 }

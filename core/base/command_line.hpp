@@ -12,10 +12,12 @@ struct files_run {
     std::string script;   // set if that program is a shell or another interpreter
     // Programs and scripts of the other commands, and the places that code is loaded from (PATH=, /opt/app/$NAME).
     std::vector<std::string> more;
-    std::vector<std::string> names;  // of programs that are looked up in PATH
+    std::vector<std::string> names;        // of programs that are looked up in PATH
+    std::vector<std::string> directories;  // in which the commands may run, each with a slash at its end
 };
 
 // The arguments of other programs are not examined. So a program that `runuser` starts is not listed.
-[[nodiscard]] files_run files_run_by(const std::string& command);
+// The line begins in one of `directories`, or in /.
+[[nodiscard]] files_run files_run_by(const std::string& command, const std::vector<std::string>& directories = {});
 
 }  // namespace mainstay

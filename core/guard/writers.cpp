@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <sys/xattr.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <deque>
@@ -35,7 +36,7 @@ void add_writers(const fs::path& path, const struct stat& info, std::set<std::st
     if (!S_ISLNK(info.st_mode) && !sticky) add_by_mode(path, info, out);
 }
 
-std::set<std::string> writers_on_the_way(const fs::path& path) {
+std::set<std::string> writers_on_the_way(const fs::path& path, bool sticky_protects = true) {
     std::set<std::string> out;
     std::deque<fs::path> rest(path.begin(), path.end());
     fs::path here;
@@ -52,6 +53,7 @@ std::set<std::string> writers_on_the_way(const fs::path& path) {
             break;
         }
         add_writers(next, info, out);
+        if (!sticky_protects && S_ISDIR(info.st_mode)) add_by_mode(next, info, out);
         if (!S_ISLNK(info.st_mode)) {
             if (may_be_mounted_by_a_user(file.get())) {
                 out.insert("whoever has mounted " + next.string() + " (FUSE with nosuid)");
@@ -76,16 +78,24 @@ std::string interpreter_of(const std::string& path) {
     std::array<char, 257> head{};
     if (!file || ::read(file.get(), head.data(), head.size() - 1) < 2 || head[0] != '#' || head[1] != '!') return {};
     std::string line(&head[2]);
+    // For env -S this is a blank.
+    for (auto at = line.find("\\_"); at != std::string::npos; at = line.find("\\_")) line.replace(at, 2, " ");
     return line.substr(0, line.find('\n'));
 }
 
-std::vector<std::string> files_of_line(const std::string& line) {
-    auto files = files_run_by(line);
+// What a command inherits from the lines that have led to it.
+struct surroundings {
+    std::set<std::string> folders{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"};
+    std::vector<std::string> directories;
+};
+
+std::vector<std::string> files_of_line(const std::string& line, surroundings& around) {
+    auto files = files_run_by(line, around.directories);
+    around.directories = std::move(files.directories);
     // The directories of a PATH= in the line are among `more`.
-    auto folders = files.more;
-    folders.insert(folders.end(), {"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"});
+    around.folders.insert(files.more.begin(), files.more.end());
     for (const auto& name : files.names)
-        for (const auto& folder : folders) {
+        for (const auto& folder : around.folders) {
             auto path = fs::path(folder) / name;
             if (struct stat info{}; ::lstat(path.c_str(), &info) == 0 && !S_ISDIR(info.st_mode))
                 files.more.push_back(path);
@@ -94,32 +104,42 @@ std::vector<std::string> files_of_line(const std::string& line) {
     return std::move(files.more);
 }
 
-}  // namespace
-
-std::string other_writer(const std::string& path) {
-    constexpr std::size_t files_max = 32;  // scripts may name each other as their interpreters
+std::string other_writer_in(surroundings around, const std::string& path) {
+    constexpr std::size_t files_max = 64;
     std::vector<std::string> files{path};
-    for (std::size_t i = 0; i < std::min(files.size(), files_max); ++i) {
-        if (!files[i].starts_with('/')) continue;
+    auto add = [&files](std::string file) {
+        if (file.starts_with('/') && std::count(files.begin(), files.end(), file) == 0)
+            files.push_back(std::move(file));
+    };
+    for (std::size_t i = 0; i < std::min(files.size(), files_max) && path.starts_with('/'); ++i) {
         std::error_code none;
         for (const auto& who : writers_on_the_way(files[i]))
             if (!writers_on_the_way(fs::read_symlink("/proc/self/exe", none).parent_path()).contains(who)) return who;
         auto line = interpreter_of(files[i]);
         // The kernel takes the first word as it stands. That program may then read the rest as a shell would.
-        if (std::string first; std::istringstream(line) >> first) files.push_back(std::move(first));
-        for (auto& file : files_of_line(line))
-            if (file != files.back()) files.push_back(std::move(file));
+        if (std::string first; std::istringstream(line) >> first) {
+            add(fs::path("/") / first);
+            for (const auto& directory : around.directories) add(fs::path(directory) / first);
+        }
+        for (auto& file : files_of_line(line, around)) add(std::move(file));
     }
     return {};
 }
 
+}  // namespace
+
+std::string other_writer(const std::string& path) { return other_writer_in({}, path); }
+
+bool anybody_may_create(const std::string& path) { return writers_on_the_way(path, false).contains("anybody"); }
+
 std::string against_running(const std::vector<std::string>& argv) {
     bool by_shell = argv.size() > 2 && argv[0] == "/bin/sh" && argv[1] == "-c";
     bool by_env = argv.size() > 1 && argv[0] == "/usr/bin/env";
-    auto files = files_of_line(by_shell ? argv[2] : by_env ? argv[1] : "");
+    surroundings around;
+    auto files = files_of_line(by_shell ? argv[2] : by_env ? argv[1] : "", around);
     if (!argv.empty()) files.push_back(argv[0]);
     for (auto& file : files)
-        if (auto who = other_writer(file); !who.empty())
+        if (auto who = other_writer_in(around, file); !who.empty())
             return file.append(" is not run as root, because ").append(who).append(" may change it");
     return {};
 }

@@ -11,6 +11,9 @@ namespace mainstay::guard {
 // root.
 [[nodiscard]] std::string other_writer(const std::string& path);
 
+// True if the way to `path` leads through a directory such as /tmp, where any user could have made the next name.
+[[nodiscard]] bool anybody_may_create(const std::string& path);
+
 // Returns why root must not run this command, or empty. For `/bin/sh -c LINE` it also checks the files that LINE runs.
 [[nodiscard]] std::string against_running(const std::vector<std::string>& argv);
 

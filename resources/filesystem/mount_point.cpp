@@ -37,6 +37,8 @@ result<mount_point> find_mount_point(const std::string& directory) {
     if (::fstat(found->directory.get(), &info) != 0 || !S_ISDIR(info.st_mode))
         return fail(directory + " is no directory");
     auto path = kit::link_target(fixed_name(found->directory));
+    // A user can move the directory so deep that the kernel does not tell its path. Then nobody knows who owns the way.
+    if (path.empty()) return fail(directory + " has a path that is too long");
     return mount_point{std::move(found->directory), path, mover_of(path)};
 }
 

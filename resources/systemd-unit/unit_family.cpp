@@ -9,7 +9,6 @@
 #include <charconv>
 #include <csignal>
 #include <ctime>
-#include <filesystem>
 #include <fstream>
 #include <optional>
 #include <set>
@@ -17,6 +16,7 @@
 #include <thread>
 
 #include "common/unique_fd.hpp"
+#include "guard/writers.hpp"
 #include "unit_sessions.hpp"
 
 namespace mainstay::systemd_unit {
@@ -112,12 +112,10 @@ pid_t server_outside(const unit_state& now) {
     if (!file || ::read(file.get(), text.data(), text.size()) <= 0) return 0;
     pid_t pid = 0;
     std::from_chars(text.data(), text.data() + text.size(), pid);
-    // The server's user can write any pid into the file. In a world-writable directory, any user can.
+    // The server's user can write any pid into the file. Below a directory such as /tmp, any user can.
+    if (guard::anybody_may_create(now.pid_file) && !guard::other_writer(now.pid_file).empty()) return 0;
     struct stat process {};
-    struct stat folder {};
-    bool is_his = ::stat(("/proc/" + std::to_string(pid)).c_str(), &process) == 0 && process.st_uid == info.st_uid &&
-                  ::stat(std::filesystem::path(now.pid_file).parent_path().c_str(), &folder) == 0 &&
-                  (folder.st_mode & S_IWOTH) == 0;
+    bool is_his = ::stat(("/proc/" + std::to_string(pid)).c_str(), &process) == 0 && process.st_uid == info.st_uid;
     // A process that is younger than the file has only reused the pid.
     auto start = pid > 1 && (info.st_uid == 0 || is_his) ? start_of(pid) : std::nullopt;
     return start && *start <= info.st_mtime + rounding_s ? pid : 0;

@@ -232,3 +232,11 @@ class Doors(MachinesCase):
         self.on("node1", "for i in 1 2 3; do hactl package halt app; hactl package start app; done")
         self.on("node1", "hactl report r")
         self.until("node2", "cat /var/log/mainstay/mainstayd.log", "node1 reads the logs")
+        self.a_pid_file_that_anybody_could_make()
+
+    def a_pid_file_that_anybody_could_make(self):
+        self.on("node1", "hactl package halt app; sed -i 's|/run/app|/tmp/app|' /etc/systemd/system/app.service")
+        self.on("node1", "systemctl daemon-reload; systemd-run -p User=nobody sh -c "
+                         "'mkdir -m700 /tmp/app; echo $$$$ >/tmp/app/pid; chmod 755 /tmp/app; exec sleep 1000'")
+        self.until("node1", "stat -c %a /tmp/app", "755")
+        self.assertNotIn("outside of systemd", self.on("node1", "hactl package start app; hactl history", check=False))

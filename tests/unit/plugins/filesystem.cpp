@@ -387,6 +387,17 @@ TEST_CASE("filesystem: root's link into a user's directory is no source of a bin
     CHECK_THAT(host.call(verb::start).text, Contains("uid 4711 may replace it"));
 }
 
+TEST_CASE("filesystem: a source whose path is too long for the kernel to tell is not taken for root's") {
+    const test::scratch dir;
+    const auto ten = std::string("$n/$n/$n/$n/$n/$n/$n/$n/$n/$n");
+    test::shell("cd " + dir.path() + "; n=" + std::string(250, 'a') + "; mkdir -p data " + ten + "; ln -s " + ten +
+                " one; cd one; mkdir -p " + ten + "; ln -s " + ten + " two; install -d -o 4711 two/his two/his/x");
+    test::host_process host(mounting(dir / "one/two/his/x", dir / "data", "none", {{"mount_options", "-o bind"}}),
+                            nullptr, own_mounts);
+    CHECK_THAT(host.call(verb::start).text, Contains("too long"));
+    test::shell("rm -rf " + dir / "a*");
+}
+
 TEST_CASE("filesystem: a source that has become a user's since the preparation is not mounted") {
     const test::scratch dir;
     test::shell("cd " + dir.path() + "; mkdir -p first/share data private");

@@ -3,6 +3,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "guard/writers.hpp"
 #include "host_process.hpp"
 
 using namespace mainstay;
@@ -135,6 +136,24 @@ TEST_CASE("init-script: a script that a user may change is not run") {
     for (auto what : {verb::start, verb::status, verb::stop})
         CHECK_THAT(host.call(what).text, Contains("uid 4711 may change it"));
     CHECK(test::read_file(dir / "state").empty());
+}
+
+TEST_CASE("a user's interpreter is found, however the first line of root's script leads to it") {
+    const test::scratch dir;
+    const auto his = dir / "his/python";
+    const auto script = dir / "x";
+    test::shell("cd " + dir.path() + "; mkdir bin his; install -o 4711 /bin/true his/python; ln -s " + his +
+                " bin/own");
+    auto refusal = [&](const std::string& first_line, const std::string& before) {
+        test::write_file(script, "#!" + first_line + '\n', true);
+        return mainstay::guard::against_running({"/bin/sh", "-c", before + script});
+    };
+    CHECK(refusal("/usr/bin/env -S A=1 /bin/sh -e", "cd " + dir.path() + " && ").empty());
+    for (std::string start : {"-S A=1 ", "-S -i ", "-S sh ", "-vS nice ", "-SA=1\\_", "--split-string=A=1 "})
+        CHECK_THAT(refusal("/usr/bin/env " + start + his, ""), Contains("uid 4711"));
+    CHECK_THAT(refusal("/usr/bin/env own", "/usr/bin/env PATH=" + dir / "bin:/bin "), Contains("uid 4711"));
+    for (const char* line : {"his/python", "/usr/bin/env his/python"})
+        CHECK_THAT(refusal(line, "cd " + dir.path() + " && "), Contains("uid 4711"));
 }
 
 TEST_CASE("init-script: a script of Heartbeat gets its arguments first, and prints its status") {
