@@ -13,6 +13,8 @@ namespace mainstay::cluster {
 
 // In the warning about a check that was changed while its service ran.
 inline constexpr const char* never_passed = "has not passed its check since the package was changed";
+// Follows it when that check has failed.
+inline constexpr const char* and_has_failed = ", and is not ended for it. Mend that before its next start";
 
 // The text of the warning, or empty. Without `service`: the first one of any service of the package.
 [[nodiscard]] std::string service_warning(const state& current, const std::string& instance,
@@ -26,5 +28,7 @@ inline constexpr const char* never_passed = "has not passed its check since the 
 [[nodiscard]] bool says_not_ready(const std::string& warning);
 // The warning says `never_passed` in Mainstay's own words.
 [[nodiscard]] bool says_never_passed(const std::string& warning);
+// A service of the package has such a warning, and its check has failed.
+[[nodiscard]] bool fails_changed_check(const state& current, const std::string& instance);
 
 }  // namespace mainstay::cluster

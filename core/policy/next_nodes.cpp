@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "cluster/service_warnings.hpp"
 #include "cluster/unfit_node.hpp"
 
 namespace mainstay::policy {
@@ -28,10 +29,13 @@ std::string against_start_in_doubt(const cluster::state& state, const std::strin
     auto found = state.packages.find(moved);
     if (found == state.packages.end() || !found->second.active()) return {};
     auto part = cluster::failed_to_add(state, moved);
-    if (part.empty()) return {};
-    return "package " + moved + " did not take " + part + " when it was added, and may start nowhere any more: mend " +
-           "its configuration first. To try it all the same: hactl package halt " + moved +
-           ", then hactl package start";
+    if (part.empty() && !cluster::fails_changed_check(state, moved)) return {};
+    auto doubt =
+        part.empty() ? " fails a check that was changed while it ran" : " did not take " + part + " when it was added";
+    return "package " + moved + doubt +
+           ", and may start nowhere any more: mend its configuration first. To try it all the same: hactl package "
+           "halt " +
+           moved + ", then hactl package start";
 }
 
 std::string against_unable_node(const cluster::state& state, const cluster::package_move& move) {

@@ -438,11 +438,24 @@ private:
         return why_unreachable(made);
     }
 
+    // The package's own monitor may set a generic resource at each start. But then it is up where the package runs now.
+    [[nodiscard]] std::string awaited_resource(const subject& item) const {
+        auto lacks_on = [&](node_id node) {
+            for (const auto& lack : state_.lacks(*item.config, node))
+                if (lack.what == cluster::report::during_resource_down) return lack.text;
+            return std::string();
+        };
+        const auto& now = state_.packages.at(item.name());
+        bool is_never_set = now.phase == cluster::package_phase::running && !lacks_on(now.owner).empty();
+        return is_never_set ? lacks_on(item.where) : "";
+    }
+
     // The plan gives the package a node. This says why it might not serve there all the same.
     [[nodiscard]] std::string why_not_there(const plan& made, const subject& item) const {
         auto head = item.name() + " would go to " + state_.node_name(item.where);
         if (auto link = cluster::silent_link_of(state_, *item.config, item.where); !link.empty())
             return head + ", where link " + link + " in the network of its clients is down";
+        if (auto lack = awaited_resource(item); !lack.empty()) return head + ", and its start would wait: " + lack;
         if (item.config->filesystems.empty()) return {};
         for (const auto& other : made.all()) {
             if (&other == &item || !other.now->active() || other.now->owner != item.where) continue;

@@ -11,11 +11,6 @@ std::string in_maintenance(const std::string& package, const std::string& node) 
     return "package " + package + " is in maintenance on " + node + ": hactl package maintenance off " + package;
 }
 
-bool has_active_package(const state& current, node_id id) {
-    return std::any_of(current.packages.begin(), current.packages.end(),
-                       [id](const auto& item) { return item.second.active() && item.second.owner == id; });
-}
-
 // A reload and an upgrade detach their node for some seconds. cmake/service-steps writes these reasons.
 bool ends_by_itself(const detachment& item, const std::string& node) {
     const auto& reason = item.by.reason;
@@ -30,7 +25,7 @@ std::string against_detaching(const fold& at, node_id id) {
     if (node.status != node_status::up) return "node " + node.name + " is " + to_string(node.status);
     if (at.state.too_old(id)) return "node " + node.name + " is too old for the cluster's feature level";
     // An upgrade takes this sentence as its permission to stop the service.
-    if (node.halted && !has_active_package(at.state, id))
+    if (node.halted && !runs_something(at.state, id))
         return "node " + node.name + " is halted: it runs nothing that could be detached";
     if (at.state.halted) return "the cluster is halted: hactl cluster run";
     if (node.power_away) return "node " + node.name + " is on battery and gives its packages away";
@@ -65,7 +60,7 @@ std::vector<node_id> named_or_all(fold& at, const std::string& name) {
 
 bool has_nothing_to_detach(const fold& at, node_id id) {
     const auto& node = at.state.nodes.at(id);
-    bool runs = has_active_package(at.state, id);
+    bool runs = runs_something(at.state, id);
     return at.state.is_detached(id) || (!runs && (node.status != node_status::up || node.halted));
 }
 
@@ -102,7 +97,7 @@ verdict done(const waiting& now, const node_detach& asked) {
         return verdict::failed((asked.node.empty() ? "the cluster" : "node " + asked.node) + " was attached again");
     for (const auto& [id, node] : now.state.nodes) {
         auto item = now.state.detached.find(id);
-        bool stays = item == now.state.detached.end() ? !has_active_package(now.state, id)
+        bool stays = item == now.state.detached.end() ? !runs_something(now.state, id)
                                                       : !ends_by_itself(item->second, node.name);
         if (asked.node.empty() && !stays)
             return verdict::failed("node " + node.name +

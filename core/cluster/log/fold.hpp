@@ -81,6 +81,7 @@ void proven_dead(state& current, applied& outcome, node_id target, boot_id boot,
 void take_configuration(fold& at, const configure& body, configuration parsed);
 
 // ---- lives.cpp
+[[nodiscard]] bool runs_something(const state& current, node_id node);
 void apply_voters(state& current, const consensus::voter_set& body, log_index index, applied& outcome);
 void apply_boot(state& current, const consensus::boot_entry& body, log_index index, applied& outcome);
 void describe_boot(story& told, const consensus::boot_entry& life);

@@ -36,12 +36,6 @@ void note_tie_fence(state& current, const consensus::voter_set& body) {
     asked = std::move(off);
 }
 
-// A node has never left if its new daemon finds packages to take over.
-bool runs_something(const state& current, node_id node) {
-    return std::any_of(current.packages.begin(), current.packages.end(),
-                       [node](const auto& item) { return item.second.active() && item.second.owner == node; });
-}
-
 // A machine that boots has power again, so earlier reports of its power source are out of date.
 void forget_power(state& current, node_id node, log_index index) {
     current.machine_boots[node] = index;
@@ -61,6 +55,11 @@ void forget_power(state& current, node_id node, log_index index) {
 }
 
 }  // namespace
+
+bool runs_something(const state& current, node_id node) {
+    return std::any_of(current.packages.begin(), current.packages.end(),
+                       [node](const auto& item) { return item.second.active() && item.second.owner == node; });
+}
 
 void apply_voters(state& current, const consensus::voter_set& body, log_index index, applied& outcome) {
     if (body.proof) note_tie_fence(current, body);
@@ -89,6 +88,7 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
         outcome.refusal = "an older life than the one known";
         return;
     }
+    // A node has never left if its new daemon finds packages to take over.
     bool had_left = node.status == node_status::lost && body.boot > node.boot && !runs_something(current, body.node);
     bool new_machine = body.boot.machine > node.boot.machine || mutated(mutation::reboot_of_daemon_is_proof);
     outcome.watchdog_changed =

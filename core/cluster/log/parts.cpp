@@ -111,6 +111,13 @@ std::vector<std::string> parts_warned_of(const state& current, const std::string
     return parts;
 }
 
+bool fails_changed_check(const state& current, const std::string& instance) {
+    auto parts = parts_warned_of(current, instance, "service_in_doubt");
+    return std::any_of(parts.begin(), parts.end(), [&](const auto& part) {
+        return piece_of_warning(current.alarms.at(part_alarm(instance) + part).text, 2).ends_with(and_has_failed);
+    });
+}
+
 std::string failed_to_add(const state& current, const std::string& instance) {
     for (const char* event : {"storage_not_added", "script_not_started"})
         if (auto parts = parts_warned_of(current, instance, event); !parts.empty()) return parts.front();

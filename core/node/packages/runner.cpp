@@ -246,9 +246,13 @@ void runner::take_config(package_config config, string_pairs environment, effect
         if (held.how() != run_as::process || now_.phase != runner_phase::running) continue;
         const auto& was = settings_of(now_, held).probes;
         for (const auto& wanted : config.services) {
-            bool other = wanted.probes.check_command != was.check_command || wanted.probes.timeout < was.timeout ||
-                         config.variables != now_.config.variables;
-            if (wanted.name == held.what.name && other) services_.doubt_check(wanted.name, out);
+            if (wanted.name != held.what.name) continue;
+            const auto& probes = wanted.probes;
+            bool other = config.variables != now_.config.variables;
+            if (other || probes.check_command != was.check_command || probes.timeout < was.timeout)
+                services_.doubt_check(wanted.name, out);
+            if (!probes.ready_command.empty() && (other || probes.ready_command != was.ready_command))
+                services_.doubt_ready_command(wanted.name, out);
         }
     }
     bool other_parts = parts_of(config) != parts_of(now_.config);

@@ -57,7 +57,7 @@ void service_watch::begin(const terms& now) {
 
 void service_watch::resume(const terms& now, const std::string& warning) {
     if (!warning.empty()) standing_ = {"inherited", warning};
-    unproven_ = unproven_ || cluster::says_never_passed(warning);
+    if (cluster::says_never_passed(warning)) unproven_ = ready_unproven_ = true;
     stage_ = stage::ready;
     if (now.starting || cluster::says_not_ready(warning)) begin(now);
 }
@@ -65,6 +65,11 @@ void service_watch::resume(const terms& now, const std::string& warning) {
 void service_watch::doubt_check(effects& out) {
     unproven_ = true;
     if (stage_ == stage::ready) end_command(out);
+}
+
+void service_watch::doubt_ready_command(effects& out) {
+    doubt_check(out);
+    ready_unproven_ = true;
 }
 
 void service_watch::stop(effects& out) {
@@ -105,7 +110,8 @@ void service_watch::command_runs(request_id process, const terms& now, time_poin
 
 service_watch::verdict service_watch::command_ended(const process_exited& item, const terms& now, time_point at) {
     command_ = {};
-    return is_awaited() ? ready_ended(item, now, at) : check_ended(item, now, at);
+    if (is_awaited()) return ready_ended(item, now, at);
+    return ready_unproven_ ? trial_ended(item, now, at) : check_ended(item, now, at);
 }
 
 time_point service_watch::deadline() const { return std::min({due_, late_at_, tell_at_}); }
@@ -145,6 +151,7 @@ service_watch::verdict service_watch::ready_ended(const process_exited& item, co
 void service_watch::become_ready(std::string text) {
     stage_ = stage::ready;
     was_ready_ = true;
+    ready_unproven_ = false;
     failed_ = 0;
     due_ = awaited_since_ = late_at_ = tell_at_ = never;
     take_back_warning(std::move(text));
@@ -153,10 +160,12 @@ void service_watch::become_ready(std::string text) {
 // ---- from then on --------------------------------------------------------------------------------
 
 service_watch::verdict service_watch::check(const terms& now, time_point at, effects& out) {
-    if (now.probes.check_command.empty() || now.starting || !now.judged) {
+    ready_unproven_ = ready_unproven_ && !now.probes.ready_command.empty();
+    bool has_command = ready_unproven_ || !now.probes.check_command.empty();
+    if (!has_command || now.starting || !now.judged) {
         end_command(out);
         failed_ = 0;
-        unproven_ = unproven_ && !now.probes.check_command.empty();
+        unproven_ = unproven_ && has_command;
         unproven_ ? warn("service_in_doubt", never_passed) : take_back_warning("is not checked now");
         return verdict::nothing;
     }
@@ -203,6 +212,21 @@ service_watch::verdict service_watch::check_ended(const process_exited& item, co
     return verdict::nothing;
 }
 
+service_watch::verdict service_watch::trial_ended(const process_exited& item, const terms& now, time_point at) {
+    if (!ended_with(item, 0)) {
+        due_ = at + now.probes.interval;
+        return check_failed("service_ready_cmd " + how_it_ended(item), now);
+    }
+    ready_unproven_ = false;
+    unproven_ = !now.probes.check_command.empty();
+    due_ = unproven_ ? at : never;
+    if (unproven_)
+        warn("service_in_doubt", never_passed);
+    else
+        take_back_warning("has passed its service_ready_cmd");
+    return verdict::nothing;
+}
+
 // A check that keeps changing its answer would fill the history. One warning stands until it is steady again.
 void service_watch::count(finding found) {
     alike_ = std::exchange(last_check_, found) == found ? alike_ + 1 : 1;
@@ -215,8 +239,7 @@ bool service_watch::flaps() const { return changes_ >= changes_told && !unproven
 service_watch::verdict service_watch::check_failed(const std::string& how, const terms& now) {
     if (unproven_) {
         if (standing_.text == never_passed || !standing_.text.starts_with(never_passed))
-            warn("service_in_doubt",
-                 never_passed + (", and is not ended for it. Mend that before its next start: " + how));
+            warn("service_in_doubt", std::string(never_passed) + cluster::and_has_failed + ": " + how);
         return verdict::nothing;
     }
     auto text = "failed check " + std::to_string(++failed_) + " of " + std::to_string(now.probes.tries) + ": " + how;

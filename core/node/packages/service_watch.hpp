@@ -36,6 +36,8 @@ public:
     void stop(effects& out);
     // The check or its variables were changed while the service runs. It may be wrong, so it has to pass once first.
     void doubt_check(effects& out);
+    // The same for the ready command. It runs in place of the check until it has passed.
+    void doubt_ready_command(effects& out);
     void take_back_warning(std::string text);
 
     // After run_command the caller starts the command and calls command_runs().
@@ -46,6 +48,7 @@ public:
     void service_ends(time_point killed_at, effects& out);
 
     [[nodiscard]] bool is_awaited() const { return stage_ == stage::awaited; }
+    [[nodiscard]] bool runs_ready_command() const { return is_awaited() || ready_unproven_; }
     [[nodiscard]] bool was_ready() const { return was_ready_; }
     [[nodiscard]] request_id command() const { return command_; }
     // Why the service has failed, in the command's own words. Empty if it has not.
@@ -54,7 +57,7 @@ public:
     [[nodiscard]] std::optional<word> take_word();
 
     MAINSTAY_FIELDS(stage_, was_ready_, command_, asked_at_, due_, awaited_since_, late_at_, tell_at_, failed_, said_,
-                    failure_, standing_, untold_, unproven_, last_check_, alike_, changes_)
+                    failure_, standing_, untold_, unproven_, ready_unproven_, last_check_, alike_, changes_)
 
 private:
     enum class stage : std::uint8_t { idle, awaited, ready, ending, count_ };
@@ -64,6 +67,7 @@ private:
     verdict check(const terms& now, time_point at, effects& out);
     verdict ready_ended(const process_exited& item, const terms& now, time_point at);
     verdict check_ended(const process_exited& item, const terms& now, time_point at);
+    verdict trial_ended(const process_exited& item, const terms& now, time_point at);
     verdict check_failed(const std::string& how, const terms& now);
     void count(finding found);
     [[nodiscard]] bool flaps() const;
@@ -85,6 +89,7 @@ private:
     word standing_;  // the warning in the status; no event = none
     bool untold_ = false;
     bool unproven_ = false;
+    bool ready_unproven_ = false;
     finding last_check_ = finding::well;
     std::uint32_t alike_ = 0;    // checks in a row with that finding
     std::uint32_t changes_ = 0;  // of the finding, since it was steady

@@ -261,7 +261,7 @@ void services::act_on(situation& now, const held_part& held, service_watch::verd
     const auto& config = settings_of(now, held);
     auto& own = all_[name];
     if (verdict == kind::run_command) {
-        auto run = own.watch.is_awaited()
+        auto run = own.watch.runs_ready_command()
                        ? process_of(now, name, own.restarts, "ready:", config.probes.ready_command, out)
                        : process_of(now, name, own.restarts, "check:", config.probes.check_command, out);
         run.timeout = config.probes.timeout;

@@ -40,6 +40,7 @@ public:
     void stop_asking(const std::string& name, effects& out) { all_[name].watch.stop(out); }
     // The check of this service is new or changed, so it has to pass once before it counts.
     void doubt_check(const std::string& name, effects& out) { all_[name].watch.doubt_check(out); }
+    void doubt_ready_command(const std::string& name, effects& out) { all_[name].watch.doubt_ready_command(out); }
     // SG 4.5: a service that ended during a script of the start has failed when that script is over.
     void judge_early_ends(situation& now);
     [[nodiscard]] std::optional<service_failure> take_failure();

@@ -248,6 +248,29 @@ TEST_CASE("a check that is changed while the service runs ends nothing until it 
     CHECK(lab.check(1) == words{"kill service:s"});
 }
 
+TEST_CASE("a ready command that is changed while the service runs is tried at once, and ends nothing") {
+    answers_lab lab;
+    lab.serve();
+    auto changed = db_package();
+    changed.services[0].probes.ready_command = "/typo";
+    bool has_check = GENERATE(true, false);
+    if (!has_check) changed.services[0].probes.check_command.clear();
+    lab.item.take_config(changed, {}, lab.out);
+    CHECK(lab.pass(0) == words{"run ready:s"});
+    for (int i = 0; i < 5; ++i) {
+        CHECK(lab.ends("run ready:s", 7).empty());
+        CHECK(lab.pass(10) == words{"run ready:s"});
+    }
+    CHECK_THAT(lab.told(), Contains("before its next start: service_ready_cmd exit 7"));
+    lab.ends("run ready:s", 0);
+    if (has_check) {
+        lab.pass(0);
+        CHECK_THAT(lab.told(), !Contains("service_warning_over"));
+        lab.ends("run check:s", 0);
+    }
+    CHECK_THAT(lab.told(), Contains("service_warning_over"));
+}
+
 TEST_CASE("a check that keeps changing its answer is one warning, and still ends a dead service") {
     answers_lab lab;
     lab.serve();

@@ -437,6 +437,17 @@ TEST_CASE("a package whose changed check has never passed is not protected") {
     s.lab.state.alarms["part web/" + cluster::answers_part("s")].text =
         std::string("package web on n1: service in doubt: ") + cluster::never_passed;
     CHECK(s.told().starts_with("n1: web has a check that has never passed"));
+    const cluster::package_move move{.package = "web", .node = "n2"};
+    CHECK(policy::against_sending(s.lab.state, move).empty());  // the check has not ended yet
+    s.lab.state.alarms.begin()->second.text += std::string(cluster::and_has_failed) + ": exit 7";
+    CHECK(policy::against_sending(s.lab.state, move).starts_with("package web fails a check"));
+}
+
+TEST_CASE("a package that has got a generic resource which nobody sets is not protected") {
+    situation s(text(two_strips) + "  generic_resource_name lun\n");
+    CHECK(s.told().starts_with("n1: web would go to n2, and its start would wait: generic resource lun"));
+    s.lab.state.resources["lun"][n1].value = 1;
+    CHECK(s.told().starts_with("n1 ok"));
 }
 
 TEST_CASE("a package whose address some node has by itself is not protected") {
