@@ -27,8 +27,10 @@ mainstay_library(model
   rules/check_storage.cpp
   rules/check_together.cpp
   rules/examine.cpp
+  rules/program_problems.cpp
   rules/programs.cpp
   rules/shared_units.cpp
+  rules/unit_problems.cpp
   rules/validations.cpp
   serviceguard/cluster_file.cpp
   serviceguard/foreign_keywords.cpp

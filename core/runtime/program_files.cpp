@@ -17,6 +17,8 @@
 #include "guard/script_start.hpp"
 #include "guard/writers.hpp"
 #include "runtime/host_addresses.hpp"
+#include "runtime/options.hpp"
+#include "runtime/subnet_watch.hpp"
 #include "runtime/unit_files.hpp"
 
 namespace mainstay::runtime {
@@ -105,10 +107,32 @@ program_seen look_at_file(const std::string& path) {
     return error == 0 ? as_script(guard::script_text(path), std::move(out)) : unreadable(error);
 }
 
+// Returns the directory of ours that lies above or below `path`, or is the same. Empty = none.
+std::string own_directory_at(const std::string& path) {
+    auto real = [](const std::string& written) {
+        std::error_code none;
+        return (std::filesystem::weakly_canonical(written, none) / "").string();
+    };
+    const options own;
+    const auto place = real(path);
+    for (const auto& directory : {own.state_dir, own.config_dir, own.run_dir})
+        if (auto ours = real(directory);
+            !place.empty() && !ours.empty() && (ours.starts_with(place) || place.starts_with(ours)))
+            return directory;
+    return {};
+}
+
 }  // namespace
 
 program_seen look_at_program(const std::string& path) {
+    if (path.starts_with(place_prefix))
+        return {program_seen::kind::good, 0, false, own_directory_at(path.substr(place_prefix.size()))};
     if (path.starts_with(unit_prefix)) return look_at_unit(path.substr(unit_prefix.size()));
+    if (path.starts_with(subnet_prefix)) {
+        auto seen = look_at_subnets({path.substr(subnet_prefix.size())});
+        if (!seen) return unreadable(errno);
+        return {seen->front().second ? program_seen::kind::good : program_seen::kind::no_file, 0, false, {}};
+    }
     if (auto address = parse_address(path)) {
         auto here = host_addresses();
         // The address of a package goes with its package.

@@ -63,9 +63,17 @@ class Subnets(ConditionCase):
     packages = {"netted": NETTED}
     smoke = True
 
+    def a_subnet_that_nobody_has_is_not_added(self):
+        self.lab.write("node3", "/etc/mainstay/new", NETTED + "monitored_subnet 10.88.0.0/24\n")
+        self.lab.run("node3", "env", "EDITOR=sed -i '/^cluster_name/a subnet 10.88.0.0/24'", program("hactl"), "edit",
+                     "--yes")
+        said = " ".join(self.said("package", "change", "/etc/mainstay/new").split())
+        self.assertIn("subnet 10.88.0.0/24 is down on node1, so package netted would fail", said)
+
     def test_a_pulled_cable_moves_the_package_and_it_may_come_back(self):
         self.lab.wait_running("netted", "node1")
         self.assertEqual(self.subnets("node1"), {"10.78.0.0/24": True})
+        self.a_subnet_that_nobody_has_is_not_added()
         self.lab.cut("node1", "eth1", carrier=True)
         self.lab.wait_running("netted", "node2")
         self.assertIn("node1: subnet 10.78.0.0/24 DOWN", self.said("status"))

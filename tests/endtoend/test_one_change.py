@@ -79,6 +79,22 @@ class OneChange(MainstayCase):
         self.assertIn("hactl package enable brief", self.hactl("node1", "package", "add", "/var/brief.conf", code=1))
         self.hactl("node1", "package", "remove", "brief")
 
+    def no_link_leads_a_package_to_the_store(self):
+        self.lab.run("node2", "ln", "-s", "/var/lib", "/var/link")
+        for lines in ("script_log_file /var/link/mainstay/mainstay.db",
+                      "fs_name tmpfs\nfs_type tmpfs\nfs_directory /var/link"):
+            self.lab.write("node1", "/var/x.conf", f"package_name x\nnode_name node2\n{lines}\n")
+            said = self.lab.hactl("node1", "package", "add", "/var/x.conf", check=False)
+            self.assertNotEqual(said.returncode, 0)
+            self.assertIn("leads to /var/lib/mainstay on node2", said.stdout + said.stderr)
+
+    def a_halted_node_that_runs_is_not_removed(self):
+        self.hactl("node1", "node", "halt", "node3")
+        said = self.lab.hactl("node1", "node", "remove", "node3", check=False)
+        self.assertIn("waiting to see whether its service has stopped", said.stdout)
+        self.assertIn("stop the service", said.stderr)
+        self.hactl("node1", "node", "run", "node3")
+
     def a_restart_that_does_not_answer_is_not_running(self):
         self.lab.write("node1", "/var/ready", "")
         self.lab.write("node1", "/var/slow.conf", "package_name slow\nservice_name s\n"
@@ -163,6 +179,8 @@ class OneChange(MainstayCase):
         self.nodes_come_and_go()
         self.the_alarm_of_a_watchdog_goes_with_its_line()
         self.a_service_that_ends_at_once_fails_the_add()
+        self.no_link_leads_a_package_to_the_store()
+        self.a_halted_node_that_runs_is_not_removed()
         self.a_restart_that_does_not_answer_is_not_running()
         self.assertEqual(self.lab.package("web")["generation"], 1)
         self.check_safety()

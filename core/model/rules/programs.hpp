@@ -58,9 +58,13 @@ struct validation_seen {
 };
 
 inline constexpr std::string_view unit_prefix = "unit:";
+// A node answers `good` if this subnet is up there, else `no_file`. A node of an earlier version answers `missing`.
+inline constexpr std::string_view subnet_prefix = "subnet:";
+// For a log or a mount point. `digest` is the directory of Mainstay that it would touch once all links are followed.
+inline constexpr std::string_view place_prefix = "place:";
 
 struct named_program {
-    std::string path;  // absolute; or an address; or unit_prefix and a unit of systemd
+    std::string path;  // absolute; or an address; or what one of the prefixes above says
     std::string package;
     std::string keyword;  // where it is named
     source_position where;
@@ -84,6 +88,9 @@ struct named_program {
 // Returns all files that the packages name by an absolute path, each once per package, in the order of the
 // configuration. Files on a file system that a package mounts are left out, because they are there only while it runs.
 [[nodiscard]] std::vector<named_program> programs_of(const configuration& config);
+
+// Returns the logs and mount points among `programs`. Only a node knows where their symbolic links lead.
+[[nodiscard]] std::vector<named_program> places_of(const std::vector<named_program>& programs);
 
 // Returns the files that links, arbitrators and notifiers need on each node. A node on which a key was forgotten would
 // lose its vote.

@@ -1,4 +1,5 @@
-// A service that is added to a running package starts at once. Without its program it would take the package down.
+// A service or a subnet that is added to a running package counts at once. If the node lacks it, the package would
+// fail.
 #pragma once
 
 #include <vector>
@@ -10,5 +11,8 @@ namespace mainstay::runtime {
 
 // Makes such a program required on the nodes that run the package, unless a new script may bring it.
 void require_added_services(const cluster::state& now, std::vector<named_program>& programs);
+
+// The subnets that running packages would begin to monitor, to be looked for on the nodes that run them.
+[[nodiscard]] std::vector<named_program> added_subnets(const cluster::state& now, const configuration& wanted);
 
 }  // namespace mainstay::runtime

@@ -282,12 +282,15 @@ void parse_candidate(const shared_candidate& c, const result<plugin_list>& insta
     auto work = [files = c->files, plugins = *installed, dir = r.backend().plugin_dir(), now = r.copy_of_state()] {
         read_files out{check_files(files, plugins, dir, now->config), {}};
         out.programs = programs_of(out.checked.config);
+        if (out.checked.ok())
+            for (auto& item : places_of(out.programs)) out.programs.push_back(std::move(item));
         for (auto& item : out.checked.plugin_files) out.programs.push_back(item);
         for (auto& item : addresses_of(out.checked.config.cluster)) out.programs.push_back(std::move(item));
         if (out.checked.ok())
             for (auto& item : plugins_of(out.checked.config, dir)) out.programs.push_back(std::move(item));
         spare_unchanged(out.programs, now->config, out.checked.config);
         require_added_services(*now, out.programs);
+        for (auto& item : added_subnets(*now, out.checked.config)) out.programs.push_back(std::move(item));
         return out;
     };
     r.beside_core(std::move(work), [c](admin_request&, read_files found) {

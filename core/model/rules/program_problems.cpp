@@ -1,0 +1,248 @@
+// What is wrong with the programs, files, disks and addresses that the nodes have looked at.
+#include <algorithm>
+#include <system_error>
+
+#include "base/limits.hpp"
+#include "model/mount_path.hpp"
+#include "model/parts.hpp"
+#include "model/rules/findings.hpp"
+#include "model/rules/shared_units.hpp"
+#include "model/serviceguard/translate.hpp"
+
+namespace mainstay {
+
+namespace {
+
+using namespace findings;
+
+std::string wrong_text(const program_seen& seen) {
+    switch (seen.what) {
+        case program_seen::kind::missing:
+            return "is missing";
+        case program_seen::kind::no_file:
+            return "is not a regular file";
+        case program_seen::kind::not_executable:
+            return "is not executable";
+        case program_seen::kind::no_interpreter:
+            return "names an interpreter in its first line that is not there,";
+        case program_seen::kind::needs_mksh:
+            return "is written for the shell of HP-UX, and mksh is missing";
+        case program_seen::kind::foreign_line:
+            return "has line " + std::to_string(seen.error) + " that can't work";
+        default:
+            return std::string("can't be looked at (") + std::generic_category().message(seen.error) + ")";
+    }
+}
+
+std::string remedy(const program_seen& seen, const named_program& program, const std::vector<std::string>& good) {
+    bool one = program.keyword.starts_with("service_") && !program.required;
+    switch (seen.what) {
+        case program_seen::kind::missing:
+            if (program.keyword == "fs_name") return ": the package could not start there";
+            if (program.keyword == "fs_directory") return "; mkdir -p " + program.path + " there";
+            if (program.data && program.path.starts_with("/dev/")) return "";
+            if (program.of_system)
+                return "; install the LVM tools there (lvm2), or name the vgchange to use in vgchange_cmd";
+            if (good.empty() && program.path.starts_with(serviceguard::conf_directory))
+                return "; put it there. That is $SGCONF here: if you have these files in /usr/local/cmcluster/conf or "
+                       "/opt/cmcluster/conf, make /etc/cmcluster a link to it";
+            return (good.empty() ? "; put it there" : "; copy it there from " + good.front()) +
+                   (one ? ", unless a script or resource of the package brings it" : "");
+        case program_seen::kind::no_file:
+            return "; a program or a script is expected";
+        case program_seen::kind::not_executable:
+            return "; chmod 755 it there, on a file system that is not mounted noexec";
+        case program_seen::kind::no_interpreter:
+            return "; head -1 " + program.path + " | cat -A shows it: ^M at its end is a line end of Windows";
+        case program_seen::kind::needs_mksh:
+            return "; install the package mksh there";
+        case program_seen::kind::foreign_line:
+            return ": " + seen.digest;
+        default:
+            return "";
+    }
+}
+
+void judge_address(const named_program& item, const program_looks& looks, problems& found) {
+    const auto& node = item.nodes.front();
+    const auto* seen = seen_on(looks, node, item);
+    if (seen == nullptr || seen->what == program_seen::kind::good) return;
+    auto text = "no interface of " + node + " has the address " + item.path +
+                " as its own: the others would not reach it there; give it the address first, or mend the line";
+    report(found, item, item.required, std::move(text));
+}
+
+void judge_place(const named_program& item, const program_looks& looks, problems& found) {
+    nodes_by_text touched;
+    for (const auto& node : item.nodes)
+        if (const auto* seen = seen_on(looks, node, item); seen != nullptr && !seen->digest.empty())
+            touched[seen->digest].push_back(node);
+    for (const auto& [directory, nodes] : touched)
+        report(found, item, item.required,
+               item.path.substr(place_prefix.size()) + " leads to " + directory + " on " + listed(nodes) +
+                   ", which has the node's own files: choose another place (namei shows the links)");
+}
+
+void judge_subnet(const named_program& item, const program_looks& looks, problems& found) {
+    for (const auto& node : item.nodes)
+        if (const auto* seen = seen_on(looks, node, item); seen != nullptr && seen->what == program_seen::kind::no_file)
+            report(found, item, true,
+                   "subnet " + item.path.substr(subnet_prefix.size()) + " is down on " + node + ", so package " +
+                       item.package +
+                       " would fail there: give the node a working interface with an address in that subnet first");
+}
+
+// A log or a key does not run, so another writer is only a warning. Devices and mount points may be anybody's.
+void judge_writers_of_data(const named_program& item, const program_looks& looks, problems& found) {
+    nodes_by_text writers;
+    for (const auto& node : item.nodes) {
+        const auto* seen = seen_on(looks, node, item);
+        if (seen == nullptr || seen->what == program_seen::kind::no_file) continue;
+        if (!seen->writer.empty()) writers[seen->writer].push_back(node);
+    }
+    for (const auto& [who, nodes] : writers)
+        checking::add_warning(found, item.where, item.keyword,
+                              who + " may change " + item.path + " on " + listed(nodes) +
+                                  "; use a file and directories that only root can write (namei -l shows them)");
+}
+
+// Root appends to a log and shortens it, which would ruin a file of the system.
+void judge_log(const named_program& item, const program_looks& looks, problems& found) {
+    auto path = plain_path(item.path);
+    for (const char* folder : {"/etc", "/boot", "/bin", "/sbin", "/lib", "/usr/bin", "/usr/sbin", "/usr/lib",
+                               "/run/mainstay", "/var/run/mainstay"})
+        if (!item.in_force && lies_below(path, folder) && !lies_below(path, std::string(serviceguard::conf_directory)))
+            return checking::add_error(found, item.where, item.keyword,
+                                       std::string(folder) + " has this node's own files",
+                                       "a file elsewhere, such as in /var/log");
+    judge_writers_of_data(item, looks, found);
+}
+
+// The nodes, by what they have found at the path of one program.
+struct sorted_nodes {
+    std::map<std::tuple<program_seen::kind, std::int32_t, bytes>, std::vector<std::string>> wrong;
+    std::vector<std::pair<bytes, std::vector<std::string>>> versions;  // in the order of the nodes
+    std::vector<std::string> good;
+    std::vector<std::string> at_boot;
+    nodes_by_text writers;
+};
+
+sorted_nodes sort_nodes(const named_program& program, const program_looks& looks) {
+    sorted_nodes out;
+    auto& [wrong, versions, good, at_boot, writers] = out;
+    for (const auto& node : program.nodes) {
+        const auto* seen = seen_on(looks, node, program);
+        if (seen == nullptr) continue;
+        const auto& file = *seen;
+        if (program.data && file.what != program_seen::kind::missing) {
+            good.push_back(node);
+            if (program.code && !file.writer.empty()) writers[file.writer].push_back(node);
+            continue;
+        }
+        if (file.what != program_seen::kind::good) {
+            wrong[{file.what, file.error, file.what == program_seen::kind::foreign_line ? file.digest : ""}].push_back(
+                node);
+            continue;
+        }
+        good.push_back(node);
+        if (file.at_boot) at_boot.push_back(node);
+        if (!file.writer.empty()) writers[file.writer].push_back(node);
+        // Binaries of a distribution differ between its releases, and rightly so.
+        if (file.digest.empty() || program.of_system || (!program.required && !file.script)) continue;
+        auto same = std::find_if(versions.begin(), versions.end(),
+                                 [&file](const auto& version) { return version.first == file.digest; });
+        if (same == versions.end()) same = versions.insert(versions.end(), {file.digest, {}});
+        same->second.push_back(node);
+    }
+    return out;
+}
+
+void judge(const named_program& program, const program_looks& looks, problems& found) {
+    if (program.path.starts_with(unit_prefix)) return judge_unit(program, looks, found);
+    if (program.path.starts_with(place_prefix)) return judge_place(program, looks, found);
+    if (program.path.starts_with(subnet_prefix)) return judge_subnet(program, looks, found);
+    if (program.keyword == heartbeat_address) return judge_address(program, looks, found);
+    if (program.keyword == log_keyword) return judge_log(program, looks, found);
+    if (program.data && !program.code && program.package.empty()) judge_writers_of_data(program, looks, found);
+    const auto [wrong, versions, good, at_boot, writers] = sort_nodes(program, looks);
+    for (const auto& [how, nodes] : wrong) {
+        program_seen seen{.what = std::get<0>(how), .error = std::get<1>(how), .digest = std::get<2>(how)};
+        auto text = program.path + ' ' + wrong_text(seen) + " on " + listed(nodes) + remedy(seen, program, good);
+        bool nowhere = program.alone && nodes.size() == program.nodes.size();
+        report(found, program, (program.required || nowhere) && seen.what != program_seen::kind::unreadable,
+               std::move(text));
+    }
+    if (!at_boot.empty())
+        checking::add_warning(found, program.where, program.keyword,
+                              program.path + " is also started at boot, outside the cluster, on " + listed(at_boot) +
+                                  ": it could run on two nodes; systemctl disable " +
+                                  program.path.substr(program.path.rfind('/') + 1) + " there");
+    for (const auto& [who, nodes] : writers) {
+        auto text = program.path + " runs as root, and " + who + " may change it on " + listed(nodes) +
+                    "; replace it by a copy that root has made, in directories that only root may write (namei -l " +
+                    program.path + " shows them)";
+        if (program.keyword.starts_with("service_"))
+            text += ", or run it as that user: /usr/bin/setpriv --reuid USER --regid GROUP --init-groups PROGRAM";
+        report(found, program, !program.in_force, std::move(text));
+    }
+    if (versions.size() < 2) return;
+    std::string text = program.path + " is not the same on all nodes:";
+    for (std::size_t i = 0; i < versions.size(); ++i)
+        text += (i == 0 ? " one on " : ", another on ") + listed(versions[i].second);
+    checking::add_warning(found, program.where, program.keyword, text + "; copy the right one to the others");
+}
+
+// The configuration shows only names. But a node knows that UUID=... and /dev/disk/by-id/... are one disk.
+void judge_shared_devices(const configuration& config, const std::vector<named_program>& programs,
+                          const program_looks& looks, problems& found) {
+    std::map<std::pair<std::string, bytes>, const named_program*> owners;  // by node and device number
+    for (const auto& item : programs) {
+        if (item.keyword != "fs_name") continue;
+        const auto& mounts = find_package(config, item.package)->filesystems;
+        auto is_it = [&](const auto& one) { return device_path(one.name) == item.path && checking::is_local(one); };
+        if (std::none_of(mounts.begin(), mounts.end(), is_it)) continue;
+        for (const auto& [node, look] : looks) {
+            auto seen = look.seen.find(item.path);
+            if (seen == look.seen.end() || seen->second.what == program_seen::kind::good) continue;
+            if (seen->second.digest.empty() || std::count(item.nodes.begin(), item.nodes.end(), node) == 0) continue;
+            const auto& other = *owners.try_emplace({node, seen->second.digest}, &item).first->second;
+            if (other.package == item.package || other.path == item.path) continue;
+            auto text = item.path + " and " + other.path + " of package " + other.package + " are one device on " +
+                        node + ": on two nodes at once its data would be destroyed. Give it to one package only";
+            // An error that is in force already must not block the change that mends another one.
+            report(found, item, !item.in_force || !other.in_force, std::move(text));
+            break;
+        }
+    }
+}
+
+}  // namespace
+
+problems judge_programs(const configuration& config, const std::vector<named_program>& programs,
+                        const program_looks& looks) {
+    problems found;
+    for (const auto& node : config.cluster.nodes) {
+        auto look = looks.find(node.name);
+        bool asked = std::any_of(programs.begin(), programs.end(), [&node](const auto& item) {
+            return item.keyword != heartbeat_address && item.keyword != plugin_keyword &&
+                   std::find(item.nodes.begin(), item.nodes.end(), node.name) != item.nodes.end();
+        });
+        if (!asked || look == looks.end() || look->second.silence.empty()) continue;
+        checking::add_warning(
+            found, node.where, "node_name",
+            "could not look at the programs of packages on " + node.name + ": " + look->second.silence);
+    }
+    for (const auto& program : programs) judge(program, looks, found);
+    judge_shared_units(config, programs, looks, found);
+    judge_shared_devices(config, programs, looks, found);
+    if (found.size() > limits::problems) {
+        auto more = found.size() - limits::problems;
+        std::stable_partition(found.begin(), found.end(),
+                              [](const problem& item) { return item.severity == problem::level::error; });
+        found.resize(limits::problems);
+        checking::add_warning(found, {}, "", std::to_string(more) + " more problems of programs are not shown");
+    }
+    return found;
+}
+
+}  // namespace mainstay

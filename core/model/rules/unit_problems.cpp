@@ -1,0 +1,96 @@
+// What is wrong with the systemd unit of a package, as the nodes have it.
+#include <algorithm>
+
+#include "model/rules/findings.hpp"
+
+namespace mainstay::findings {
+
+namespace {
+
+// The halt of such a unit would stop the machine's other services, or the machine.
+bool is_unit_of_the_machine(const std::string& unit) {
+    constexpr std::string_view targets =
+        " basic cryptsetup default emergency exit final getty graphical halt hibernate kexec local-fs local-fs-pre "
+        "mainstay-resources multi-user network network-online network-pre nss-lookup nss-user-lookup paths poweroff "
+        "reboot remote-fs remote-fs-pre rescue shutdown sleep slices sockets suspend swap sysinit time-set time-sync "
+        "timers umount ";
+    constexpr std::string_view others =
+        " mainstay.service dbus.service dbus.socket systemd-journald.service systemd-reboot.service "
+        "systemd-halt.service "
+        "systemd-poweroff.service systemd-kexec.service systemd-exit.service systemd-suspend.service "
+        "systemd-hibernate.service emergency.service rescue.service -.mount -.slice system.slice user.slice ";
+    bool is_target = unit.ends_with(".target");
+    auto word = ' ' + (is_target ? unit.substr(0, unit.rfind('.')) : unit) + ' ';
+    return (is_target ? targets : others).find(word) != std::string_view::npos;
+}
+
+// Its name as written, or the real name behind it on some node.
+bool names_unit_of_the_machine(const named_program& item, const program_looks& looks) {
+    return is_unit_of_the_machine(item.path.substr(unit_prefix.size())) ||
+           std::any_of(looks.begin(), looks.end(), [&item](const auto& look) {
+               auto seen = look.second.seen.find(item.path);
+               return seen != look.second.seen.end() && !seen->second.digest.empty() &&
+                      is_unit_of_the_machine(seen->second.digest.substr(0, seen->second.digest.find(' ')));
+           });
+}
+
+void judge_refusals_of_unit(const named_program& item, const program_looks& looks, problems& found) {
+    for (const std::string line : {"RefuseManualStart=yes", "RefuseManualStop=yes"}) {
+        std::vector<std::string> nodes;
+        for (const auto& node : item.nodes)
+            if (const auto* seen = seen_on(looks, node, item);
+                seen != nullptr && seen->digest.find(line) != std::string::npos)
+                nodes.push_back(node);
+        if (nodes.empty()) continue;
+        auto text = item.path.substr(unit_prefix.size()) + " has " + line + " on " + listed(nodes) +
+                    ", so systemd would refuse what the package asks; switch that off with systemctl edit";
+        report(found, item, item.required, std::move(text));
+    }
+}
+
+}  // namespace
+
+void judge_unit(const named_program& item, const program_looks& looks, problems& found) {
+    if (names_unit_of_the_machine(item, looks))
+        return checking::add_error(found, item.where, item.keyword,
+                                   item.path.substr(unit_prefix.size()) +
+                                       " belongs to the machine itself, so no package may start and stop it: name the "
+                                       "unit of your server");
+    judge_refusals_of_unit(item, looks, found);
+    std::vector<std::string> missing;
+    nodes_by_text active;   // nodes, by the part that runs; empty = the unit
+    nodes_by_text enabled;  // nodes, by the unit to disable
+    for (const auto& node : item.nodes) {
+        const auto* answer = seen_on(looks, node, item);
+        if (answer == nullptr) continue;
+        const auto& seen = *answer;
+        if (seen.what != program_seen::kind::good) missing.push_back(node);
+        if (seen.at_boot) enabled[seen.writer].push_back(node);
+        bool is_new = std::count(item.new_on.begin(), item.new_on.end(), node) > 0;
+        if (seen.script && !seen.at_boot && is_new) active[seen.writer].push_back(node);
+    }
+    auto unit = item.path.substr(unit_prefix.size());
+    if (!missing.empty()) {
+        auto text =
+            unit + " is missing or masked on " + listed(missing) + ", or its program is; install or unmask it there";
+        report(found, item, item.alone && missing.size() == item.nodes.size(), std::move(text));
+    }
+    for (const auto& [part, nodes] : active) {
+        auto text = part.empty() ? unit : std::string(part).append(", a part of ").append(unit).append(",");
+        text.append(" runs already on ").append(listed(nodes)).append(", so it could run on two nodes at once; ");
+        text.append(part.empty() ? "run there: " : "if no package has it, run there: ").append("systemctl stop ") +=
+            unit;
+        checking::add_error(found, item.where, item.keyword, std::move(text));
+    }
+    for (const auto& [starter, nodes] : enabled) {
+        auto text = unit + " starts at boot on " + listed(nodes);
+        // With --now the command would also stop a package that the cluster runs already.
+        text.append(", so it could run on two nodes at once; run there: systemctl disable ")
+            .append(item.required ? "--now " : "")
+            .append(starter);
+        if (!item.required) text += ", and stop it on each node where the package does not run";
+        report(found, item, item.required, std::move(text));
+    }
+}
+
+}  // namespace mainstay::findings
