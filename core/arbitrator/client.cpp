@@ -12,7 +12,7 @@
 #include <cstring>
 #include <memory>
 
-#include "secret/root_port.hpp"
+#include "machine/root_port.hpp"
 
 namespace mainstay::arbitrator {
 
@@ -22,7 +22,7 @@ using clock = std::chrono::steady_clock;
 
 struct open_socket {
     explicit open_socket(int family) : fd(::socket(family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)) {
-        secret::bind_any_port(fd, family);
+        machine::bind_any_port(fd, family);
     }
     ~open_socket() {
         if (fd >= 0) ::close(fd);

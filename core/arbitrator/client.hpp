@@ -6,7 +6,7 @@
 #include <string>
 
 #include "arbitrator/message.hpp"
-#include "secret/name_memory.hpp"
+#include "machine/name_memory.hpp"
 
 namespace mainstay::arbitrator {
 
@@ -16,7 +16,7 @@ struct server_place {
     std::uint16_t port = port_default;
     secret::key key{};
     std::chrono::milliseconds resend{200};  // the delay that a lost datagram causes
-    std::shared_ptr<secret::name_memory> names = std::make_shared<secret::name_memory>();
+    std::shared_ptr<machine::name_memory> names = std::make_shared<machine::name_memory>();
 };
 
 // The function sets `asked.id` itself. The error says that no answer came, and names possible reasons.

@@ -35,6 +35,7 @@ constexpr std::int64_t deaf_grace_us = 2 * second_us;
 constexpr std::int64_t shutdown_grace_us = 10 * second_us;
 constexpr std::int64_t room_patience_us = 15 * second_us;
 constexpr std::int64_t room_again_us = second_us / 10;
+constexpr std::int64_t strays_per_turn_us = second_us / 10;
 constexpr std::size_t processes_max = 4096;
 constexpr std::size_t unacknowledged_max = 4096;
 constexpr std::ptrdiff_t strays_per_log_max = 128;
@@ -218,7 +219,8 @@ void guard::start_daemon() {
     if (!options_.reset.command.empty()) what.argv.insert(what.argv.end(), {"--reset-command", options_.reset.command});
     if (options_.reset.allow_reboot) what.argv.emplace_back("--allow-reboot");
     auto child = launch({.argv = what.argv,
-                         .environment = {{"MAINSTAY_PROCESS", process_mark(identity_, {}, 0)}},
+                         .environment = {{"MAINSTAY_PROCESS", process_mark(identity_, {}, 0)},
+                                         {"MAINSTAY_NAMED_AFTER_HOST", options_.named_after_host ? "yes" : "no"}},
                          .give = theirs.get()});
     if (!child) {
         log("mainstayd: " + child.error().message);
@@ -458,9 +460,13 @@ void guard::finish(process& ended) {
     output = {};
 }
 
+// Each write to a slow disk takes a moment, and there may be many pipes. Those that are left come first next time.
 void guard::read_strays() {
-    std::erase_if(strays_,
-                  [](kept_output& stray) { return !stray.reader.read(stray.pipe.get(), *stray.log, nullptr); });
+    const auto end_us = boot_time_us() + strays_per_turn_us;
+    auto next = strays_.begin();
+    while (next != strays_.end() && boot_time_us() < end_us)
+        next = next->reader.read(next->pipe.get(), *next->log, nullptr) ? std::next(next) : strays_.erase(next);
+    std::rotate(strays_.begin(), next, strays_.end());
 }
 
 // The last close of a pipe waits for its lock, and a writer can hold that for ever. So a child closes them last.

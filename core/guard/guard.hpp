@@ -28,6 +28,7 @@ struct guard_options {
     std::string log_dir = "/var/log/mainstay";
     std::string plugin_dir;  // empty = the daemon's default
     std::string node;
+    bool named_after_host = false;
     reset_options reset;
     bool foreground = false;  // log to stderr instead of LOG_DIR/guard.log
     std::uint64_t log_bytes_max = log_file::bytes_max_default;

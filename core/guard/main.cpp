@@ -17,6 +17,7 @@
 
 #include "guard/directories.hpp"
 #include "guard/guard.hpp"
+#include "machine/host_name.hpp"
 
 namespace {
 
@@ -41,13 +42,6 @@ std::string daemon_beside_us() {
     auto size = ::readlink("/proc/self/exe", path, sizeof path);
     std::string own(path, size > 0 ? static_cast<std::size_t>(size) : 0);
     return own.substr(0, own.rfind('/') + 1) + "mainstayd";
-}
-
-std::string host_name() {
-    char name[HOST_NAME_MAX + 1] = {};
-    (void)::gethostname(name, HOST_NAME_MAX);
-    std::string out(name);
-    return out.substr(0, out.find('.'));  // as Serviceguard: the first part alone
 }
 
 // 0 go on, otherwise the exit code plus one.
@@ -115,8 +109,9 @@ void be_punctual() {
 int main(int argc, char** argv) {
     guard_options options;
     options.daemon = daemon_beside_us();
-    options.node = host_name();
     if (int code = read_options(argc, argv, options); code != 0) return code - 1;
+    options.named_after_host = options.node.empty();
+    if (options.named_after_host) options.node = mainstay::machine::host_name();
     unique_fd lock;
     if (!take_lock(options, lock)) return 1;
     // flock belongs to the open file, so it stays with us through the fork.

@@ -1,11 +1,11 @@
 // node reset: this node forgets what it stored and comes back as a new one. Works without mainstayd, on files.
 #include <unistd.h>
 
-#include <climits>
 #include <iostream>
 #include <nlohmann/json.hpp>
 
 #include "hactl/command.hpp"
+#include "machine/host_name.hpp"
 #include "runtime/options.hpp"
 #include "runtime/store_wipe.hpp"
 #include "runtime/unit_locks.hpp"
@@ -13,14 +13,6 @@
 namespace mainstay::hactl {
 
 namespace {
-
-// As mainstayd calls itself unless it is told otherwise.
-std::string own_name() {
-    char name[HOST_NAME_MAX + 1] = {};
-    (void)::gethostname(name, HOST_NAME_MAX);
-    std::string text(name);
-    return text.substr(0, text.find('.'));
-}
 
 // The keeper of a detached node's packages stays when the service stops.
 bool has_detached_packages(const context& c) { return ::access((run_dir(c) + "/keeper.sock").c_str(), F_OK) == 0; }
@@ -56,7 +48,7 @@ void unlock_units(const context& c) {
 }  // namespace
 
 exit_code node_reset(context& c) {
-    auto name = c.given.node.empty() ? own_name() : c.given.node;
+    auto name = c.given.node.empty() ? machine::host_name() : c.given.node;
     if (c.to.json && !c.given.yes)
         return report(c, {exit_code::usage, "with --json nobody can be asked; --yes says that you mean it", {}});
     if (!meant(c, name)) return exit_code::refused;

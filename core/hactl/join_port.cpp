@@ -15,7 +15,7 @@
 #include <map>
 #include <memory>
 
-#include "secret/root_port.hpp"
+#include "machine/root_port.hpp"
 
 namespace mainstay::hactl {
 
@@ -86,7 +86,7 @@ result<unique_fd> connect_to(const std::string& host, std::uint16_t port) {
         unique_fd out(::socket(item->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
         limit_waiting(out.get(), talk_limit);
         // A user who reads the token in a list of processes can't use it from this machine.
-        if (out && !secret::bind_as_root(out.get(), item->ai_family)) return fail("only root may join a cluster");
+        if (out && !machine::bind_as_root(out.get(), item->ai_family)) return fail("only root may join a cluster");
         if (::connect(out.get(), item->ai_addr, item->ai_addrlen) == 0) return out;
         problem = errno == EINPROGRESS ? ETIMEDOUT : errno;
     }

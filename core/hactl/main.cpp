@@ -3,8 +3,6 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include <array>
-#include <climits>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -15,6 +13,7 @@
 #include "hactl/help.hpp"
 #include "hactl/script_commands.hpp"
 #include "hactl/serviceguard/commands.hpp"
+#include "machine/host_name.hpp"
 #include "runtime/plugin_catalog.hpp"
 
 namespace {
@@ -28,14 +27,6 @@ void write_to(std::FILE* stream, std::string_view text) {
 std::string from_environment(const char* name, const char* otherwise) {
     const char* value = std::getenv(name);
     return value != nullptr && *value != '\0' ? value : otherwise;
-}
-
-// As mainstayd calls itself when nobody tells it otherwise.
-std::string host_name() {
-    std::array<char, HOST_NAME_MAX + 1> name{};
-    (void)::gethostname(name.data(), HOST_NAME_MAX);
-    std::string text(name.data());
-    return text.substr(0, text.find('.'));
 }
 
 // A pipe gets whole lines, which grep needs, unless COLUMNS is set.
@@ -83,7 +74,7 @@ int main(int argc, char** argv) {
     if (::isatty(STDIN_FILENO) != 0) around.ask = ask_at_terminal;
     around.connect = mainstay::hactl::connection::open;
     around.default_socket = from_environment("MAINSTAY_SOCKET", "/run/mainstay/admin.sock");
-    around.node = host_name();
+    around.node = mainstay::machine::host_name();
     around.plugin_dir = mainstay::runtime::usual_plugin_dir();
     around.plugin_host = mainstay::runtime::usual_plugin_host();
     around.version = MAINSTAY_VERSION;

@@ -3,25 +3,18 @@
 
 #include <boost/program_options.hpp>
 
-#include <array>
-#include <climits>
 #include <cstdio>
+#include <cstdlib>
 #include <iostream>
 #include <string>
 
+#include "machine/host_name.hpp"
 #include "runtime/daemon.hpp"
 #include "runtime/plugin_catalog.hpp"
 
 namespace {
 
 namespace po = boost::program_options;
-
-std::string host_name() {
-    std::array<char, HOST_NAME_MAX + 1> name{};
-    (void)::gethostname(name.data(), HOST_NAME_MAX);
-    std::string text(name.data());
-    return text.substr(0, text.find('.'));
-}
 
 int run(int argc, char** argv) {
     mainstay::runtime::options chosen;
@@ -30,7 +23,10 @@ int run(int argc, char** argv) {
     auto add = [&](const char* name, std::string& value, const char* help) {
         all.add_options()(name, po::value(&value)->default_value(value), help);
     };
-    chosen.node = host_name();
+    chosen.node = mainstay::machine::host_name();
+    // This is no option, because the daemon of a former version would refuse it after a downgrade.
+    const char* named_after_host = std::getenv("MAINSTAY_NAMED_AFTER_HOST");
+    chosen.named_after_host = named_after_host != nullptr && std::string(named_after_host) == "yes";
     chosen.plugin_dir = mainstay::runtime::usual_plugin_dir();
     chosen.plugin_host = mainstay::runtime::usual_plugin_host();
     add("config-dir", chosen.config_dir, "key, cluster.conf");

@@ -26,6 +26,7 @@
 #include "guard/reset.hpp"
 #include "guard/reset_note.hpp"
 #include "guard/script_start.hpp"
+#include "machine/host_name.hpp"
 #include "model/serviceguard/translate.hpp"
 #include "runtime/admin/server.hpp"
 #include "runtime/beside.hpp"
@@ -133,6 +134,12 @@ public:
         return all;
     }
     [[nodiscard]] std::string restart_trouble() const override {
+        // service-steps looks for these words before an upgrade.
+        if (auto name = machine::host_name(); options_.named_after_host && name != options_.node)
+            return "the host name has changed to " + name +
+                   ", so this node could not come back after a restart of its "
+                   "service: hostnamectl set-hostname " +
+                   options_.node;
         if (!machine_->is_store_removed()) return machine_->key_trouble();
         return "the store in " + options_.state_dir +
                " was removed, and no new daemon could go on here: reboot this machine";

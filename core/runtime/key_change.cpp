@@ -1,10 +1,12 @@
 #include "runtime/key_change.hpp"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <ctime>
 #include <iterator>
 #include <map>
 #include <sstream>
@@ -21,6 +23,8 @@ result<cluster_keys> read_cluster_keys(const std::string& config_dir) {
     auto read = secret::read_key_file(next);
     if (!read) return tl::make_unexpected(read.error());
     out.next = *read;
+    if (struct stat info{}; ::stat(next.c_str(), &info) == 0)
+        out.next_age = std::chrono::seconds(std::max<std::int64_t>(::time(nullptr) - info.st_mtime - 1, 0));
     return out;
 }
 

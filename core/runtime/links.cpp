@@ -187,7 +187,7 @@ links::links(const std::string& own_name, const cluster_keys& keys, std::string 
     : shared_(std::make_unique<shared>()) {
     worker_ = std::make_unique<worker>(keys, own_name);
     // The former daemon may have confirmed this key, and the node that has offered it counts on that.
-    if (keys.next) (void)worker_->coming.takes("another node", *keys.next, boot_now());
+    if (keys.next) (void)worker_->coming.takes("another node", *keys.next, boot_now() - keys.next_age);
     worker_->plugin_dir = std::move(plugin_dir);
     worker_->tell = std::move(tell);
     event_fd_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

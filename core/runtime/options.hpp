@@ -11,9 +11,10 @@ struct options {
     std::string run_dir = "/run/mainstay";
     std::string log_dir = "/var/log/mainstay";
     std::string plugin_dir;
-    std::string plugin_host;  // program; empty = beside the daemon
-    std::string node;         // own name
-    int guard_fd = -1;        // socket to mainstay-guard
+    std::string plugin_host;        // program; empty = beside the daemon
+    std::string node;               // own name
+    bool named_after_host = false;  // the next guard will take the host name again
+    int guard_fd = -1;              // socket to mainstay-guard
     // The same settings as the guard's. If the guard dies, the daemon resets the node itself (D9).
     std::string reset_command;
     bool allow_reboot = false;

@@ -66,6 +66,7 @@ struct session {
 struct cluster_keys {
     seal_key key{};
     std::optional<seal_key> next;
+    duration next_age{};  // since it was offered last
 };
 
 class seals {

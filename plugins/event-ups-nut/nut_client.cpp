@@ -13,7 +13,7 @@
 
 #include "common/text.hpp"
 #include "listener.hpp"
-#include "secret/root_port.hpp"
+#include "machine/root_port.hpp"
 
 namespace mainstay::ups_nut {
 
@@ -53,7 +53,7 @@ bool nut_client::connect(const std::string& host, const std::string& port, clock
     for (const auto* item = raw; item != nullptr; item = item->ai_next) {
         socket_.reset(::socket(item->ai_family, item->ai_socktype | SOCK_NONBLOCK | SOCK_CLOEXEC, item->ai_protocol));
         if (!socket_) continue;
-        secret::bind_any_port(socket_.get(), item->ai_family);
+        machine::bind_any_port(socket_.get(), item->ai_family);
         if (::connect(socket_.get(), item->ai_addr, item->ai_addrlen) != 0 && errno != EINPROGRESS) {
             lose(where + kit::error_text(errno));
             continue;

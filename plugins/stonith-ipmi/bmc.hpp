@@ -10,7 +10,7 @@
 #include "common/run_command.hpp"
 #include "knock.hpp"
 #include "known_guids.hpp"
-#include "secret/name_memory.hpp"
+#include "machine/name_memory.hpp"
 
 namespace mainstay::ipmi {
 
@@ -39,7 +39,7 @@ private:
 
     sdk::node node_;
     known_guids guids_;
-    std::shared_ptr<secret::name_memory> names_ = std::make_shared<secret::name_memory>();
+    std::shared_ptr<machine::name_memory> names_ = std::make_shared<machine::name_memory>();
     std::vector<std::string> ciphers_;  // the one that worked last comes first
 };
 

@@ -11,7 +11,7 @@
 
 #include "common/text.hpp"
 #include "common/unique_fd.hpp"
-#include "secret/root_port.hpp"
+#include "machine/root_port.hpp"
 
 namespace mainstay::ipmi {
 
@@ -35,7 +35,7 @@ std::string knock(const std::string& host, const std::string& port, clock::time_
     if (::getaddrinfo(host.c_str(), port.c_str(), &hints, &found) != 0) return {};
     const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> address(found, ::freeaddrinfo);
     const kit::unique_fd socket(::socket(address->ai_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-    secret::bind_any_port(socket.get(), address->ai_family);
+    machine::bind_any_port(socket.get(), address->ai_family);
     if (!socket || ::connect(socket.get(), address->ai_addr, address->ai_addrlen) != 0) return kit::error_text(errno);
     for (auto now = clock::now(); now < deadline; now = clock::now()) {
         if (::send(socket.get(), first_question.data(), first_question.size(), 0) < 0) return kit::error_text(errno);

@@ -14,7 +14,7 @@
 #include <thread>
 
 #include "common/unique_fd.hpp"
-#include "secret/root_port.hpp"
+#include "machine/root_port.hpp"
 
 namespace mainstay::ipmi {
 
@@ -82,7 +82,7 @@ kit::command_end through_relay(const std::vector<std::string>& addresses, const 
         if (::getaddrinfo(address.c_str(), port.c_str(), &hints, &found) != 0) return {.code = EINVAL};
         const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(found, ::freeaddrinfo);
         auto bmc = udp_socket(found->ai_family);
-        secret::bind_any_port(bmc.get(), found->ai_family);
+        machine::bind_any_port(bmc.get(), found->ai_family);
         if (::connect(bmc.get(), found->ai_addr, found->ai_addrlen) == 0)
             return std::async(std::launch::async, run_with_relay, bmc.get(), is_welcome, client).get();
     }

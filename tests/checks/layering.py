@@ -17,12 +17,13 @@ ALLOWED = {
     "policy": ("base", "model", "consensus", "cluster"),
     "node": PURE,
     "secret": ("base",),
-    "arbitrator": ("base", "consensus", "secret"),
+    "machine": (),
+    "arbitrator": ("base", "consensus", "secret", "machine"),
     "sim": PURE,
-    "guard": ("base",),
-    "runtime": PURE + ("guard", "sdk", "secret"),
-    "mainstayd": PURE + ("runtime", "guard", "sdk"),
-    "hactl": ("base", "model", "runtime", "sdk", "secret", "arbitrator"),
+    "guard": ("base", "machine"),
+    "runtime": PURE + ("guard", "sdk", "secret", "machine"),
+    "mainstayd": PURE + ("runtime", "guard", "sdk", "machine"),
+    "hactl": ("base", "model", "runtime", "sdk", "secret", "arbitrator", "machine"),
 }
 PURE_INCLUDE = re.compile(
     r"#\s*include\s*[<\"](boost/|thread|mutex|shared_mutex|condition_variable|future|fstream|iostream|filesystem|"
@@ -65,8 +66,7 @@ def check_plugin(name, number, line):
     # What an arbitrator may say has to be written once: its plugins do nothing but its I/O.
     also = ("arbitrator/",) if name.startswith("plugins/arbitrator-") else ()
     # So have the rules for the paths and ports that root may trust, and for the names of units.
-    also += ("guard/writers.hpp", "guard/own_path.hpp", "secret/root_port.hpp", "secret/name_memory.hpp",
-             "base/unit_name.hpp")
+    also += ("guard/writers.hpp", "guard/own_path.hpp", "machine/", "base/unit_name.hpp")
     if hit and "/" in hit.group(1) and not hit.group(1).startswith(("mainstay/", "common/", *also)):
         yield f"{name}:{number}: a plugin includes the SDK, plugins/common and its own folder alone, not {hit.group(1)}"
 

@@ -42,7 +42,9 @@ class ServiceRestarts(Detached):
 
     def test_the_service_is_stopped_and_started_and_the_package_never_notices(self):
         before = self.serving()
+        self.assertNotIn("Only two nodes vote", self.lab.hactl("node2", "timing").stdout)
         self.detach("--reason", "upgrade")
+        self.lab.wait("timing knows", lambda: "Only two nodes vote" in self.lab.hactl("node2", "timing").stdout)
         self.stop_service("node1")
         self.lab.wait("the others miss the node", lambda: "node_silent" in self.kinds("node2", node="node1"))
         self.prober.wait_served(50)

@@ -171,6 +171,27 @@ class NewKey(Services):
             self.lab.wait("all have the new key", lambda: len(set(self.keys().values()) | {former}) == 2
                           and former not in self.keys().values())
 
+    def an_old_offer_blocks_nothing(self):
+        self.lab.write("node2", "/etc/mainstay/key.next", "ab" * 32 + "\n", 0o600)
+        self.lab.run("node2", "touch", "-d", "1 hour ago", "/etc/mainstay/key.next")
+        joined = len(self.kinds("node3", kind="node_joined"))
+        self.lab.kill("node2", "mainstayd")
+        self.lab.wait("its next daemon is in", lambda: len(self.kinds("node3", kind="node_joined")) > joined)
+        self.lab.wait_nodes({n: "running" for n in self.lab.names})
+        self.lab.hactl("node1", "cluster", "key", "new")
+        self.lab.wait("all have the same key", lambda: len(set(self.keys().values())) == 1)
+
+    def key_file_that_stays(self):
+        """Nobody can replace a file that is a mount point."""
+        file = "/etc/mainstay/key"
+        self.lab.run("node2", "mount", "--bind", file, file)
+        self.lab.hactl("node1", "cluster", "key", "new")
+        self.lab.wait("node2 warns", lambda: "is not the key that this daemon uses" in str(self.lab.status("node2")))
+        self.lab.run("node2", "umount", file)
+        self.lab.run("node2", "mv", file + ".next", file)
+        self.assertEqual(len(set(self.keys().values())), 1)
+        self.assertNotIn("is not the key", str(self.lab.status("node2")))
+
     def test_nobody_notices(self):
         former = self.keys()["node1"]
         serves = self.prober.answered_by()
@@ -200,6 +221,8 @@ class NewKey(Services):
         self.lab.write(idle, "/etc/mainstay/key", self.keys()["node1"], 0o600)
         self.start(idle)
         self.lab.wait_nodes({n: "running" for n in self.lab.names})
+        self.an_old_offer_blocks_nothing()
+        self.key_file_that_stays()
         self.assertEqual(self.prober.answered_by(), serves)
         self.assertEqual(self.kinds("node1", kind="node_fenced"), [])
         self.check_safety()

@@ -54,6 +54,11 @@ class Fencing(MachinesCase):
         self.until("node2", "hactl status", "fencing FAILED")
         self.on("node2", "ip link set eth0 up")
         self.until("node2", "hactl status", "any one of 2 nodes")
+        # Under another host name the node would not come back.
+        self.on("node2", "hostname other")
+        self.assertIn("set-hostname node2", self.refused("node2", "hactl status --check"))
+        self.assertIn("another name", self.on("node2", INSTALL, check=False))
+        self.on("node2", "hostname node2")
         # A node that is halted takes an upgrade too.
         self.on("node2", "hactl node halt node2")
         self.assertNotIn("former version", self.on("node2", INSTALL))

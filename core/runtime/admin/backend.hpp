@@ -45,7 +45,7 @@ public:
     [[nodiscard]] virtual std::string initial_problem() const = 0;  // why an unformed node has no links
     // What is wrong with the files and the service of this machine; each is a sentence for the status.
     [[nodiscard]] virtual std::vector<std::string> machine_troubles() const = 0;
-    // Why the next daemon would not find the key or the store that this one uses; or empty.
+    // Why the next daemon would not find the name, the key or the store that this one uses; or empty.
     [[nodiscard]] virtual std::string restart_trouble() const = 0;
     virtual void ask(node::admin_body body, const std::string& actor, duration patience, progress_handler progress,
                      done_handler done) = 0;

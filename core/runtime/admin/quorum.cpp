@@ -110,6 +110,10 @@ std::string longer_lease_text(const node::node& core) {
 std::string timing_json(const node::node& core) {
     const auto& state = core.state();
     auto text = mainstay::explain(core.times()) + longer_lease_text(core);
+    const auto& sets = core.log().active();
+    if (core.times().voters > 2 && !sets.empty() && sets.back().set.voters.size() == 2 &&
+        sets.back().set.kind == consensus::tie_break::proof)
+        text += "Only two nodes vote now. So no lease ends: each keeps its packages until it is switched off.\n";
     auto now = boot_now();
     json out{{"text", std::move(text)}};
     out["nodes"] = json::array();

@@ -140,6 +140,14 @@ TEST_CASE("the test of one node's fencing does not count for the others") {
     CHECK_THAT(render_status(status, plain), Catch::Contains("fencing verified for 1 of 3"));
 }
 
+TEST_CASE("a fence that was no test has not timed the device, and the status says what a test would gain") {
+    auto status = portal();
+    status["protection"] = {{"faults", {{{"kind", "node"}, {"name", "node1"}, {"survived", true}}}}};
+    CHECK_THAT(protection_note(status, plain), !Catch::Contains("faster failover"));
+    status["fencing"]["untimed"] = true;
+    CHECK_THAT(protection_note(status, plain), Catch::Contains("faster failover"));
+}
+
 TEST_CASE("where there is a watchdog the node's fencing says whether it is armed") {
     auto status = portal();
     status["nodes"][0]["watchdog"] = {{"device", "/dev/watchdog"}, {"timeout_us", 10 * second}};

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-namespace mainstay::secret {
+namespace mainstay::machine {
 
 class name_memory {
 public:
@@ -49,4 +49,4 @@ private:
     std::map<std::string, answer> last_;
 };
 
-}  // namespace mainstay::secret
+}  // namespace mainstay::machine

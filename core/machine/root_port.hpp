@@ -6,7 +6,7 @@
 
 #include <cstdint>
 
-namespace mainstay::secret {
+namespace mainstay::machine {
 
 // Port 0 lets the kernel choose.
 inline bool bind_port(int socket, int family, std::uint16_t port) {
@@ -28,4 +28,4 @@ inline void bind_any_port(int socket, int family) {
     if (socket >= 0 && !bind_port(socket, family, 0)) bind_as_root(socket, family);
 }
 
-}  // namespace mainstay::secret
+}  // namespace mainstay::machine
