@@ -448,7 +448,8 @@ void guard::finish(process& ended) {
     unacknowledged_[result.request] = std::move(result);
     // Requests are numbered upwards, so the first one is the oldest.
     if (unacknowledged_.size() > unacknowledged_max) unacknowledged_.erase(unacknowledged_.begin());
-    if (!ended.log()->trouble().empty()) log("output of " + ended.what().label + " is lost: " + ended.log()->trouble());
+    if (auto trouble = ended.log()->new_trouble(); !trouble.empty())
+        log("output of " + ended.what().label + " is lost: " + trouble);
     // A server that a script left behind keeps its log.
     auto output = ended.take_kept();
     if (!output.pipe) return;
@@ -655,13 +656,14 @@ std::shared_ptr<log_file> guard::log_of(const std::string& path) {
 void guard::handle(const write_log& message) { log_of(message.path)->write(dated(message.text)); }
 
 void guard::log(const std::string& text) {
-    if (own_log_) {
-        own_log_->write(dated(text));
-    } else {
-        // The journal has a date of its own.
-        auto line = ::getenv("JOURNAL_STREAM") != nullptr ? text + '\n' : dated(text);
-        (void)!::write(STDERR_FILENO, line.data(), line.size());
-    }
+    if (own_log_) return own_log_->write(dated(text));
+    // The journal has a date of its own.
+    auto line = ::getenv("JOURNAL_STREAM") != nullptr ? text + '\n' : dated(text);
+    if (lines_lost_ > 0) line.insert(0, std::to_string(lines_lost_) + " lines were lost, because nobody read them\n");
+    // Any user can stall the journal, so we never wait for its socket.
+    auto sent = ::send(STDERR_FILENO, line.data(), line.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (sent < 0 && errno == ENOTSOCK) sent = ::write(STDERR_FILENO, line.data(), line.size());
+    lines_lost_ = sent < 0 ? lines_lost_ + 1 : 0;
 }
 
 }  // namespace mainstay::guard

@@ -132,6 +132,7 @@ private:
     unique_fd signals_;
     unique_fd timer_;
     std::unique_ptr<log_file> own_log_;
+    std::uint64_t lines_lost_ = 0;  // on the way to the journal
 
     process_table table_;
     daemon_state daemon_;

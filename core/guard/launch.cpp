@@ -42,7 +42,9 @@ std::string own_folder() {
 
 std::vector<std::string> environment_strings(const launch_request& request) {
     std::vector<std::string> out;
-    out.reserve(request.environment.size() + 1);
+    out.reserve(request.environment.size() + 2);
+    // Else setpriv, su and each other lookup of a user's groups wait for systemd, which any user can stall.
+    out.emplace_back("SYSTEMD_NSS_DYNAMIC_BYPASS=1");
     bool has_path = false;
     for (const auto& [name, value] : request.environment) {
         has_path = has_path || name == "PATH";

@@ -148,6 +148,11 @@ void log_file::write(std::string_view text) { writer::take(writer_, text); }
 
 std::string log_file::trouble() const { return writer_->trouble(); }
 
+std::string log_file::new_trouble() {
+    auto now = trouble();
+    return std::exchange(told_, now) == now ? std::string() : now;
+}
+
 void tail_buffer::append(std::string_view text) {
     if (text.size() >= bytes_max_) {
         cut_ = cut_ || !kept_.empty() || text.size() > bytes_max_;

@@ -25,11 +25,14 @@ public:
     [[nodiscard]] const std::string& path() const { return path_; }
     // Returns why the file can't be written at present, or an empty string.
     [[nodiscard]] std::string trouble() const;
+    // The same, but empty if the last call has returned this reason already.
+    [[nodiscard]] std::string new_trouble();
 
     class writer;
 
 private:
     std::string path_;
+    std::string told_;
     std::shared_ptr<writer> writer_;  // outlives this object if a write hangs
 };
 

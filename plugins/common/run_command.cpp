@@ -95,7 +95,8 @@ bool give_up_rights() {
 [[noreturn]] void become(const c_list& argv, const c_list& environment, const pipes& fds, const command& what) {
     constexpr int given = 3;
     const int failure = ::fcntl(fds.failure[1].get(), F_DUPFD_CLOEXEC, given + 1);
-    ::setpgid(0, 0);
+    // In our session, a user's process could join our process group and make the kernel send us SIGHUP.
+    ::setsid();
     if (what.as_nobody && ::geteuid() == 0 && !give_up_rights()) give_up(failure);
     if (what.dies_with_us) ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     sigset_t none;
@@ -188,7 +189,6 @@ command_end run_command(const command& what) {
     if (pid < 0) return {command_end::how::not_started, errno, {}};
     if (pid == 0 && group) (void)!::write(group.get(), "0", 1);
     if (pid == 0) become(argv, environment, fds, what);
-    ::setpgid(pid, pid);  // parent and child both do this, because either may run first
     fds.input[1].reset();
     fds.output[1].reset();
     fds.failure[1].reset();

@@ -14,6 +14,14 @@ service_name app_s
 """
 SCRIPT = '#!/bin/sh\necho "called with $1" >>"$SG_SCRIPT_LOG_FILE"\n'
 TELL = '#!/bin/sh\nfirst=$SG_SCRIPT_LOG_FILE\n. $SG_UTILS\nsg_source_pkg_env\necho $first $SG_SCRIPT_LOG_FILE\n'
+CHECKED = """package_name checked
+node_name node1
+service_name checked_s
+  service_cmd /bin/sleep 5000
+  service_check_cmd /usr/bin/setpriv --reuid postgres --regid postgres --init-groups /bin/true
+  service_check_interval 2
+  service_check_timeout 15
+"""
 LONG_LINES = r'''symlink $^X, "/tmp/long";
 for (1..10) { fork or exec "/tmp/long", "-e", "sleep 900", ("\x01" x 130000) x 14 }
 sleep 900'''
@@ -181,6 +189,8 @@ class Doors(MachinesCase):
         systemd = int(self.machines.init("node1"))
         self.machines.write("node1", "/usr/sbin/mainstayd.late", "#!/bin/sh\n"
                             'read go </run/go\nexec /usr/sbin/mainstayd.real "$@"\n', 0o755)
+        self.machines.write("node1", "/root/checked.conf", CHECKED)
+        self.on("node1", "hactl package add checked.conf")
         self.on("node1", "mkfifo /run/go; cd /usr/sbin; mv mainstayd mainstayd.real; mv mainstayd.late mainstayd")
         self.on("node1", "systemctl reload --no-block mainstay")
         self.until("node1", "pgrep -af 'sh /usr/sbin/[m]ainstayd'", "mainstayd")

@@ -60,6 +60,8 @@ TEST_CASE("where nothing can be written, the text is lost and the reason kept") 
     log_file nowhere(d.file("no/such/a.log"));
     nowhere.write("text");
     CHECK(nowhere.trouble().find("No such file") != std::string::npos);
+    CHECK(nowhere.new_trouble() == nowhere.trouble());
+    CHECK(nowhere.new_trouble().empty());
     REQUIRE(::mkfifo(d.file("pipe").c_str(), 0600) == 0);
     log_file pipe(d.file("pipe"));
     pipe.write("text");

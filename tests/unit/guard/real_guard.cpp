@@ -33,7 +33,7 @@ bool wait_readable(int fd) {
 
 }  // namespace
 
-real_guard::real_guard(std::vector<std::string> options) : options_(std::move(options)) {
+real_guard::real_guard(std::vector<std::string> options, int errors) : options_(std::move(options)), errors_(errors) {
     char name[] = "/tmp/mainstay-guard-XXXXXX";
     REQUIRE(::mkdtemp(name) != nullptr);
     directory_ = name;
@@ -61,7 +61,7 @@ void real_guard::start() {
     if (pid_ == 0) {
         ::prctl(PR_SET_PDEATHSIG, SIGKILL);
         int log = ::open(path("guard.out").c_str(), O_WRONLY | O_CREAT | O_APPEND, 0644);
-        ::dup2(log, 2);
+        ::dup2(errors_ >= 0 ? errors_ : log, 2);
         ::execv(argv[0], argv.data());
         ::_exit(127);
     }

@@ -17,7 +17,8 @@ inline constexpr std::chrono::seconds limit{60};  // generous: a loaded machine 
 
 class real_guard {
 public:
-    explicit real_guard(std::vector<std::string> options = {});
+    // `errors` becomes its standard error; -1 = the file guard.out.
+    explicit real_guard(std::vector<std::string> options = {}, int errors = -1);
     ~real_guard();
     real_guard(const real_guard&) = delete;
     real_guard& operator=(const real_guard&) = delete;
@@ -58,6 +59,7 @@ private:
 
     std::string directory_;
     std::vector<std::string> options_;
+    int errors_;
     unique_fd listener_;
     std::optional<channel> daemon_;
     pid_t pid_ = 0;

@@ -1,6 +1,7 @@
 // Processes under the real guard.
 #include <signal.h>
 #include <sys/ptrace.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -308,6 +309,19 @@ TEST_CASE("a service ends although a debugger keeps its dead threads") {
     g.send(kill_process{service});
     CHECK(g.expect<exited>().tail == "nobody saw how it ended: a debugger keeps its exit code\n");
     ::waitpid(traced, nullptr, __WALL);
+}
+
+TEST_CASE("a journal that takes nothing does not hold up the guard") {
+    int ends[2] = {-1, -1};
+    REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0);
+    const unique_fd stream(ends[0]);
+    unique_fd journal(ends[1]);
+    while (::send(stream.get(), "x", 1, MSG_DONTWAIT) == 1) {
+    }
+    real_guard g({}, stream.get());
+    g.connect();
+    g.run("exit 3");
+    CHECK(g.expect<exited>().exit_code == 3);
 }
 
 TEST_CASE("a service that survives SIGKILL is told as timed out after a minute") {
