@@ -5,6 +5,9 @@
 
 namespace mainstay {
 
+// The unit of a package starts only while this directory has a file with its name.
+inline constexpr const char* unit_permits = "/run/mainstay/package-runs-here";
+
 // "nginx" and "php8.2-fpm" are services.
 [[nodiscard]] inline std::string full_unit_name(const std::string& name) {
     for (const char* kind :

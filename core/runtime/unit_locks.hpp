@@ -8,13 +8,14 @@
 #include <string>
 
 #include "base/result.hpp"
+#include "base/unit_name.hpp"
 #include "model/config.hpp"
 
 namespace mainstay::runtime {
 
 struct lock_places {
     std::string units = "/etc/systemd/system";
-    std::string permits = "/run/mainstay/package-runs-here";
+    std::string permits = unit_permits;
 };
 
 // Returns the units of the failover packages that may run on `node`, each with the packages that name it.

@@ -17,6 +17,8 @@
 #include <thread>
 #include <utility>
 
+#include "base/unit_name.hpp"
+
 namespace mainstay::systemd_unit {
 
 namespace {
@@ -361,7 +363,24 @@ void unit_manager::kill(const std::string& unit, int signal) {
                              "all", signal);
 }
 
-// In the middle of a restart a unit is inactive too, but it has a job.
+// The daemon gives the unit a condition: a file that exists only while the package runs here.
+bool unit_manager::is_locked(const std::string& path) {
+    sd_bus_message* raw = nullptr;
+    check(sd_bus_get_property(bus_.get(), service, path.c_str(), any, "Conditions", nullptr, &raw, "a(sbbsi)"), path);
+    const message answer(raw, sd_bus_message_unref);
+    check(sd_bus_message_enter_container(raw, 'a', "(sbbsi)"), path);
+    const char* kind = nullptr;
+    const char* file = nullptr;
+    for (int trigger = 0, negated = 0, last = 0;
+         sd_bus_message_read(raw, "(sbbsi)", &kind, &trigger, &negated, &file, &last) > 0;) {
+        bool is_lock = std::string_view(kind) == "ConditionPathExists" && trigger == 0 && negated == 0 &&
+                       std::string_view(file).starts_with(unit_permits);
+        if (is_lock && ::access(file, F_OK) != 0 && errno == ENOENT) return true;
+    }
+    return false;
+}
+
+// In the middle of a restart a unit is inactive too, but it has a job. systemd will skip the job of a locked unit.
 bool unit_manager::has_ended(const std::string& path) {
     auto is_down = [&] {
         auto state = property(path, any, "ActiveState");
@@ -374,7 +393,7 @@ bool unit_manager::has_ended(const std::string& path) {
     std::uint32_t id = 0;
     const char* job_path = nullptr;
     check(sd_bus_message_read(answer.get(), "(uo)", &id, &job_path), path);
-    return id == 0 && is_down();
+    return (id == 0 || is_locked(path)) && is_down();
 }
 
 bool unit_manager::is_down_for_good(const std::string& unit) {

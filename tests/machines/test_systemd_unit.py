@@ -281,7 +281,8 @@ class SystemdUnit(MachinesCase):
         self.until("node1", "hactl status --check", "OK")
         self.assertEqual(self.on("node1", "hactl history").count("has a part of package"), 1)
         self.refused("node2", "systemctl start nginx; pgrep nginx")
-        self.on("node1", "hactl package halt web; hactl package remove web")
+        self.a_start_that_waits_fails_no_halt()
+        self.on("node1", "systemctl stop holder; hactl package halt web; hactl package remove web")
         self.until("node2", "systemctl start nginx; systemctl is-active nginx && echo runs", "runs")
 
     def test_a_failed_start_does_not_hide_a_server_that_was_started_by_its_own_tool(self):
@@ -319,6 +320,17 @@ class SystemdUnit(MachinesCase):
         self.on("node1", f"systemctl stop mainstay; rm {PERMIT}; systemctl start mainstay")
         self.until("node1", f"ls {PERMIT} && echo there", "there")
         self.on("node1", "systemctl restart nginx; hactl node attach node1; pgrep nginx")
+
+    def a_start_that_waits_fails_no_halt(self):
+        """Another unit asks for nginx again and again. Each of these starts waits for a third unit, and is skipped."""
+        units = {"slow": "[Service]\nType=oneshot\nExecStart=/bin/sleep 1\n",
+                 "holder": "[Unit]\nUpholds=nginx.service\n[Service]\nExecStart=/bin/sleep 3000\n"}
+        for name, text in units.items():
+            self.machines.write("node1", f"/etc/systemd/system/{name}.service", text)
+        self.machines.write("node1", "/etc/systemd/system/nginx.service.d/slow.conf",
+                            "[Unit]\nWants=slow.service\nAfter=slow.service\n")
+        self.on("node1", "systemctl daemon-reload; systemctl start holder; hactl package move web node2")
+        self.refused("node1", "pgrep nginx")
 
     def test_the_parts_of_a_target(self):
         self.form_as_the_readme_says()
