@@ -58,7 +58,10 @@ std::string packages(const json& forecast, const console& to) {
                           : before == after ? tone::plain
                                             : tone::warn}},
                  {{outage, lost ? tone::bad : tone::plain}}});
-        if (after == "-" || lost) nowhere += "  " + text_of(item, "reason") + '\n';
+        if (after != "-" && !lost) continue;
+        auto name = text_of(item, "name", "-");
+        auto reason = text_of(item, "reason");
+        nowhere.append("  ").append(reason.starts_with(name + ' ') ? "" : name + ": ").append(reason) += '\n';
     }
     if (out.empty()) return {};
     return '\n' + out.text(to) + (nowhere.empty() ? "" : "\nNot up in the end:\n" + nowhere);

@@ -142,7 +142,8 @@ void forecaster::happens(const pending& item) {
 
 std::vector<const stonith_device*> forecaster::working_level(node_id target, node_id from) const {
     auto name = state_.node_name(target);
-    for (auto& level : fence_levels(state_.config.cluster, name)) {
+    auto levels = cluster::levels_to_use(state_, target);
+    for (auto& level : levels) {
         bool fails = std::any_of(level.begin(), level.end(), [&](const auto* device) {
             return cluster::fences_in_vain(state_, *device) ||
                    cluster::has_failed_its_test(state_, device->name, target) ||
@@ -150,7 +151,11 @@ std::vector<const stonith_device*> forecaster::working_level(node_id target, nod
         });
         if (!fails) return level;
     }
-    return {};
+    // An administrator's fence tries a device in spite of its alarms, usually after a repair. So expect the outage.
+    auto node = state_.nodes.find(target);
+    bool is_expected = node != state_.nodes.end() &&
+                       (!node->second.fence_asked_by.empty() || node->second.status == cluster::node_status::fenced);
+    return is_expected && !levels.empty() ? levels.front() : std::vector<const stonith_device*>();
 }
 
 void forecaster::fence_ends(const pending& item) {

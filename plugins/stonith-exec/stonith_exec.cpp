@@ -74,7 +74,7 @@ public:
         const auto* node = setup_.find(name);
         if (node == nullptr) return unknown_node(name);
         if (pattern(*node, "status").empty()) return {sdk::outcome::unknown, "the device has no status command"};
-        auto seen = read_back(*node, clock::now() + node->params.duration("timeout"));
+        auto seen = read_back(*node, clock::now() + node->params.duration("timeout"), true);
         if (seen.outcome == sdk::outcome::on) tells_on_.insert(node->name);
         return seen;
     }
@@ -107,10 +107,12 @@ private:
              .timeout = std::max(left, 1ms)});
     }
 
-    static sdk::answer read_back(const sdk::node& node, clock::time_point deadline) {
+    // A script that fails may exit with 2 as well. `with_words` shows what it has printed.
+    static sdk::answer read_back(const sdk::node& node, clock::time_point deadline, bool with_words = false) {
         auto end = run(node, "status", deadline);
         if (end.exited_with(0)) return {sdk::outcome::on, "read back: on"};
-        if (end.exited_with(2)) return {sdk::outcome::off, "read back: off"};
+        if (end.exited_with(2))
+            return {sdk::outcome::off, with_words ? "status command: " + end.text() : "read back: off"};
         return {sdk::outcome::unknown, "status command: " + end.text()};
     }
 

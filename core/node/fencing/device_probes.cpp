@@ -136,7 +136,9 @@ bool device_probes::answered(const cluster::state& state, const plugin_answer& i
         } else if (off_and_heard) {
             seen.lives = node;
             auto& text = seen.troubles[node] = "it says that ";
-            text.append(node).append(" is off, and ").append(node) += " is heard: it switches something else";
+            text.append(node).append(" is off, and ").append(node) +=
+                " is heard: it switches something else, or its answer is wrong";
+            if (!item.text.empty()) text.append(" (").append(item.text) += ')';
         }
         bool doubts = std::any_of(seen.doubted.begin(), seen.doubted.end(),
                                   [](const auto& each) { return each.second != never; });

@@ -113,7 +113,7 @@ TEST_CASE("a device that calls a node off that is heard, and goes on doing so, s
                                     {silent_by, wall_time{1}}));
         CHECK(look.works == false);
         CHECK(look.lives == "n2");
-        CHECK(look.failing.at("n2") == "it says that n2 is off, and n2 is heard: it switches something else");
+        CHECK(look.failing.at("n2").starts_with("it says that n2 is off, and n2 is heard: it switches something else"));
     }
     SECTION("it is silent now") {
         REQUIRE(
