@@ -124,7 +124,7 @@ exit_code node_remove(context& c) {
     return finish_with_protection(
         c, *change,
         name +
-            " is removed. On that machine: systemctl disable mainstay; hactl node reset. It still has the key of "
+            " is removed. On that machine: systemctl disable --now mainstay; hactl node reset. It still has the key of "
             "the cluster, until hactl cluster key new");
 }
 

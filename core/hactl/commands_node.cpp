@@ -63,7 +63,8 @@ exit_code node_reset(context& c) {
             " is removed.\nIf the cluster has this node in its configuration still, restart the machine before "
             "mainstay starts "
             "again:\nonly a new boot shows the others that nothing runs here from before, and until then they do not "
-            "let it in.\nIf it was taken out and put in again, start the service: it comes as a new node.\n");
+            "let it in.\nIf it is detached, its packages wait until you fence it from another node: hactl node fence " +
+            name + "\nIf it was taken out and put in again, start the service: it comes as a new node.\n");
     }
     return exit_code::done;
 }

@@ -134,7 +134,6 @@ public:
         return all;
     }
     [[nodiscard]] std::string restart_trouble() const override {
-        // service-steps looks for these words before an upgrade.
         if (auto name = machine::host_name(); options_.named_after_host && name != options_.node)
             return "the host name has changed to " + name +
                    ", so this node could not come back after a restart of its "

@@ -50,6 +50,7 @@ void key_change::heard(const key_news& item) {
     } else if (std::holds_alternative<next_key_given_up>(item)) {
         ::unlink(next_file().c_str());
     } else if (auto kept = keep(); !kept) {
+        if (auto key = secret::read_key_file(next_file())) in_use_ = secret::name_of(*key);
         log_("error", "others use the cluster's new key, and so does this node until it restarts: " +
                           kept.error().message + "; copy " + file_ + " from another node");
     }

@@ -81,7 +81,7 @@ class OneChange(MainstayCase):
 
     def no_link_leads_a_package_to_the_store(self):
         self.lab.run("node2", "ln", "-s", "/var/lib", "/var/link")
-        for lines in ("script_log_file /var/link/mainstay/mainstay.db",
+        for lines in ("script_log_file /var/link/mainstay/mainstay.db\nservice_name x_s\nservice_cmd /bin/sleep 9",
                       "fs_name tmpfs\nfs_type tmpfs\nfs_directory /var/link"):
             self.lab.write("node1", "/var/x.conf", f"package_name x\nnode_name node2\n{lines}\n")
             said = self.lab.hactl("node1", "package", "add", "/var/x.conf", check=False)

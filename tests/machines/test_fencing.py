@@ -57,7 +57,7 @@ class Fencing(MachinesCase):
         # Under another host name the node would not come back.
         self.on("node2", "hostname other")
         self.assertIn("set-hostname node2", self.refused("node2", "hactl status --check"))
-        self.assertIn("another name", self.on("node2", INSTALL, check=False))
+        self.assertIn("no new daemon could take over", self.on("node2", INSTALL, check=False))
         self.on("node2", "hostname node2")
         # A node that is halted takes an upgrade too.
         self.on("node2", "hactl node halt node2")

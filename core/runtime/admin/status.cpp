@@ -78,7 +78,8 @@ public:
         add_stall(out["alarms"]);
         add_failed_fence_tests(out["alarms"]);
         if (auto trouble = backend_.restart_trouble(); !trouble.empty())
-            out["alarms"].push_back({{"severity", "warning"}, {"since", nullptr}, {"text", trouble}});
+            out["alarms"].push_back(
+                {{"severity", "warning"}, {"since", nullptr}, {"no_restart", true}, {"text", trouble}});
         if (auto names = foreign_with_packages(); !names.empty())
             out["alarms"].push_back({{"severity", "critical"},
                                      {"since", nullptr},
