@@ -57,13 +57,18 @@ class Fencing(MachinesCase):
         # Under another host name the node would not come back.
         self.on("node2", "hostname other")
         self.assertIn("set-hostname node2", self.refused("node2", "hactl status --check"))
-        self.assertIn("no new daemon could take over", self.on("node2", INSTALL, check=False))
+        self.assertIn("former version still runs", self.on("node2", INSTALL, check=False))
         self.on("node2", "hostname node2")
         # A node that is halted takes an upgrade too.
         self.on("node2", "hactl node halt node2")
         self.assertNotIn("former version", self.on("node2", INSTALL))
         self.on("node2", "systemctl reload mainstay")
         self.until("node1", "hactl status | grep ^node2", "halted")
+        # No new daemon could go on without the store.
+        self.on("node1", "rm /var/lib/mainstay/*")
+        self.until("node1", "hactl status --check", "was removed")
+        self.refused("node1", "systemctl reload mainstay")
+        self.assertNotIn("detach node1", self.on("node2", "hactl history"))
 
     def test_a_busy_node_is_fenced_after_a_question_and_counts_as_tested_when_it_has_booted(self):
         self.form_as_the_readme_says()
