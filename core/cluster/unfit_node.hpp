@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "cluster/state.hpp"
+#include "model/parts.hpp"
 
 namespace mainstay::cluster {
 
@@ -27,6 +28,20 @@ inline constexpr std::string_view stray_blocks_start = "and the package can't st
     if (auto text = alarm_of(stray_event, node); text.find(" runs outside of systemd") != std::string::npos)
         return text;
     return alarm_of(program_event, node);
+}
+
+// The words of the alarm, if the node that runs the package lacks a script that its halt would call. Else empty.
+[[nodiscard]] inline std::string why_halt_fails(const state& current, const std::string& instance) {
+    const auto* config = current.find_package(instance);
+    auto owner = current.node_name(current.packages.at(instance).owner);
+    auto alarm = current.alarms.find(package_of(instance) + ' ' + program_event + ' ' + owner);
+    if (config == nullptr || alarm == current.alarms.end()) return {};
+    auto is_named = [&](const std::string& path) {
+        return alarm->second.text.find(": " + path + ' ') != std::string::npos;
+    };
+    bool lacks = !config->halt_script.empty() && is_named(config->halt_script);
+    for (const auto& script : external_scripts_of(*config)) lacks = lacks || is_named(script.name);
+    return lacks ? alarm->second.text : "";
 }
 
 [[nodiscard]] inline bool is_unfit(const state& current, const std::string& instance, node_id node) {

@@ -209,6 +209,9 @@ void forecaster::ends(const std::string& package, report as_it_should) {
     auto unfit = cluster::why_unfit(state_, package, state_.packages.at(package).owner);
     if (wanted.empty() && as_it_should == report::running && !unfit.empty())
         return says(package, report::start_exit_2, unfit);
+    auto lack = cluster::why_halt_fails(state_, package);
+    if (wanted.empty() && as_it_should == report::halted && !lack.empty())
+        return says(package, report::halt_exit_1, lack);
     if (wanted.empty()) return says(package, as_it_should, "");
     auto how = wanted.mapped();
     const auto& config = *state_.find_package(package);

@@ -43,6 +43,8 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
     if (found == state.packages.end() || !found->second.active() || state.alarms.empty()) return {};
     auto owner = found->second.owner;
     auto node = move.node.empty() ? plan(state).without(owner).find(move.package)->where : state.find_node(move.node);
+    if (auto script = cluster::why_halt_fails(state, move.package); node != owner && !script.empty())
+        return script + ". Without that script the halt would fail, and the package would run nowhere";
     auto lack = cluster::why_unfit(state, move.package, node);
     if (node == owner || lack.empty()) return {};
     return lack + ". The node looks again every 5 s. To try it all the same: hactl package halt " + move.package +

@@ -443,6 +443,16 @@ TEST_CASE("a package whose changed check has never passed is not protected") {
     CHECK(policy::against_sending(s.lab.state, move).starts_with("package web fails a check"));
 }
 
+TEST_CASE("a package is not moved while its node lacks a script that the halt would call") {
+    situation s(text(two_strips) + "  external_script /p/ext\n");
+    const cluster::package_move move{.package = "web", .node = "n2"};
+    auto& alarm = s.lab.state.alarms["web program_missing n1"].text;
+    alarm = "node n1 could not run package web: /p/server is missing on n1";
+    CHECK(policy::against_sending(s.lab.state, move).empty());
+    alarm = "node n1 could not run package web: /p/ext is missing on n1";
+    CHECK(policy::against_sending(s.lab.state, move).ends_with("the package would run nowhere"));
+}
+
 TEST_CASE("a package that has got a generic resource which nobody sets is not protected") {
     situation s(text(two_strips) + "  generic_resource_name lun\n");
     CHECK(s.told().starts_with("n1: web would go to n2, and its start would wait: generic resource lun"));
