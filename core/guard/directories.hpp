@@ -12,5 +12,7 @@ namespace mainstay::guard {
 
 // Scripts may print secrets, and a script that makes its log itself lets all users read it.
 inline constexpr mode_t log_directory_mode = 0750;
+// Users reach users.sock by its name. One who could list the directory could hold its lock, and make the guard wait.
+inline constexpr mode_t run_directory_mode = 0711;
 
 }  // namespace mainstay::guard

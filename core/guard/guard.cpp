@@ -94,7 +94,8 @@ bool guard::prepare() {
     // The guard needs several open files for each process that it watches. Its children get the former limit back: some
     // programs close every number up to it.
     open_files_ = limit_open_files(std::numeric_limits<std::uint64_t>::max());
-    bool directories = make_directories(options_.log_dir, log_directory_mode) && make_directories(options_.run_dir);
+    bool directories = make_directories(options_.log_dir, log_directory_mode) &&
+                       make_directories(options_.run_dir, run_directory_mode);
     if (!directories) {
         std::fprintf(stderr, "mainstay-guard: can't make %s and %s: %s\n", options_.log_dir.c_str(),
                      options_.run_dir.c_str(), std::strerror(errno));
@@ -192,7 +193,8 @@ void guard::start_daemon() {
     daemon_.back_off_us = std::clamp(daemon_.back_off_us * 3 / 2, back_off_first_us, back_off_max_us);
     daemon_.start_again_us = now_us_ + daemon_.back_off_us;
     // Whoever tidied /run up took its socket's place away.
-    if (!make_directories(options_.run_dir)) log("can't make " + options_.run_dir + ": " + std::strerror(errno));
+    if (!make_directories(options_.run_dir, run_directory_mode))
+        log("can't make " + options_.run_dir + ": " + std::strerror(errno));
     int ends[2] = {-1, -1};
     if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
         log(std::string("no socket for the daemon: ") + std::strerror(errno));

@@ -85,7 +85,7 @@ int read_options(int argc, char** argv, guard_options& options) {
 // Two guards on one node would each start a daemon.
 bool take_lock(const guard_options& options, unique_fd& lock) {
     auto path = options.run_dir + "/guard.lock";
-    if (mainstay::guard::make_directories(options.run_dir))
+    if (mainstay::guard::make_directories(options.run_dir, mainstay::guard::run_directory_mode))
         lock.reset(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
     (void)::fchmod(lock.get(), 0600);  // anybody who can open it can hold the lock
     if (lock && ::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) return true;

@@ -75,7 +75,16 @@ std::vector<process_info> read_states(const std::string& directory, const std::v
     std::vector<process_info> out;
     for (const auto& file : std::move(files).value_or(std::vector<timely_reader::answer>{})) {
         blind = blind || is_our_trouble(file.error);
-        if (process_info info; parse_status(file.text, info)) out.push_back(std::move(info));
+        process_info info;
+        if (!parse_status(file.text, info)) continue;
+        // A user with hundreds of groups has a long line before these fields, so they were not read.
+        if (file.text.find("\nNSsid:") == std::string::npos) {
+            info.group = ::getpgid(info.pid);
+            info.session = ::getsid(info.pid);
+            info.has_threads = true;
+            info.zombie = false;  // until its threads are looked at
+        }
+        out.push_back(std::move(info));
     }
     return out;
 }

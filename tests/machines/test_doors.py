@@ -240,6 +240,7 @@ class Doors(MachinesCase):
         self.on("node1", "systemd-run -p User=postgres sh -c "
                          "'while :; do pgrep -o systemd-journal >/run/app/new; mv /run/app/new /run/app/pid; done'")
         self.on("node1", "for i in 1 2 3; do hactl package halt app; hactl package start app; done")
+        self.refused("node1", f"{USER} ls /run/mainstay")
         self.on("node1", "hactl report r")
         self.until("node2", "cat /var/log/mainstay/mainstayd.log", "node1 reads the logs")
         self.a_pid_file_that_anybody_could_make()

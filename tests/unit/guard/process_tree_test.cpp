@@ -1,7 +1,10 @@
 #include <fcntl.h>
+#include <grp.h>
+#include <sys/wait.h>
 
 #include <catch2/catch.hpp>
 #include <csignal>
+#include <numeric>
 
 #include "guard/brand.hpp"
 #include "guard/launch.hpp"
@@ -132,6 +135,24 @@ TEST_CASE("a process that has changed its session since the look is told at the 
     CHECK(tree.missed_some());
     CHECK_FALSE(tree.is_gone({*self}, {*self}, SIGCONT));
     CHECK_FALSE(tree.missed_some());
+}
+
+TEST_CASE("a process with thousands of groups is signalled, and its end is seen") {
+    std::vector<gid_t> groups(3000);
+    std::iota(groups.begin(), groups.end(), 1'000'000'000);
+    auto child = ::fork();
+    REQUIRE(child >= 0);
+    if (child == 0) ::_exit(::setgroups(groups.size(), groups.data()) == 0 ? ::raise(SIGSTOP) : 1);
+    int status = 0;
+    REQUIRE((::waitpid(child, &status, WUNTRACED) == child && WIFSTOPPED(status)));
+    auto all = process_table().look_at_states().value();
+    auto seen = std::find_if(all.begin(), all.end(), [child](const auto& p) { return p.pid == child; });
+    CHECK((seen != all.end() && signal_process(*seen, SIGKILL)));
+    ::kill(child, SIGKILL);
+    siginfo_t info{};
+    ::waitid(P_PID, static_cast<id_t>(child), &info, WEXITED | WNOWAIT);
+    CHECK(has_ended(child));
+    ::waitpid(child, nullptr, 0);
 }
 
 TEST_CASE("who can't look says so, and takes nobody for ended") {
