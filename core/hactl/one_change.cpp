@@ -47,6 +47,12 @@ void write_own_files(const context& c, const one_change& change, bool changed) {
     auto before = followed.text.empty() ? change.before : parse_configuration(std::vector{followed}).config;
     auto after = runtime::parse_here(texts_to_apply(c, change), change.wanted).config;
     const auto& dir = c.around.config_dir;
+    bool records = changed && !followed.text.empty();
+    if (auto begun = records ? runtime::write_private_file(runtime::following_file(c.given.state_dir),
+                                                           print_configuration(after))
+                             : result<void>();
+        !begun)
+        return c.to.err("hactl: the change is in force, but " + begun.error().message + '\n');
     bool whole = true;
     for (const auto& item : follow_change(runtime::read_own_files(dir), before, after, dir, change.given)) {
         auto written = runtime::change_file(item);
@@ -55,8 +61,7 @@ void write_own_files(const context& c, const one_change& change, bool changed) {
         if (written && item.unapplied)
             c.to.err("hactl: an edit that was not applied is kept as " + item.file + ".unapplied*\n");
     }
-    if (changed && whole && !followed.text.empty())
-        (void)runtime::write_private_file(followed.name, print_configuration(after));
+    if (records && whole) (void)runtime::finish_following(c.given.state_dir);
 }
 
 }  // namespace

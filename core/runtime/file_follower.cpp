@@ -35,23 +35,46 @@ struct followed {
     std::vector<file_change> changes;
 };
 
+// A node without a record can't know what was removed while it was away. But a file that Mainstay has written was in
+// force.
+std::vector<chapter> removed_chapters(const std::vector<named_text>& files, const configuration& after) {
+    std::vector<chapter> out;
+    for (const auto& file : files) {
+        struct stat info {};
+        if (::stat(file.name.c_str(), &info) != 0 || info.st_mtim.tv_nsec != own_nanoseconds) continue;
+        for (auto& item : chapters_of(file))
+            if (!item.name.empty() && find_package(after, item.name) == nullptr) out.push_back(std::move(item));
+    }
+    return out;
+}
+
 // The text that the files followed last is kept, so a node that was off knows which chapters have changed meanwhile.
-followed follow_on_disk(const options& places, const std::string& in_force, std::int64_t changed_ns) {
-    auto lock = lock_own_files(places.run_dir, false);
-    if (!lock) return {.locked_out = true};
+void follow_to(const named_text& next, const options& places, std::int64_t changed_ns, followed& out) {
     auto last = read_text(followed_file(places.state_dir));
-    if (last.text == in_force) return {};
     auto before = parse_configuration(std::vector{last}).config;
-    auto after = parse_configuration(std::vector<named_text>{{"in force", in_force}}).config;
-    followed out;
-    for (auto& change : follow_change(read_own_files(places.config_dir), before, after, places.config_dir)) {
+    auto after = parse_configuration(std::vector{next}).config;
+    auto files = read_own_files(places.config_dir);
+    auto removed = last.text.empty() ? removed_chapters(files, after) : std::vector<chapter>();
+    for (auto& change : follow_change(files, before, after, places.config_dir, removed)) {
         if (was_written_since(change.file, changed_ns)) continue;
         auto done = change_file(change);
         if (!done) out.trouble = done.error().message;
         if (done) out.changes.push_back(std::move(change));
     }
-    if (!out.trouble.empty()) return out;
-    if (auto kept = write_private_file(last.name, in_force); !kept) out.trouble = kept.error().message;
+    if (!out.trouble.empty()) return;
+    if (auto kept = finish_following(places.state_dir); !kept) out.trouble = kept.error().message;
+}
+
+followed follow_on_disk(const options& places, const std::string& in_force, std::int64_t changed_ns) {
+    auto lock = lock_own_files(places.run_dir, false);
+    if (!lock) return {.locked_out = true};
+    followed out;
+    auto next = read_text(following_file(places.state_dir));
+    if (!next.text.empty()) follow_to(next, places, changed_ns, out);  // an update that was broken off
+    if (!out.trouble.empty() || read_text(followed_file(places.state_dir)).text == in_force) return out;
+    next = {next.name, in_force};
+    if (auto begun = write_private_file(next.name, next.text); !begun) out.trouble = begun.error().message;
+    if (out.trouble.empty()) follow_to(next, places, changed_ns, out);
     return out;
 }
 

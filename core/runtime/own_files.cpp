@@ -125,6 +125,12 @@ result<void> change_file(const file_change& change) {
     return fail(change.file + " can't be removed: " + std::strerror(errno));
 }
 
+result<void> finish_following(const std::string& state_dir) {
+    auto file = followed_file(state_dir);
+    if (::rename(following_file(state_dir).c_str(), file.c_str()) == 0) return {};
+    return fail(file + " can't be written: " + std::strerror(errno));
+}
+
 result<unique_fd> lock_own_files(const std::string& run_dir, bool wait) {
     auto path = run_dir + "/files.lock";
     unique_fd lock(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));

@@ -40,6 +40,13 @@ inline constexpr long own_nanoseconds = 1;
     return state_dir + "/mainstay.db-files";
 }
 
+// The text that the files are being updated to. It is written before the first of them changes, and replaces the file
+// above when all have. So a full disk or a crash can't leave a changed file that passes for an administrator's edit.
+[[nodiscard]] inline std::string following_file(const std::string& state_dir) {
+    return followed_file(state_dir) + ".next";
+}
+[[nodiscard]] result<void> finish_following(const std::string& state_dir);
+
 // Held while the files are changed. Without `wait` it is an error if somebody else holds it.
 [[nodiscard]] result<unique_fd> lock_own_files(const std::string& run_dir, bool wait);
 

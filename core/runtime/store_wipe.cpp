@@ -51,7 +51,7 @@ result<void> wipe_store(const std::string& state_dir, const std::string& run_dir
     if (is_locked(path)) return fail(in_use);
     // The database first: without it SQLite passes over a log of changes that is left, so that a power cut in between
     // leaves the store whole or empty. The other way round would bring an older state, with forgotten votes, back.
-    for (const char* ending : {"", "-wal", "-shm", "-mark", "-files"}) {
+    for (const char* ending : {"", "-wal", "-shm", "-mark", "-files", "-files.next"}) {
         auto file = path + ending;
         if (::unlink(file.c_str()) != 0 && errno != ENOENT) return fail(file + ": " + std::strerror(errno));
         guard::unique_fd folder(::open(state_dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));

@@ -88,6 +88,27 @@ class OneChange(MainstayCase):
             self.assertNotEqual(said.returncode, 0)
             self.assertIn("leads to /var/lib/mainstay on node2", said.stdout + said.stderr)
 
+    def a_change_that_is_taken_back_leaves_no_file(self):
+        """node3 can't write its record of the files, as on a full disk."""
+        record = "/var/lib/mainstay/mainstay.db-files"
+        self.files_follow()
+        for blocked in (record, record + ".next"):
+            self.lab.run("node3", *(["mount", "--bind", record, record] if blocked == record else ["mkdir", blocked]))
+            self.hactl("node1", "edit", "web", "--yes", variables=["EDITOR=echo pev_withdrawn 1 >>"])
+            self.lab.wait("it says so", lambda: "not what is in force" in str(self.lab.status("node3")["hints"]))
+            self.hactl("node1", "edit", "web", "--yes", variables=["EDITOR=sed -i /withdrawn/Id"])
+            self.lab.run("node3", "umount" if blocked == record else "rmdir", blocked)
+            self.lab.wait("it has caught up", lambda: "not what is" not in str(self.lab.status("node3")["hints"]))
+            self.hactl("node3", "cluster", "apply", "--exit-code")
+
+    def a_node_without_a_record_drops_removed_packages(self):
+        old = f"{PACKAGES}/old.conf"
+        self.lab.write("node3", old, MAIL.replace("mail", "old"))
+        os.utime(self.lab.path("node3", old), ns=(1, 1_000_000_001))  # as Mainstay marks its own files
+        self.lab.run("node3", "rm", "/var/lib/mainstay/mainstay.db-files")
+        self.hactl("node1", "edit", "web", "--yes", variables=["EDITOR=echo pev_other 1 >>"])
+        self.lab.wait("the file is gone", lambda: not os.path.exists(self.lab.path("node3", old)))
+
     def a_halted_node_that_runs_is_not_removed(self):
         self.hactl("node1", "node", "halt", "node3")
         said = self.lab.hactl("node1", "node", "remove", "node3", check=False)
@@ -181,6 +202,8 @@ class OneChange(MainstayCase):
         self.a_service_that_ends_at_once_fails_the_add()
         self.no_link_leads_a_package_to_the_store()
         self.a_halted_node_that_runs_is_not_removed()
+        self.a_change_that_is_taken_back_leaves_no_file()
+        self.a_node_without_a_record_drops_removed_packages()
         self.a_restart_that_does_not_answer_is_not_running()
         self.assertEqual(self.lab.package("web")["generation"], 1)
         self.check_safety()
