@@ -42,6 +42,13 @@ std::optional<key_spread_end> key_spread::ended(time_point now) {
     return key_spread_end{{open_.begin(), open_.end()}, busy_};
 }
 
+bool next_key::is_newest(const std::string& from, const std::string& session, std::uint64_t counter) {
+    auto& known = newest_[from];
+    if (known.first == session && counter < known.second) return false;
+    known = {session, counter};
+    return true;
+}
+
 bool next_key::takes(const std::string& from, const secret::key& item, time_point now) {
     bool other = last_ && *last_ != item && from_ != from && now - asked_ < holds;
     if (other) return false;

@@ -2,6 +2,7 @@
 // when to give up. The code is pure.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -45,6 +46,8 @@ class next_key {
 public:
     // Returns false if the key of another node has the place; see holder().
     [[nodiscard]] bool takes(const std::string& from, const secret::key& item, time_point now);
+    // For each offer and withdrawal. Somebody may hold an older one back, and deliver it over another link.
+    [[nodiscard]] bool is_newest(const std::string& from, const std::string& session, std::uint64_t counter);
     // Frees the place, because the key is now in use or was given up.
     void free() { last_.reset(); }
     [[nodiscard]] const std::string& holder() const { return from_; }
@@ -53,6 +56,7 @@ private:
     std::string from_;
     std::optional<secret::key> last_;
     time_point asked_ = time_point::min();
+    std::map<std::string, std::pair<std::string, std::uint64_t>> newest_;  // by sender: session and counter
 };
 
 }  // namespace mainstay::runtime

@@ -679,6 +679,7 @@ void links::worker::about_keys(time_point now) {
 void links::worker::key_came(const seals::opened& item, time_point now) {
     if (item.kind == frame_kind::key_taken) return spreading.taken(item.sender, item.body);
     if (item.kind == frame_kind::key_refused) return spreading.refused(item.body);
+    if (!coming.is_newest(item.sender, bytes(item.session.begin(), item.session.end()), item.counter)) return;
     if (item.kind == frame_kind::key_given_up) return item.sender == coming.holder() ? drop_next_key() : void();
     auto raw = sealing.open_from(item.session, item.body);
     auto key = raw ? secret::key_from(*raw) : std::nullopt;

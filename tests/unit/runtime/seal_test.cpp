@@ -300,6 +300,14 @@ TEST_CASE("of keys that two nodes give out at once a node takes the first") {
     CHECK(taker.takes("n2", key_of(3), now));
 }
 
+TEST_CASE("a withdrawal that was held back does not undo a later offer") {
+    mainstay::runtime::next_key place;
+    CHECK(place.is_newest("n1", "session", 9));
+    CHECK_FALSE(place.is_newest("n1", "session", 7));
+    CHECK(place.is_newest("n2", "session", 7));
+    CHECK(place.is_newest("n1", "its next session", 1));
+}
+
 TEST_CASE("questions to sessions that never answer do not grow for ever") {
     node_at receiver("n1", 9);
     for (int i = 0; i < 10'000; ++i) {
