@@ -111,6 +111,9 @@ public:
     void fence_answers(const std::string& outcome) { next_fence_ = outcome; }
     void arbitrator_up(const std::string& name, bool up);
     void arbitrator_loses_store(const std::string& name);
+    void arbitrator_is_told(const std::string& name, std::uint64_t version) {
+        arbitrators_.at(name).record.floor = version;
+    }
     // This node reaches no arbitrator; an empty name mends that.
     void arbitrator_out_of_reach(const std::string& of) { no_arbitrator_for_ = of; }
     // From now on every fence takes this long to answer; 0 = the weather decides.

@@ -215,6 +215,7 @@ void interpreter::command(const words& said) {
     if (verb == "disk-takes") return world().disk_takes(name, time_of(said.at(2)));
     if (verb == "arbitrator") {
         if (said.at(2) == "loses-store") return world().arbitrator_loses_store(name);
+        if (said.at(2) == "is-told") return world().arbitrator_is_told(name, std::stoull(said.at(3)));
         return world().arbitrator_up(name, said.at(2) == "up");
     }
     if (verb == "arbitrator-out-of-reach") return world().arbitrator_out_of_reach(name == "nobody" ? "" : name);

@@ -98,6 +98,9 @@ void arbitrators::answered(turn& now, const plugin_answer& item) {
     if (known.open == item.request && item.outcome == call_outcome::ok) known.changed = false;
     if (known.open == item.request) known.open = {};
     if (item.outcome != call_outcome::ok) return;
+    // It knows a later voter set than this node, and so would refuse its tie. If that lasts, it counts as lost.
+    auto floor = std::strtoull(field_of(item.text, "floor").c_str(), nullptr, 10);
+    if (!now.raft.active().empty() && floor > now.raft.active().back().set.version) return;
     known.answered = now.at;
     known.store = store_id{std::strtoull(field_of(item.text, "store").c_str(), nullptr, 16)};
     known.told = std::max(known.told, version);
