@@ -57,8 +57,8 @@ node_id next_nodes::of(const std::string& package) {
     const auto* item = made_.find(package);
     if (item == nullptr || !item->now->switching || item->now->phase == cluster::package_phase::halt_failed) return {};
     if (!item->now->active()) return item->where;
-    if (now_ && item->config != nullptr && cluster::state::has_spent_failovers(*item->config, *item->now, *now_))
-        return {};
+    const auto* config = state_.find_package(package);
+    if (now_ && config != nullptr && cluster::state::has_spent_failovers(*config, *item->now, *now_)) return {};
     auto owner = item->now->owner;
     auto known = without_.find(owner);
     if (known == without_.end()) known = without_.emplace(owner, made_.without(owner)).first;
