@@ -149,8 +149,8 @@ TEST_CASE("a user's interpreter is found, however the first line of root's scrip
         return mainstay::guard::against_running({"/bin/sh", "-c", before + script});
     };
     CHECK(refusal("/usr/bin/env -S A=1 /bin/sh -e", "cd " + dir.path() + " && ").empty());
-    for (std::string start : {"-S A=1 ", "-S -i ", "-S sh ", "-vS nice ", "-SA=1\\_", "--split-string=A=1 "})
-        CHECK_THAT(refusal("/usr/bin/env " + start + his, ""), Contains("uid 4711"));
+    for (const char* start : {"-S A=1 ", "-S -i ", "-S sh ", "-vS nice ", "-SA=1\\_", "--split-string=A=1 "})
+        CHECK_THAT(refusal(std::string("/usr/bin/env ").append(start).append(his), ""), Contains("uid 4711"));
     CHECK_THAT(refusal("/usr/bin/env own", "/usr/bin/env PATH=" + dir / "bin:/bin "), Contains("uid 4711"));
     for (const char* line : {"his/python", "/usr/bin/env his/python"})
         CHECK_THAT(refusal(line, "cd " + dir.path() + " && "), Contains("uid 4711"));
