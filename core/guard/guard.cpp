@@ -463,7 +463,8 @@ void guard::finish(process& ended) {
     output = {};
 }
 
-// Each write to a slow disk takes a moment, and there may be many pipes. Those that are left come first next time.
+// The guard reads these pipes only for a limited time in each turn, because many writes to a slow disk would keep it
+// from its other work. It begins the next turn with the pipes that it has not reached.
 void guard::read_strays() {
     const auto end_us = boot_time_us() + strays_per_turn_us;
     auto next = strays_.begin();
