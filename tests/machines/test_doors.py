@@ -250,4 +250,4 @@ class Doors(MachinesCase):
         self.on("node1", "systemctl daemon-reload; systemd-run -p User=nobody sh -c "
                          "'mkdir -m700 /tmp/app; echo $$$$ >/tmp/app/pid; chmod 755 /tmp/app; exec sleep 1000'")
         self.until("node1", "stat -c %a /tmp/app", "755")
-        self.assertNotIn("outside of systemd", self.on("node1", "hactl package start app; hactl history", check=False))
+        self.assertIn("app runs on node1", self.on("node1", "hactl package start app"))
