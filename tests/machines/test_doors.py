@@ -196,7 +196,7 @@ class Doors(MachinesCase):
         self.until("node1", "pgrep -af 'sh /usr/sbin/[m]ainstayd'", "mainstayd")
         os.kill(systemd, signal.SIGSTOP)
         self.on("node1", "echo >/run/go")
-        self.until("node2", "hactl history", "attach node1")
+        self.until("node2", "hactl history", "node1 is attached again")
         self.on("node2", "systemd-run hactl package move web node2")
         log = "tail -n 30 /var/log/mainstay/mainstayd.log"
         self.machines.wait(lambda: "the halt has outlasted the limit of D-Bus\n" + self.on("node1", log),
