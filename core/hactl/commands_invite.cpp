@@ -30,17 +30,19 @@ class inviter {
 public:
     explicit inviter(const context& c) : c_(c), key_(key_text()) {}
 
-    // The machine that has used the token may ask again until it is in: it may have lost the answer.
+    // The machine that has used the token may ask again until it is in: it may have lost the answer. Anybody can take
+    // its name and address, so it is known by the secret in its first question.
     std::string answer(const std::string& address, const std::string& text) {
         auto question = json::parse(text, nullptr, false);
         auto name = text_of(question, "name", "?");
-        bool spent = is_over() || (!guest_.empty() && (guest_ != name || guest_address_ != address));
+        auto secret = text_of(question, "secret");
+        bool spent = is_over() || (!guest_.empty() && (guest_ != name || !is_secret_of_guest(secret)));
         auto out = spent ? json{{"error", "this token has expired, or a machine has used it: hactl cluster invite on " +
                                               c_.around.node + " prints a new one"}}
                          : let_in(c_, question);
         if (!out.contains("error")) {
             guest_ = name;
-            guest_address_ = address;
+            guest_secret_ = secret;
         }
         note(name + " at " + address +
              (out.contains("error") ? " was not let in: " + text_of(out, "error") : " is let in"));
@@ -63,6 +65,10 @@ public:
     }
 
 private:
+    [[nodiscard]] bool is_secret_of_guest(const std::string& secret) const {
+        return !secret.empty() && secret.size() == guest_secret_.size() &&
+               sodium_memcmp(secret.data(), guest_secret_.data(), secret.size()) == 0;
+    }
     [[nodiscard]] std::string key_text() const { return runtime::read_text(c_.around.config_dir + "/key").text; }
     void note(const std::string& text) const { c_.to.line(timestamp_text(runtime::wall_now().us) + ' ' + text); }
 
@@ -70,7 +76,7 @@ private:
     std::string key_;
     time_point end_ = runtime::boot_now() + std::chrono::hours(1);
     std::string guest_;
-    std::string guest_address_;
+    std::string guest_secret_;
     std::uint64_t strangers_ = 0;
 };
 

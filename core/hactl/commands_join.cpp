@@ -17,6 +17,7 @@
 #include "model/node_changes.hpp"
 #include "runtime/configuration_files.hpp"
 #include "runtime/node_reports.hpp"
+#include "runtime/own_files.hpp"
 
 namespace mainstay::hactl {
 
@@ -24,15 +25,23 @@ using json = nlohmann::json;
 
 namespace {
 
+// The inviting node knows this machine by it when it asks again. It lasts until the machine reboots.
+std::string secret_of_joiner(const context& c) {
+    auto path = run_dir(c) + "-join";
+    if (auto kept = runtime::read_text(path).text; !kept.empty() && runtime::against_own_file(path).empty())
+        return kept;
+    auto made = new_token();
+    (void)runtime::replace_file(path, made, 0600);  // without the file, a second try needs a new token
+    return made;
+}
+
 reply<json> ask_once(const context& c, const secret::key& token, const std::string& bmc) {
     json networks = json::array();
     for (const auto& item : own_addresses())
         networks.push_back({{"interface", item.interface}, {"address", item.address}});
-    json question{{"name", c.around.node},
-                  {"networks", std::move(networks)},
-                  {"bmc", bmc},
-                  {"force", c.given.force},
-                  {"facts", runtime::report_of_machine("", "", 0)}};
+    json question{{"name", c.around.node},         {"networks", std::move(networks)},
+                  {"secret", secret_of_joiner(c)}, {"bmc", bmc},
+                  {"force", c.given.force},        {"facts", runtime::report_of_machine("", "", 0)}};
     auto heard = ask_inviter(c.given.words.front(), join_port_of(c.given), token,
                              question.dump(-1, ' ', false, json::error_handler_t::replace));
     if (!heard) return refusal(heard.error().message);

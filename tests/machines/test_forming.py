@@ -39,6 +39,7 @@ class Forming(MachinesCase):
             self.on(node, INSTALL)
         join = self.mistakes_of_init()
         self.mistakes_of_join(join)
+        self.only_the_joiner_may_ask_again(f"{join} --bmc 10.77.0.12")
         # Strangers that connect and say nothing hold nobody up.
         idlers = ("perl -MIO::Socket -e '@s = map { IO::Socket::INET->new(PeerAddr => q(10.77.0.1:405), "
                   "LocalPort => $_) or die } 500..599; exit !!system @ARGV'")
@@ -74,6 +75,15 @@ class Forming(MachinesCase):
         self.leaves_nothing("node2", f"unshare -m sh -c 'mount --bind id /etc/machine-id; {join}'", "a clone")
         self.leaves_nothing("node2", f"unshare -m sh -c 'mount -t tmpfs -o size=1m full /var; {join}'", "make room")
         self.assertEqual(self.on("node1", "hactl cluster get"), before)
+
+    def only_the_joiner_may_ask_again(self, join):
+        """node2 gets the key and loses it. Without its secret it is like another machine with its name and address."""
+        self.on("node2", "mount --bind /bin/false /usr/bin/systemctl")
+        self.refused("node2", join)
+        self.on("node2", "umount /usr/bin/systemctl; test -e /etc/mainstay/key; find /etc/mainstay -type f -delete; "
+                         "mv /run/mainstay-join kept")
+        self.leaves_nothing("node2", join, "a machine has used it")
+        self.on("node2", "mv kept /run/mainstay-join")
 
     def without_a_leader(self):
         self.until("node1", "hactl status", "quorum 2")
