@@ -76,7 +76,7 @@ constexpr std::array kinds{
     event_kind{"voters_changed", severity::info, "the set of nodes that have a vote has changed"},
     event_kind{"tie_broken", severity::alarm, "half of the voters go on alone, by a tie-break"},
     event_kind{"certified_down", severity::alarm, "an administrator has promised that a node is off"},
-    event_kind{"arbitrator_lost", severity::alarm, "an arbitrator does not answer"},
+    event_kind{"arbitrator_lost", severity::alarm, "an arbitrator does not answer, or would refuse a tie"},
     // packages
     event_kind{"package_start_asked", severity::info, "somebody asked for `package start`"},
     event_kind{"package_halt_asked", severity::info, "somebody asked for `package halt`"},

@@ -25,6 +25,16 @@ std::string link_text(const cluster_event& body) {
     return body.severity == "alarm" ? who + " is down: nothing comes over it, other links work" : who + " works again";
 }
 
+std::string arbitrator_text(const cluster_event& body) {
+    auto head = "arbitrator " + body.source;
+    auto node = detail_of(body, "target");
+    auto ahead = detail_of(body, "ahead");
+    if (body.severity != "alarm") return head + " answers " + node + " again";
+    if (ahead.empty()) return head + " does not answer " + node;
+    return head + " would refuse a tie to " + node + ": it was told of voter set " + ahead + ", which " + node +
+           " does not know. Somebody else may have the arbitrator's key: security.md says what to do";
+}
+
 std::string clock_text(const cluster_event& body) {
     auto head = "the clock of node " + detail_of(body, "target");
     auto ahead = detail_of(body, "ahead");
@@ -156,7 +166,7 @@ void apply(fold& at, const cluster_event& body) {
         // Remember the fault now. Once all machines are on again, each outlet says "on" and the fault can't be seen.
         if (auto lives = detail_of(body, "lives"); !lives.empty()) distrust_device(at, body.source, lives);
     } else if (body.event == arbitrator_event && body.severity == "alarm") {
-        at.raise(subject, "arbitrator " + body.source + " does not answer " + detail_of(body, "target"));
+        at.raise(subject, arbitrator_text(body));
     } else if (body.event == link_event && body.severity == "alarm") {
         at.raise(subject, link_text(body));
     } else if (is_package_finding(body) && body.severity == "alarm") {
@@ -185,10 +195,8 @@ void apply(fold& at, const cluster_event& body) {
 void describe(story& told, const cluster_event& body) {
     if (about_package(told, body)) return;
     if (body.event == arbitrator_event) {
-        bool lost = body.severity == "alarm";
-        return told.say(body.event, body.severity,
-                        "arbitrator " + body.source + (lost ? " does not answer " : " answers ") +
-                            told.node(body.node) + (lost ? "" : " again"));
+        told.node(body.node);
+        return told.say(body.event, body.severity, arbitrator_text(body));
     }
     if (body.event == link_event) {
         told.node(body.node);

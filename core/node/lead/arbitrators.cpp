@@ -34,8 +34,10 @@ void say_of_arbitrator(turn& now, const std::string& name, arbitrator_view& know
     bool stands = now.state.alarms.contains(cluster::arbitrator_alarm(name, now.self.name));
     if (known.lost_said.value_or(stands) == lost) return;
     known.lost_said = lost;
-    now.submit(cluster::cluster_event{
-        now.self.id, name, cluster::arbitrator_event, lost ? "alarm" : "info", {{"target", now.self.name}}});
+    cluster::cluster_event event{
+        now.self.id, name, cluster::arbitrator_event, lost ? "alarm" : "info", {{"target", now.self.name}}};
+    if (lost && known.ahead != 0) event.details.emplace_back("ahead", std::to_string(known.ahead));
+    now.submit(std::move(event));
 }
 
 }  // namespace
@@ -97,10 +99,14 @@ void arbitrators::answered(turn& now, const plugin_answer& item) {
     auto& known = arbitrators_[name];
     if (known.open == item.request && item.outcome == call_outcome::ok) known.changed = false;
     if (known.open == item.request) known.open = {};
+    known.ahead = 0;
     if (item.outcome != call_outcome::ok) return;
     // It knows a later voter set than this node, and so would refuse its tie. If that lasts, it counts as lost.
     auto floor = std::strtoull(field_of(item.text, "floor").c_str(), nullptr, 10);
-    if (!now.raft.active().empty() && floor > now.raft.active().back().set.version) return;
+    if (!now.raft.active().empty() && floor > now.raft.active().back().set.version) {
+        known.ahead = floor;
+        return;
+    }
     known.answered = now.at;
     known.store = store_id{std::strtoull(field_of(item.text, "store").c_str(), nullptr, 16)};
     known.told = std::max(known.told, version);

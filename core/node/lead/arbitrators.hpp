@@ -16,13 +16,14 @@ struct arbitrator_view {
     time_point answered = time_point::min();
     std::uint64_t told = 0;         // newest voter set version it was told
     std::uint64_t tried = 0;        // newest version that we have tried to tell it
+    std::uint64_t ahead = 0;        // its last answer named this version, which is later than ours
     bool used_up = false;           // it holds a grant of the present version
     std::optional<bool> lost_said;  // to the cluster, in this life
     request_id open;
     std::string settings;  // its plugin and parameters, when it was asked last
     bool changed = false;  // it has not answered with these settings yet
     [[nodiscard]] bool has_just_answered(time_point at) const;
-    MAINSTAY_FIELDS(store, since, asked, answered, told, tried, used_up, lost_said, open, settings, changed)
+    MAINSTAY_FIELDS(store, since, asked, answered, told, tried, ahead, used_up, lost_said, open, settings, changed)
 };
 
 class arbitrators {
