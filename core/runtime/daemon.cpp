@@ -321,7 +321,7 @@ private:
     // Somebody may have emptied /run: administrators and control scripts would ask in vain for ever.
     void keep_admin_socket() {
         if (::access(admin_socket().c_str(), F_OK) == 0 || errno != ENOENT) return;
-        (void)::mkdir(options_.run_dir.c_str(), 0755);
+        (void)::mkdir(options_.run_dir.c_str(), 0711);  // as the guard makes it
         admin_.reset();
         if (auto opened = open_admin_socket(); !opened) return log_line("error", opened.error().message);
         log_line("warning", admin_socket() + " was gone, and is there again");
