@@ -13,7 +13,8 @@ endif()
 # -g1: line numbers for backtraces at a third of the compile time of full debug info.
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
 
-option(MAINSTAY_SANITIZE "Build with ASan and UBSan; by clang, with what libFuzzer needs too" OFF)
+option(MAINSTAY_SANITIZE "Build with ASan and UBSan" OFF)
+option(MAINSTAY_FUZZ "With MAINSTAY_SANITIZE and clang: optimise everything, and let libFuzzer see the coverage" OFF)
 option(MAINSTAY_WERROR "Warnings are errors (packagers may turn it off)" ON)
 
 # Most of a compiler's time goes into headers. So names in an anonymous namespace are unique in their target.
@@ -31,9 +32,12 @@ endif()
 if(MAINSTAY_SANITIZE)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer)
   add_link_options(-fsanitize=address,undefined)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  if(MAINSTAY_FUZZ)
     add_compile_options(-fsanitize=fuzzer-no-link)
     add_link_options(-fsanitize=fuzzer-no-link)
+  else()
+    # Optimising code with sanitizers takes longer than running its tests. core/CMakeLists.txt names the exceptions.
+    add_compile_options(-O0)
   endif()
 endif()
 

@@ -6,3 +6,10 @@ foreach(folder sdk base model consensus cluster policy node sim guard secret arb
     add_subdirectory(${folder})
   endif()
 endforeach()
+
+# The simulator spends its time here, so these stay optimised in the build with sanitizers.
+if(MAINSTAY_SANITIZE)
+  foreach(part base model consensus cluster policy node sim)
+    target_compile_options(mainstay_${part} PRIVATE -O1)
+  endforeach()
+endif()

@@ -22,7 +22,8 @@ COUNTS = re.compile(r"(\d+) passed, (\d+) failed(?:, (\d+) skipped)?")
 SEEDS = {"quick": (40, 10), "normal": (900, 100), "full": (100, 2_000)}
 SANITIZED_SEEDS = (60, 20)
 MUTATION_SEEDS = 150
-TIDY_FILES = 15  # of the changed ones; each takes a quarter of a minute
+TIDY_FILES = 6  # of the changed ones; each takes half a minute
+HEADERS = 80  # the changed ones first; each takes two seconds
 
 
 def build(directory, targets=()):
@@ -91,11 +92,12 @@ def pure_programs(directory):
 
 
 def with_sanitizers():
-    wrong = sanitized.configure() or sanitized.build(pure_programs(sanitized.DIRECTORY))
+    directory = sanitized.FOR_TESTS
+    wrong = sanitized.configure(directory) or sanitized.build(directory, pure_programs(directory))
     if wrong:
         return Tally(failed=1), wrong
-    result, texts = programs.suite(sanitized.DIRECTORY, lambda name: PURE_PROGRAMS.search(name))
-    one, text = simulator(sanitized.DIRECTORY, *SANITIZED_SEEDS, 900)
+    result, texts = programs.suite(directory, lambda name: PURE_PROGRAMS.search(name))
+    one, text = simulator(directory, *SANITIZED_SEEDS, 900)
     return result + one + Tally(passed=1), "\n".join([texts, text])
 
 
@@ -103,7 +105,7 @@ def mutations():
     result, text = build(BUILD, ["mainstay-sim-mutations"])
     if result.failed:
         return result, text
-    return counted([f"{BUILD}/bin/mainstay-sim-mutations", "--seeds", str(MUTATION_SEEDS)], 1800)
+    return counted([f"{BUILD}/bin/mainstay-sim-mutations", "--first", "--seeds", str(MUTATION_SEEDS)], 1800)
 
 
 def quick_checks():
@@ -126,11 +128,12 @@ def suites(level):
 IN_SPARE_TIME = {
     "the package of the last build": lambda: succeeds(["tests/machines/former.py"], 2000),
     "simulator": lambda: long_simulator(*SEEDS["full"], 3000),
-    f"checks, with clang-tidy on {TIDY_FILES} files at most":
-        lambda: counted(["/usr/bin/env", f"MAINSTAY_TIDY_MAX={TIDY_FILES}", "tests/checks/run.py"], 2400),
+    f"checks, with {HEADERS} headers, and clang-tidy on {TIDY_FILES} files at most":
+        lambda: counted(["/usr/bin/env", f"MAINSTAY_TIDY_MAX={TIDY_FILES}", f"MAINSTAY_HEADERS_MAX={HEADERS}",
+                         "tests/checks/run.py"], 2400),
     "every deliberate breakage is found": mutations,
     "address and undefined-behaviour sanitizers": with_sanitizers,
-    "fuzz": lambda: counted(["tests/fuzz/run.py", "4"], 1200),
+    "the fuzzers' corpus": lambda: counted(["tests/fuzz/run.py", "--replay"], 1200),
 }
 
 

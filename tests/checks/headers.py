@@ -1,5 +1,6 @@
 """Every header compiles alone, so that including one never depends on what came before it."""
 import concurrent.futures
+import hashlib
 import os
 import subprocess
 
@@ -23,9 +24,21 @@ def compile_alone(name, options):
     return None if run.returncode == 0 else f"{name}: does not compile alone\n{run.stderr.strip()[:1500]}"
 
 
+def sample(names, most):
+    """The changed ones first. The others change with each commit, so that each gets its turn."""
+    base = tree.default_base()
+    changed = (base and tree.changed(base)) or set()
+    shuffled = sorted(names, key=lambda name: hashlib.sha256(f"{base}{name}".encode()).digest())
+    return sorted(shuffled, key=lambda name: name not in changed)[:most]
+
+
 def problems():
     options = flags() + ["-I."]
     names = tree.files(".hpp", ".h", under=("core", "plugins", "resources", "tests"))
+    most = int(os.environ.get("MAINSTAY_HEADERS_MAX", len(names)))
+    if len(names) > most:
+        print(f"{most} of {len(names)} headers are compiled; ./dev check headers compiles all", flush=True)
+        names = sample(names, most)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         for problem in pool.map(lambda n: compile_alone(n, options), names):
             if problem:

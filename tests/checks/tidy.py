@@ -10,7 +10,7 @@ import subprocess
 import tree
 
 BUILD = "build/each"
-ANALYZED = 2  # files in the full tests: with its analyzer, clang-tidy takes five times as long
+ANALYZED = 1  # files in the full tests: with its analyzer, clang-tidy takes five times as long
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.M)
 
 

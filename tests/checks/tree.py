@@ -49,9 +49,9 @@ def changed(base):
 
 
 def default_base():
-    """Where this branch left the shared one; without one, a few commits back; None when there is neither."""
-    for ref in filter(None, [os.environ.get("MAINSTAY_BASE"), "origin/main", "HEAD~5"]):
+    """Where this branch left the shared one. In a new clone, or without a shared branch, it is some commits back."""
+    for ref in filter(None, [os.environ.get("MAINSTAY_BASE"), "origin/main", "HEAD~20"]):
         out = subprocess.run(["git", "-C", ROOT, "merge-base", "HEAD", ref], capture_output=True, text=True)
-        if out.returncode == 0:
+        if out.returncode == 0 and (ref != "origin/main" or changed(out.stdout.strip())):
             return out.stdout.strip()
     return None

@@ -1,4 +1,4 @@
-# Programs of libFuzzer, only in the build with sanitizers, and by clang: `./dev fuzz`.
+# Programs of libFuzzer, only in the builds with sanitizers, and by clang: `./dev fuzz`.
 if(NOT MAINSTAY_SANITIZE OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   return()
 endif()
@@ -39,4 +39,3 @@ set_target_properties(fuzz_link PROPERTIES ENABLE_EXPORTS ON)
 add_dependencies(fuzz_link heartbeat-udp)
 add_executable(fuzz_seeds EXCLUDE_FROM_ALL seeds.cpp)
 target_link_libraries(fuzz_seeds PRIVATE mainstay_runtime)
-target_link_options(fuzz_seeds PRIVATE -fsanitize=fuzzer-no-link)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Builds the libFuzzer programs with clang, and runs each for SECONDS (60) over its corpus."""
 import argparse
+import functools
 import glob
 import os
 import subprocess
@@ -38,15 +39,28 @@ def run(build, name, arguments, limit_s):
     return None
 
 
+def executed(said):
+    counts = [int(line.split(":")[-1]) for line in said.splitlines() if "number_of_executed_units" in line]
+    return counts[-1] if counts else 0
+
+
 def fuzz(build, name, seconds):
     # With libFuzzer's entropic schedule a large program needs many seconds only to load its corpus.
     options = [f"-max_total_time={seconds}", "-entropic=0", "-print_funcs=0", "-print_final_stats=1", "-verbosity=0"]
     said = run(build, name, options, seconds + 300)
     if said is None:
         return False
-    runs = [line.split(":")[-1].strip() for line in said.splitlines() if "number_of_executed_units" in line]
-    print(f"fuzz {name}: {runs[-1] if runs else '?'} inputs in {seconds} s, all well", flush=True)
+    print(f"fuzz {name}: {executed(said)} inputs in {seconds} s, all well", flush=True)
     return True
+
+
+def replay(build, name):
+    said = run(build, name, ["-runs=0", "-print_final_stats=1"], 600)
+    if said is None:
+        return False
+    # libFuzzer always runs two inputs of its own.
+    print(f"fuzz {name}: {executed(said)} known inputs", flush=True)
+    return executed(said) > 2
 
 
 def keep(build, name):
@@ -66,19 +80,22 @@ def keep(build, name):
 def main():
     parser = argparse.ArgumentParser(prog="./dev fuzz", description=__doc__)
     parser.add_argument("--keep", action="store_true", help="minimise what earlier runs found into tests/fuzz/corpus")
-    parser.add_argument("--built", metavar="DIR", help="build nothing, use this copy of build/sanitized")
+    parser.add_argument("--replay", action="store_true", help="only run each known input once, in the tests' build")
+    parser.add_argument("--built", metavar="DIR", help="build nothing, use this copy of build/fuzz")
     parser.add_argument("words", nargs="*", metavar="SECONDS|NAME", help=", ".join(NAMES))
     given = parser.parse_args()
     seconds = max(int(given.words.pop(0)), 1) if given.words and given.words[0].isdigit() else 60
     names = given.words or NAMES
     if any(name not in NAMES for name in names):
         parser.error(f"the programs are {', '.join(NAMES)}")
-    build = given.built or sanitized.path()
-    wrong = "" if given.built else sanitized.build(["fuzz_seeds", *[f"fuzz_{name}" for name in names]])
+    directory = sanitized.FOR_TESTS if given.replay else sanitized.FOR_FUZZING
+    build = given.built or os.path.join(ROOT, directory)
+    wrong = "" if given.built else sanitized.build(directory, ["fuzz_seeds", *[f"fuzz_{name}" for name in names]])
     if wrong or subprocess.run([f"{build}/bin/fuzz_seeds", f"{build}/fuzz/seeds"], check=False).returncode:
         print(f"{wrong}\n0 passed, {len(names)} failed, 0 skipped")
         return 1
-    passed = sum(keep(build, name) if given.keep else fuzz(build, name, seconds) for name in names)
+    action = keep if given.keep else replay if given.replay else functools.partial(fuzz, seconds=seconds)
+    passed = sum(action(build, name) for name in names)
     print(f"{passed} passed, {len(names) - passed} failed, 0 skipped")
     return 0 if passed == len(names) else 1
 

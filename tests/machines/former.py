@@ -34,9 +34,10 @@ def package():
         os.makedirs(tree)
         files = subprocess.check_output(["git", "archive", name], cwd=ROOT)
         subprocess.run(["tar", "-xmC", tree], input=files, check=True)
-        # Without optimisation it compiles faster.
+        # clang without optimisation compiles fastest. Its warnings are of no use in a former commit.
         subprocess.run(["./dev", "package"], cwd=tree, check=True, stdout=sys.stderr,
-                       env={**os.environ, "MAINSTAY_BUILD": "build/main", "CMAKE_BUILD_TYPE": "None"})
+                       env={**os.environ, "MAINSTAY_BUILD": "build/main", "CMAKE_BUILD_TYPE": "None",
+                            "CXX": "clang++-14", "CXXFLAGS": "-w"})
         os.rename(*glob.glob(f"{tree}/build/**/packages/mainstay_*.deb", recursive=True), kept)
         shutil.rmtree(tree)
     return kept

@@ -61,13 +61,18 @@ finding tell(const std::filesystem::path& file) {
     return seen;
 }
 
-// The stories first, which cost nothing; one that breaks an invariant says more than one that only differs.
-finding by_stories() {
+struct search {
+    std::uint64_t seeds = 400;
+    bool first = false;  // the first finding will do, although a later one may say more
+};
+
+// The stories first, which cost little; one that breaks an invariant says more than one that only differs.
+finding by_stories(const search& how) {
     finding differs;
     for (const auto& file : transcripts()) {
         auto seen = tell(file);
         if (!seen.found) continue;
-        if (seen.what != "goes another way") return seen;
+        if (how.first || seen.what != "goes another way") return seen;
         if (!differs.found) differs = seen;
     }
     return differs;
@@ -114,24 +119,24 @@ finding by_log_tests(mutation what) {
     return {true, "the log's tests", first.substr(file == std::string::npos ? 0 : file + 1, 100)};
 }
 
-finding hunt(mutation what, std::uint64_t limit) {
+finding hunt(mutation what, const search& how) {
     mutate(what);
-    auto story = by_stories();
-    if (story.found && story.what != "goes another way") return story;
+    auto story = by_stories(how);
+    if (story.found && (how.first || story.what != "goes another way")) return story;
     auto log = by_log_tests(what);
     if (log.found) return log;
     // Seeds are the last resort: a broken core can make one of them exchange messages for minutes.
-    return story.found ? story : by_seeds(what, limit);
+    return story.found ? story : by_seeds(what, how.seeds);
 }
 
 // In a process of its own: an assertion of the core that stops it is a finding as well.
-finding hunt_apart(mutation what, std::uint64_t limit) {
+finding hunt_apart(mutation what, const search& how) {
     int pipe_ends[2];
     if (::pipe(pipe_ends) != 0) return {};
     auto child = ::fork();
     if (child == 0) {
         ::close(pipe_ends[0]);
-        auto mine = hunt(what, limit);
+        auto mine = hunt(what, how);
         auto text = mine.found ? mine.where + "\n" + mine.what : std::string();
         static_cast<void>(!::write(pipe_ends[1], text.data(), text.size()));
         ::_exit(0);
@@ -165,22 +170,24 @@ int replay_broken(const std::string& name, std::uint64_t seed) {
 
 }  // namespace
 
-// mainstay-sim-mutations [--seeds N] [NAME...]   or   --replay NAME SEED
+// mainstay-sim-mutations [--first] [--seeds N] [NAME...]   or   --replay NAME SEED
 int main(int argc, char** argv) {
-    std::uint64_t limit = 400;
+    search how;
     std::vector<std::string> wanted;
     for (int i = 1; i < argc; ++i) {
         std::string word = argv[i];
         if (word == "--replay" && i + 2 < argc)
             return replay_broken(argv[i + 1], std::strtoull(argv[i + 2], nullptr, 10));
         if (word == "--seeds" && i + 1 < argc) {
-            limit = std::strtoull(argv[++i], nullptr, 10);
+            how.seeds = std::strtoull(argv[++i], nullptr, 10);
+        } else if (word == "--first") {
+            how.first = true;
         } else {
             wanted.push_back(word);
         }
     }
     // What a breakage is measured by: without one nothing may be found.
-    auto sound = by_stories();
+    auto sound = by_stories(how);
     if (sound.found) {
         fmt::print("without any breakage {}: {}\nmutations: 0 passed, 1 failed\n", sound.where, sound.what);
         return 1;
@@ -192,14 +199,14 @@ int main(int argc, char** argv) {
         std::string name = to_string(what);
         if (!wanted.empty() && std::find(wanted.begin(), wanted.end(), name) == wanted.end()) continue;
         auto begin = std::chrono::steady_clock::now();
-        auto found = hunt_apart(what, limit);
+        auto found = hunt_apart(what, how);
         std::chrono::duration<double> passed_time = std::chrono::steady_clock::now() - begin;
         if (found.found) {
             ++passed;
             fmt::print("found     {:28} {}  ({:.0f} s)  {}\n", name, found.where, passed_time.count(), found.what);
         } else {
             ++failed;
-            fmt::print("NOT FOUND {:28} in {} seeds ({:.0f} s)\n", name, limit, passed_time.count());
+            fmt::print("NOT FOUND {:28} in {} seeds ({:.0f} s)\n", name, how.seeds, passed_time.count());
         }
         std::fflush(stdout);
     }
