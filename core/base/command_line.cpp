@@ -212,6 +212,8 @@ private:
     }
 
     void started_daemon(rest_of_command words) {
+        // What follows belongs to the daemon.
+        words = words.first(static_cast<std::size_t>(std::find(words.begin(), words.end(), "--") - words.begin()));
         for (const auto& word : words)
             if (has_option(" -c --chuid -K --stop -T --status ", word)) return;
         for (std::size_t i = 0; i < words.size(); ++i) {

@@ -42,19 +42,20 @@ result<place> place_of(const std::string& path) {
     auto rest = path.substr(0, slash);
     int links = 0;
     bool movable = false;  // somebody else could have moved one of root's links to this place
+    bool shared = false;   // others may write this directory. Even if it is sticky, they can move a link into it
     for (auto name = take_first(rest); !name.empty(); name = take_first(rest)) {
         unique_fd next(::openat(found.directory.get(), name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
         struct stat held {};
         if (!next || ::fstat(next.get(), &held) != 0) return wrong(std::strerror(errno));
         if (!S_ISLNK(held.st_mode)) {
-            bool shared = (held.st_mode & S_IWOTH) != 0 || ((held.st_mode & S_IWGRP) != 0 && held.st_gid != 0);
+            shared = (held.st_mode & S_IWOTH) != 0 || ((held.st_mode & S_IWGRP) != 0 && held.st_gid != 0);
             movable = movable || !is_ours(held) || (shared && (held.st_mode & S_ISVTX) == 0) ||
                       may_be_mounted_by_a_user(next.get());
             found.directory = std::move(next);
             continue;
         }
         if (!is_ours(held)) return wrong(name + " is a symbolic link of another user");
-        if (movable) return wrong(name + " is a symbolic link below a directory that others may write");
+        if (movable || shared) return wrong(name + " is a symbolic link below a directory that others may write");
         if (++links > links_max) return wrong(std::strerror(ELOOP));
         char target[PATH_MAX];
         auto size = ::readlinkat(next.get(), "", target, sizeof target);

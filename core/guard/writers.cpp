@@ -31,7 +31,7 @@ void add_by_mode(const fs::path& path, const struct stat& info, std::set<std::st
 
 void add_writers(const fs::path& path, const struct stat& info, std::set<std::string>& out) {
     if (info.st_uid != 0 && info.st_uid != ::geteuid()) out.insert("uid " + std::to_string(info.st_uid));
-    // In a sticky directory nobody can replace a file of somebody else.
+    // In a sticky directory nobody can replace a directory of somebody else. For files, see writers_on_the_way().
     bool sticky = S_ISDIR(info.st_mode) && (info.st_mode & S_ISVTX) != 0;
     if (!S_ISLNK(info.st_mode) && !sticky) add_by_mode(path, info, out);
 }
@@ -53,6 +53,9 @@ std::set<std::string> writers_on_the_way(const fs::path& path, bool sticky_prote
             break;
         }
         add_writers(next, info, out);
+        // A user can move one of root's files or links into a sticky directory, but not one of root's directories.
+        if (struct stat above{}; !S_ISDIR(info.st_mode) && ::stat(here.c_str(), &above) == 0)
+            add_by_mode(here, above, out);
         if (!sticky_protects && S_ISDIR(info.st_mode)) add_by_mode(next, info, out);
         if (!S_ISLNK(info.st_mode)) {
             if (may_be_mounted_by_a_user(file.get())) {

@@ -12,6 +12,8 @@
 #include <string_view>
 #include <vector>
 
+#include "guard/writers.hpp"
+
 namespace mainstay::runtime {
 
 namespace {
@@ -192,6 +194,19 @@ std::set<std::string> family_among(const std::string& own, const std::string& st
     return family;
 }
 
+// Whoever may change a unit can make it run anything as root.
+bool has_other_writer(const std::string& unit) {
+    auto files = entries_in(unit, ".d");
+    for (std::filesystem::path folder : unit_folders)
+        for (const auto& name : {unit, template_of(unit)})
+            if (!name.empty()) files.insert(files.end(), {folder / name, folder / (name + ".d")});
+    return std::any_of(files.begin(), files.end(), [](const auto& file) {
+        std::error_code none;
+        bool is_masked = std::filesystem::canonical(file, none) == "/dev/null";  // which anybody may write
+        return !is_masked && !guard::other_writer(file).empty();
+    });
+}
+
 // systemd keeps this link for as long as the unit is active.
 bool is_active(const std::string& unit) {
     std::error_code none;
@@ -242,6 +257,8 @@ program_seen look_at_unit(const std::string& unit) {
     for (const char* key : {"RefuseManualStart", "RefuseManualStop"})
         if (auto words = named_by(own, {key}); !words.empty() && is_yes(words.back()))
             out.digest.append(key).append("=yes ");
+    if (has_other_writer(unit) || std::any_of(family.begin(), family.end(), has_other_writer))
+        out.digest.append(unit_has_other_writer) += ' ';
     return out;
 }
 

@@ -209,15 +209,22 @@ private:
     }
 
     // A user who may write an image can put a set-user-id shell into it. A user who may replace the source of a bind
-    // mount can point it at any directory.
+    // mount, or a layer of an overlay, can point it at any directory.
     [[nodiscard]] std::string against_source() const {
-        if (!source_.starts_with('/') || (source_.starts_with("/dev/") && !source_.starts_with("/dev/shm/"))) return {};
+        auto sources = type_ == "overlay" ? fs::layers_in(params_.text("mount_options")) : std::vector{source_};
+        for (const auto& path : sources)
+            if (auto wrong = against_path(path); !wrong.empty()) return wrong;
+        return {};
+    }
+
+    [[nodiscard]] static std::string against_path(const std::string& path) {
+        if (!path.starts_with('/') || (path.starts_with("/dev/") && !path.starts_with("/dev/shm/"))) return {};
         std::error_code none;
-        bool folder = std::filesystem::is_directory(source_, none);
-        auto place = fs::find_mount_point(source_);
+        bool folder = std::filesystem::is_directory(path, none);
+        auto place = fs::find_mount_point(path);
         if (folder && !place) return place.error().message;
-        auto who = place ? place->mover : mainstay::guard::other_writer(source_);
-        return who.empty() ? who : source_ + " is not mounted, because " + who + " may replace it (namei -l shows how)";
+        auto who = place ? place->mover : mainstay::guard::other_writer(path);
+        return who.empty() ? who : path + " is not mounted, because " + who + " may replace it (namei -l shows how)";
     }
 
     // This machine's cache does not know what another node has written since, and would overwrite it.

@@ -4,8 +4,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <filesystem>
 #include <fstream>
+#include <sstream>
 
 #include "common/processes.hpp"
 #include "common/text.hpp"
@@ -80,6 +83,21 @@ void forget_mount(const std::string& directory) {
 
 bool has_mount_helper(const std::string& type) {
     return ::access(("/sbin/mount." + type.substr(0, type.find('.'))).c_str(), X_OK) == 0;
+}
+
+std::vector<std::string> layers_in(std::string options) {
+    std::erase_if(options, [](char c) { return c == '"' || c == '\\'; });
+    std::replace(options.begin(), options.end(), ',', ' ');
+    std::vector<std::string> layers;
+    std::istringstream words(options);
+    for (std::string word; words >> word;) {
+        auto name = word.substr(0, word.find('='));
+        if (name == word || !(name.ends_with("dir") || name.ends_with("dir+")) || name == "redirect_dir") continue;
+        std::istringstream list(word.substr(name.size() + 1));
+        for (std::string path; std::getline(list, path, ':');)
+            if (!path.empty()) layers.push_back(std::filesystem::absolute(path));
+    }
+    return layers;
 }
 
 std::string mover_of(const std::string& path) { return guard::other_writer(path.substr(0, path.rfind('/') + 1)); }

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "guard/own_path.hpp"
 #include "mounts.hpp"
@@ -28,6 +29,9 @@ void forget_mount(const std::string& directory);
 
 // A helper such as mount.nfs has to unmount too, and looks the directory up by its path.
 [[nodiscard]] bool has_mount_helper(const std::string& type);
+
+// The directories that the options of an overlay name.
+[[nodiscard]] std::vector<std::string> layers_in(std::string options);
 
 // Who other than root may rename what is at `path`; or empty.
 [[nodiscard]] std::string mover_of(const std::string& path);

@@ -134,7 +134,7 @@ std::vector<std::string> parts_of(unit_manager& systemd, const std::string& unit
 }
 
 bool has_processes(unit_manager& systemd, const std::string& unit) {
-    return !systemd.processes(unit).empty() || !sessions_of(systemd, unit).empty();
+    return systemd.is_populated(unit) || !sessions_of(systemd, unit).empty();
 }
 
 bool end_leftovers(unit_manager& systemd, const std::string& unit) {
@@ -142,7 +142,7 @@ bool end_leftovers(unit_manager& systemd, const std::string& unit) {
     auto all = sessions_of(systemd, unit);
     all.push_back(unit);
     auto is_empty = [&] {
-        return std::all_of(all.begin(), all.end(), [&](const auto& each) { return systemd.processes(each).empty(); });
+        return std::none_of(all.begin(), all.end(), [&](const auto& each) { return systemd.is_populated(each); });
     };
     for (int signal : {SIGTERM, SIGKILL}) {
         if (is_empty()) return true;

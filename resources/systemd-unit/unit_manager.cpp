@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <csignal>
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
@@ -346,21 +347,38 @@ std::string unit_manager::pam_name(const std::string& unit) {
     return over_upgrades([&] { return property(path_of(unit), "org.freedesktop.systemd1.Service", "PAMName"); });
 }
 
-// Not by GetUnitProcesses: its answer has the command lines, so a user can make it too large for D-Bus.
-std::vector<pid_t> unit_manager::processes(const std::string& unit) {
+// Empty for a unit that can't have processes, and for a stopped one that has none left.
+std::string unit_manager::group_of(const std::string& unit) {
     auto kind = unit.substr(unit.rfind('.') + 1);
     kind.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(kind.front())));
     const auto interface = std::string(service) + '.' + kind;
-    // It is empty for a unit that can't have processes, and for a stopped one that has none left.
     auto group = over_upgrades([&] { return property(path_of(unit), interface.c_str(), "ControlGroup"); });
+    return group.empty() ? group : control_groups() + group;
+}
+
+// Not by GetUnitProcesses: its answer has the command lines, so a user can make it too large for D-Bus.
+std::vector<pid_t> unit_manager::processes(const std::string& unit) {
     std::vector<pid_t> pids;
-    if (!group.empty()) collect_processes(control_groups() + group, pids);
+    if (auto group = group_of(unit); !group.empty()) collect_processes(group, pids);
     return pids;
+}
+
+// With Delegate= a user can nest groups so deep that no path reaches them. Version 2 tells of those too.
+bool unit_manager::is_populated(const std::string& unit) {
+    auto group = group_of(unit);
+    if (group.empty()) return false;
+    std::ifstream events(group + "/cgroup.events");
+    for (std::string line; std::getline(events, line);)
+        if (line.starts_with("populated ")) return line != "populated 0";
+    return !processes(unit).empty();
 }
 
 void unit_manager::kill(const std::string& unit, int signal) {
     (void)sd_bus_call_method(bus_.get(), service, root, manager, "KillUnit", nullptr, nullptr, "ssi", unit.c_str(),
                              "all", signal);
+    // systemd does not reach those deep groups either.
+    if (auto group = signal == SIGKILL ? group_of(unit) : ""; !group.empty())
+        std::ofstream(group + "/cgroup.kill") << 1;
 }
 
 // The daemon gives the unit a condition: a file that exists only while the package runs here.

@@ -40,6 +40,7 @@ public:
     [[nodiscard]] std::vector<std::string> connections_of(const std::string& socket);
     [[nodiscard]] std::string pam_name(const std::string& unit);
     [[nodiscard]] std::vector<pid_t> processes(const std::string& unit);
+    [[nodiscard]] bool is_populated(const std::string& unit);      // also by processes that processes() misses
     [[nodiscard]] bool is_down_for_good(const std::string& unit);  // and no job will start it
     void kill(const std::string& unit, int signal);
     // Makes systemd leave the unit alone at shutdown until the cluster has halted its packages in their order. This
@@ -62,6 +63,7 @@ private:
     template <class Work>
     auto over_upgrades(Work work);
     [[nodiscard]] std::string path_of(const std::string& unit);
+    [[nodiscard]] std::string group_of(const std::string& unit);
     [[nodiscard]] bool is_locked(const std::string& path);
     [[nodiscard]] bool has_ended(const std::string& path);
     [[nodiscard]] bool waits_for_cluster(const std::string& unit);

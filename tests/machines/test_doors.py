@@ -27,6 +27,14 @@ for (1..10) { fork or exec "/tmp/long", "-e", "sleep 900", ("\x01" x 130000) x 1
 sleep 900'''
 SLOW_STOP = "[Service]\nTimeoutStopSec=100\nExecStopPost=/bin/sh -c 'until test -e /run/go; do sleep 0.1; done'\n"
 WITH_PID_FILE = "[Service]\nUser=postgres\nPIDFile=/run/app/pid\nExecStart=/bin/sleep 6000\n"
+DIG = r"""chdir "/sys/fs/cgroup/system.slice/deep.service" or chdir "/sys/fs/cgroup/unified/system.slice/deep.service" or die;
+mkdir "a" x 250 and chdir "a" x 250 or die for 1..18;
+fork and exec "sleep", 6002;
+open my $group, ">", "cgroup.procs" or die;
+print $group 0;
+close $group or die;
+exec "sleep", 6001;
+"""
 HIDING = f"""#!/bin/sh
 case $1 in
 start) touch /run/hide; {USER} env -i MAINSTAY_PROCESS=other setsid -f sleep 4000 ;;
@@ -244,6 +252,19 @@ class Doors(MachinesCase):
         self.on("node1", "hactl report r")
         self.until("node2", "cat /var/log/mainstay/mainstayd.log", "node1 reads the logs")
         self.a_pid_file_that_anybody_could_make()
+        self.a_unit_that_a_user_may_change_and_groups_that_no_path_reaches()
+
+    def a_unit_that_a_user_may_change_and_groups_that_no_path_reaches(self):
+        self.machines.write("node1", "/opt/dig", DIG)
+        self.machines.write("node1", "/opt/deep.service", "[Service]\nUser=postgres\nDelegate=yes\n"
+                                                          "ExecStart=/usr/bin/perl /opt/dig\n")
+        self.on("node1", "chown postgres /opt/deep.service; systemctl link /opt/deep.service; "
+                         "sed s/app/deep/ app.conf >deep.conf")
+        self.assertIn("a user may change deep.service", self.refused("node1", "hactl package add deep.conf"))
+        self.on("node1", "chown root /opt/deep.service; hactl package add deep.conf")
+        self.until("node1", "pgrep -ax sleep", "6001")
+        self.on("node1", "hactl package halt deep")
+        self.refused("node1", "pgrep -xf 'sleep 6001'")
 
     def a_pid_file_that_anybody_could_make(self):
         self.on("node1", "hactl package halt app; sed -i 's|/run/app|/tmp/app|' /etc/systemd/system/app.service")

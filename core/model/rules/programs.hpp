@@ -58,6 +58,8 @@ struct validation_seen {
 };
 
 inline constexpr std::string_view unit_prefix = "unit:";
+// A word in the digest of a unit: somebody other than root may change the unit or one of its parts.
+inline constexpr std::string_view unit_has_other_writer = "OtherWriter=yes";
 // A node answers `good` if this subnet is up there, else `no_file`. A node of an earlier version answers `missing`.
 inline constexpr std::string_view subnet_prefix = "subnet:";
 // For a log or a mount point. `digest` is the directory of Mainstay that it would touch once all links are followed.

@@ -34,13 +34,26 @@ bool names_unit_of_the_machine(const named_program& item, const program_looks& l
            });
 }
 
+std::vector<std::string> nodes_that_say(std::string_view word, const named_program& item, const program_looks& looks) {
+    std::vector<std::string> nodes;
+    for (const auto& node : item.nodes)
+        if (const auto* seen = seen_on(looks, node, item);
+            seen != nullptr && seen->digest.find(word) != std::string::npos)
+            nodes.push_back(node);
+    return nodes;
+}
+
+void judge_writers_of_unit(const named_program& item, const program_looks& looks, problems& found) {
+    auto nodes = nodes_that_say(unit_has_other_writer, item, looks);
+    if (nodes.empty()) return;
+    report(found, item, item.required,
+           "a user may change " + item.path.substr(unit_prefix.size()) + " or a part of it on " + listed(nodes) +
+               ", and so become root; give its files and their directories to root (systemctl cat names them)");
+}
+
 void judge_refusals_of_unit(const named_program& item, const program_looks& looks, problems& found) {
     for (const std::string line : {"RefuseManualStart=yes", "RefuseManualStop=yes"}) {
-        std::vector<std::string> nodes;
-        for (const auto& node : item.nodes)
-            if (const auto* seen = seen_on(looks, node, item);
-                seen != nullptr && seen->digest.find(line) != std::string::npos)
-                nodes.push_back(node);
+        auto nodes = nodes_that_say(line, item, looks);
         if (nodes.empty()) continue;
         auto text = item.path.substr(unit_prefix.size()) + " has " + line + " on " + listed(nodes) +
                     ", so systemd would refuse what the package asks; switch that off with systemctl edit";
@@ -57,6 +70,7 @@ void judge_unit(const named_program& item, const program_looks& looks, problems&
                                        " belongs to the machine itself, so no package may start and stop it: name the "
                                        "unit of your server");
     judge_refusals_of_unit(item, looks, found);
+    judge_writers_of_unit(item, looks, found);
     std::vector<std::string> missing;
     nodes_by_text active;   // nodes, by the part that runs; empty = the unit
     nodes_by_text enabled;  // nodes, by the unit to disable

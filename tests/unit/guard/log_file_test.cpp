@@ -93,6 +93,10 @@ TEST_CASE("a log leads to no other file, whoever owns its directory") {
     refused(d.file("theirs/own.log"), "another user");
     std::filesystem::create_directory_symlink(d.path, d.file("theirs/moved"));
     refused(d.file("theirs/moved/victim"), "others may write");
+    std::filesystem::create_directory(d.file("sticky"));
+    REQUIRE(::chmod(d.file("sticky").c_str(), 01777) == 0);
+    std::filesystem::create_directory_symlink(d.path, d.file("sticky/moved"));
+    refused(d.file("sticky/moved/victim"), "others may write");
     // A link that root made is the administrator's.
     std::filesystem::create_directory_symlink(d.file("theirs"), d.file("logs"));
     log_file good(d.file("logs/new.log"));

@@ -50,6 +50,7 @@ TEST_CASE("a program is found wherever it stands in the line") {
                              "setpriv --euid a /srv/p",
                              "su -lc /srv/p",
                              "start-stop-daemon -S --exec /srv/p",
+                             "start-stop-daemon -S --exec /srv/p -- -c /etc/app.conf",
                              "/srv/p>/dev/null",
                              "2>&1 >/x /srv/p",
                              "/usr/bin/env -i A='b c' /srv/p",

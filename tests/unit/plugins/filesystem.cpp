@@ -387,6 +387,21 @@ TEST_CASE("filesystem: root's link into a user's directory is no source of a bin
     CHECK_THAT(host.call(verb::start).text, Contains("uid 4711 may replace it"));
 }
 
+TEST_CASE("filesystem: an overlay is not mounted if a user may replace one of its layers") {
+    const test::scratch dir;
+    test::shell("cd " + dir.path() + "; install -d -o 4711 his his/x own; mkdir data low work");
+    auto start = [&dir](const std::string& layers) {
+        test::host_process host(mounting("overlay", dir / "data", "overlay", {{"mount_options", "-o " + layers}}),
+                                nullptr, own_mounts);
+        return host.call(verb::start);
+    };
+    const auto low = "lowerdir=" + dir / "low";
+    CHECK_THAT(start(low + ':' + dir / "his/x").text, Contains("uid 4711 may replace it"));
+    CHECK_THAT(start(low + ",upperdir=" + dir / "his/x" + ",workdir=" + dir / "work").text,
+               Contains("uid 4711 may replace it"));
+    CHECK(start(low + ':' + dir / "own").outcome == outcome::ok);
+}
+
 TEST_CASE("filesystem: a source whose path is too long for the kernel to tell is not taken for root's") {
     const test::scratch dir;
     const auto ten = std::string("$n/$n/$n/$n/$n/$n/$n/$n/$n/$n");

@@ -73,9 +73,11 @@ TEST_CASE("a file that others may change is seen, and one in a directory of othe
     REQUIRE(::chmod(path.c_str(), 0755) == 0);
     REQUIRE(::chmod(dir.path.c_str(), 0777) == 0);
     CHECK(runtime::look_at_program(path).writer == "anybody");
-    // As /tmp: nobody replaces there what is another one's.
+    // As /tmp: a user can move one of root's files there, but not one of root's directories.
     REQUIRE(::chmod(dir.path.c_str(), 01777) == 0);
-    CHECK(runtime::look_at_program(path).writer.empty());
+    CHECK(runtime::look_at_program(path).writer == "anybody");
+    REQUIRE(::mkdir((std::filesystem::path(path).parent_path() / "own").c_str(), 0755) == 0);
+    CHECK(runtime::look_at_program(file(dir, "own/script", "#!/bin/sh\nexit 0\n")).writer.empty());
 }
 
 TEST_CASE("files are seen as they are") {
