@@ -27,7 +27,8 @@ for (1..10) { fork or exec "/tmp/long", "-e", "sleep 900", ("\x01" x 130000) x 1
 sleep 900'''
 SLOW_STOP = "[Service]\nTimeoutStopSec=100\nExecStopPost=/bin/sh -c 'until test -e /run/go; do sleep 0.1; done'\n"
 WITH_PID_FILE = "[Service]\nUser=postgres\nPIDFile=/run/app/pid\nExecStart=/bin/sleep 6000\n"
-DIG = r"""chdir "/sys/fs/cgroup/system.slice/deep.service" or chdir "/sys/fs/cgroup/unified/system.slice/deep.service" or die;
+DIG = r"""chdir "/sys/fs/cgroup/system.slice/deep.service"
+    or chdir "/sys/fs/cgroup/unified/system.slice/deep.service" or die;
 mkdir "a" x 250 and chdir "a" x 250 or die for 1..18;
 fork and exec "sleep", 6002;
 open my $group, ">", "cgroup.procs" or die;

@@ -6,7 +6,6 @@
 #include <linux/keyctl.h>
 #include <poll.h>
 #include <sys/fanotify.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -31,12 +30,10 @@ std::set<std::string> open_files(pid_t pid) {
 }  // namespace
 
 TEST_CASE("a child that hangs in its exec holds nothing of the guard's") {
-    std::string program = "/tmp/mainstay-launch-XXXXXX";
-    unique_fd copy(::mkstemp(program.data()));
-    REQUIRE(copy);
-    std::filesystem::copy_file("/bin/true", program, std::filesystem::copy_options::overwrite_existing);
-    REQUIRE(::fchmod(copy.get(), 0755) == 0);
-    copy.reset();
+    std::string folder = "/tmp/mainstay-launch-XXXXXX";  // a program that lies in /tmp itself is not run
+    REQUIRE(::mkdtemp(folder.data()) != nullptr);
+    const auto program = folder + "/true";
+    std::filesystem::copy_file("/bin/true", program);
     unique_fd watcher(::fanotify_init(FAN_CLASS_CONTENT | FAN_CLOEXEC, O_RDONLY | O_CLOEXEC));
     REQUIRE(watcher);
     REQUIRE(::fanotify_mark(watcher.get(), FAN_MARK_ADD, FAN_OPEN_EXEC_PERM, AT_FDCWD, program.c_str()) == 0);
@@ -58,7 +55,7 @@ TEST_CASE("a child that hangs in its exec holds nothing of the guard's") {
     fanotify_response answer{event.fd, FAN_ALLOW};
     REQUIRE(::write(watcher.get(), &answer, sizeof answer) == sizeof answer);
     CHECK(::waitpid(child->pid, nullptr, 0) == child->pid);
-    std::filesystem::remove(program);
+    std::filesystem::remove_all(folder);
 }
 
 TEST_CASE("a child does not have the guard's session keyring") {
