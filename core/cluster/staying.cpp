@@ -6,6 +6,8 @@ namespace mainstay::cluster {
 
 namespace {
 
+constexpr std::string_view stop_reason = "its service is stopping";
+
 bool owns_something(const state& now, node_id node) {
     return std::any_of(now.packages.begin(), now.packages.end(),
                        [node](const auto& item) { return item.second.active() && item.second.owner == node; });
@@ -18,10 +20,22 @@ bool is_shutting_down(const state& now, node_id node) {
     return found != now.nodes.end() && found->second.halted && found->second.halted_by.actor.starts_with("shutdown@");
 }
 
+bool has_said_it_stops(const state& now, node_id node) {
+    auto found = now.nodes.find(node);
+    return found != now.nodes.end() && found->second.status_by.reason == stop_reason;
+}
+
+void note_that_it_stops(state& now, node_id node, boot_id life) {
+    auto found = now.nodes.find(node);
+    if (found != now.nodes.end() && found->second.status == node_status::up && found->second.boot == life)
+        found->second.status_by.reason = stop_reason;
+}
+
 stay stay_of(const state& now, node_id node) {
     auto found = now.nodes.find(node);
     if (now.is_detached(node)) return stay::detached;
     if (found == now.nodes.end()) return stay::in_cluster;
+    if (!found->second.halted && has_said_it_stops(now, node) && !owns_something(now, node)) return stay::stopping;
     if (!found->second.halted) return now.lacks_power(node) ? stay::unpowered : stay::in_cluster;
     if (owns_something(now, node)) return stay::halting;
     return is_shutting_down(now, node) ? stay::stopping : stay::halted;

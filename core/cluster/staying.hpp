@@ -21,6 +21,11 @@ enum class stay : std::uint8_t {
 
 // The node is halted because its service or its machine is being stopped, not by a command.
 [[nodiscard]] bool is_shutting_down(const state& now, node_id node);
+// The node was halted already when its service began to stop, and has said so. It may be gone any moment, whatever
+// `hactl node run` says since. This lasts until it is missed, or its next daemon joins.
+[[nodiscard]] bool has_said_it_stops(const state& now, node_id node);
+// Only decisions may depend on this, not the outcome of other entries: an earlier build does not note it.
+void note_that_it_stops(state& now, node_id node, boot_id life);
 [[nodiscard]] stay stay_of(const state& now, node_id node);
 // The longest stay among the nodes that are up and `could` have a vote now; `stopping` if there is no such node.
 [[nodiscard]] stay longest_stay(const state& now, const std::function<bool(node_id)>& could);

@@ -46,6 +46,7 @@ verdict judge(const cluster::state& state, const package_config& config, const c
             break;
     }
     if (found.halted) return {false, "halted by " + flag_text(found.halted_by), obstacle::halted};
+    if (cluster::has_said_it_stops(state, node)) return {false, found.status_by.reason, obstacle::halted};
     if (state.lacks_power(node)) return {false, "on battery", obstacle::battery};
     // A package that runs there may stay, because that daemon could not read an order to halt.
     if (state.too_old(node))

@@ -5,6 +5,7 @@
 
 #include "base/assert.hpp"
 #include "cluster/silent_subnet.hpp"
+#include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
 #include "policy/decide.hpp"
 
@@ -128,9 +129,8 @@ void plan::look_at_nodes() {
     hosts_.resize(layout_->slots());
     for (const auto& [id, node] : state_->nodes) {
         auto& found = hosts_[layout_->slot(id)];
-        bool detached = state_->is_detached(id);
-        found.up = node.status == node_status::up || detached;
-        found.open = found.up && !detached && !node.halted && !state_->lacks_power(id) && !state_->too_old(id);
+        found.up = node.status == node_status::up || state_->is_detached(id);
+        found.open = state_->may_host(id) && !cluster::has_said_it_stops(*state_, id);
         found.drained = found.open && node.power_away;
     }
     for (const auto& node : state_->config.cluster.nodes) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "cluster/log/fold.hpp"
+#include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
 
 namespace mainstay::cluster {
@@ -148,6 +149,8 @@ void apply(fold& at, const cluster_event& body) {
     if (body.event == power_on_event || body.event == power_on_failed_event)
         at.state.to_power_on.erase(at.state.find_node(detail_of(body, "target")));
     note_reader(at, body);
+    if (body.event == stopping_event && body.source.empty())
+        note_that_it_stops(at.state, body.node, at.entry.origin_boot);
     if (body.event == "ups_on_battery" || body.event == "ups_low_battery") {
         auto& power = at.state.power[body.source];
         if (!power.on_battery) power.since = at.entry.when;
@@ -230,6 +233,8 @@ void describe(story& told, const cluster_event& body) {
         return told.say(body.event, body.severity,
                         "half of the voters were not heard, and " + told.node(body.node) + " could not switch off " +
                             detail_of(body, "target") + ": " + detail_of(body, "said"));
+    if (body.event == stopping_event && body.source.empty())
+        return told.say(body.event, body.severity, "the service of node " + told.node(body.node) + " is stopping");
     if (body.event == "cut_off")
         return told.say(body.event, body.severity,
                         "node " + told.node(body.node) +

@@ -205,8 +205,10 @@ void describe(story& told, const node_admin& body) {
 }
 
 verdict done(const waiting& now, const node_admin& asked) {
-    if (asked.run) return verdict::done("node " + asked.node + " may run packages");
     auto id = now.state.find_node(asked.node);
+    if (asked.run)
+        return verdict::done("node " + asked.node + " may run packages" +
+                             (has_said_it_stops(now.state, id) ? " when its service is started again" : ""));
     auto node = now.state.nodes.find(id);
     if (node != now.state.nodes.end() && !node->second.halted)
         return verdict::failed("the halt of node " + asked.node + " was taken back by " + node->second.halted_by.actor);

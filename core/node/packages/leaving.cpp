@@ -36,6 +36,13 @@ namespace {
 // A halt of a former life ends with the entry of this one.
 bool is_halted(const view& now) { return now.settled() && now.state.nodes.at(now.self.id).halted; }
 
+// The halt of a person or of the policy can be taken back while this node is silent and not missed yet. A package
+// would be sent here, and the machine fenced for it. So the stop needs an entry of its own.
+bool has_to_say_it_stops(const view& now) {
+    return is_halted(now) && now.state.nodes.at(now.self.id).status == cluster::node_status::up &&
+           !cluster::is_shutting_down(now.state, now.self.id) && !cluster::has_said_it_stops(now.state, now.self.id);
+}
+
 }  // namespace
 
 // An election takes about member_timeout. To wait longer would only use up the lease.
@@ -50,6 +57,9 @@ bool leaving::gives_up(turn& now, const packages& here) {
     bool unsaid = idle_ && mutated(mutation::leave_without_a_word);
     if (now.settled() && !is_halted(now) && !unsaid && now.ask.empty())
         now.ask.submit(now, cluster::node_admin{now.self.name, false}, "shutdown@" + now.self.name);
+    if (has_to_say_it_stops(now) && now.ask.empty())
+        now.ask.submit(now, cluster::cluster_event{now.self.id, "", cluster::stopping_event, "info", {}},
+                       now.self.name);
     bool unheard = !is_halted(now) && now.at >= since_ + patience_;
     bool in_vain = nobody_leads(now) || unheard || now.replicated.stopped_applying();
     if (alone_ || !in_vain || here.active(now.disk.record()).empty()) return false;
@@ -68,7 +78,7 @@ bool leaving::has_waited_enough(const turn& now, bool all_halted) const {
     // A node that had no packages waits for no start elsewhere.
     bool moved = is_halted(now) && (idle_ ? cluster::stay_of(now.state, now.self.id) > cluster::stay::halting
                                           : node_is_empty(now.state, now.self.name));
-    if (moved && !vote_is_awaited(now, quiet_since_)) return true;
+    if (moved && !has_to_say_it_stops(now) && !vote_is_awaited(now, quiet_since_)) return true;
     bool nobody_waits = !now.state.nodes.contains(now.self.id) || now.replicated.stopped_applying() ||
                         (idle_ && mutated(mutation::leave_without_a_word));
     return all_halted && (is_ignored(now) || (nobody_waits && now.ask.empty()));

@@ -43,7 +43,8 @@ admin_request::admin_request(admin_backend& backend, admin_caller caller, admin_
                              json params)
     : backend_(backend),
       caller_(std::move(caller)),
-      actor_(caller_.user + "@" + backend.core().name()),
+      // The cluster takes shutdown@NODE for the stop of a node's service, and some systems have such a user.
+      actor_((caller_.user == "shutdown" ? "user shutdown" : caller_.user) + "@" + backend.core().name()),
       send_(std::move(send)),
       parsed_(std::make_unique<const parsed>(parsed{std::move(id), std::move(params)})) {}
 
