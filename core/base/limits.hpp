@@ -92,6 +92,8 @@ inline constexpr std::size_t user_past_entries = 1000;
 inline constexpr std::size_t user_text_bytes = 200;
 // The changes of one user. Each is written to every disk, and pushes an older entry out of the history.
 inline constexpr rate user_changes{60, duration{2'000'000}};
+// The commands of one user that are not done yet. Each is looked at after each entry, also when its client has gone.
+inline constexpr std::size_t user_commands_waiting = 16;
 // Forecasts and looks into the past, of all users of a node together. Each works on its own copy of the state.
 inline constexpr rate user_long_questions{20, duration{500'000}};
 inline constexpr std::size_t user_long_questions_waiting = 4;

@@ -100,8 +100,8 @@ public:
                      plugin_catalog::trials_handler done) override {
         catalog_->try_out(instances, std::move(done));
     }
-    void change_key(const std::vector<std::string>& nodes, key_change::done_handler done) override {
-        key_change_->begin(nodes, std::move(done));
+    void change_key(const std::vector<std::string>& nodes, key_change::handlers tell) override {
+        key_change_->begin(nodes, std::move(tell));
     }
     void ask_report(node::report_message question, node_reports::handler done) override {
         reports_.ask(std::move(question), std::move(done));

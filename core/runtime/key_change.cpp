@@ -14,6 +14,16 @@
 
 namespace mainstay::runtime {
 
+namespace {
+
+std::string with_commas(const std::vector<std::string>& names) {
+    std::string text;
+    for (const auto& name : names) text += (text.empty() ? "" : ", ") + name;
+    return text;
+}
+
+}  // namespace
+
 result<cluster_keys> read_cluster_keys(const std::string& config_dir) {
     auto key = secret::read_key_file(config_dir + "/key");
     if (!key) return tl::make_unexpected(key.error());
@@ -28,9 +38,10 @@ result<cluster_keys> read_cluster_keys(const std::string& config_dir) {
     return out;
 }
 
-void key_change::begin(const std::vector<std::string>& nodes, done_handler done) {
-    if (done_) return done(fail("the key is being changed already"));
-    done_ = std::move(done);
+void key_change::begin(const std::vector<std::string>& nodes, handlers tell) {
+    if (asker_) return tell.changed(fail("the key is being changed already"));
+    asker_ = std::move(tell);
+    nodes_ = nodes;
     fresh_ = secret::new_key();
     links_.spread_key(fresh_, nodes);
 }
@@ -47,6 +58,8 @@ void key_change::heard(const key_news& item) {
         links_.key_taken(offered->from, offered->key);
     } else if (const auto* ended = std::get_if<key_spread_end>(&item)) {
         spread(*ended);
+    } else if (const auto* used = std::get_if<key_use_end>(&item)) {
+        if (auto asker = std::exchange(asker_, {})) asker->followed(with_commas(used->missing));
     } else if (std::holds_alternative<next_key_given_up>(item)) {
         ::unlink(next_file().c_str());
     } else if (auto kept = keep(); !kept) {
@@ -60,24 +73,25 @@ void key_change::written_down(const node::string_pairs& details) {
     std::map<std::string, std::string> said(details.begin(), details.end());
     std::replace(said["without"].begin(), said["without"].end(), ',', ' ');
     std::istringstream names(said["without"]);
-    links_.shut_out(said["key"], {std::istream_iterator<std::string>(names), {}});
+    links_.key_changed(said["key"], {std::istream_iterator<std::string>(names), {}});
 }
 
 void key_change::spread(const key_spread_end& item) {
-    auto done = std::exchange(done_, {});
-    if (!done) return;
+    auto asker = std::exchange(asker_, {});
+    if (!asker) return;
+    auto done = asker->changed;
     const std::string as_before = "the key is the same as before: ";
     if (!item.busy.empty())
         return done(
             fail(as_before + item.busy + " changes it as well; look at hactl history, and try again in half a minute"));
-    std::string names;
-    for (const auto& name : item.missing) names += (names.empty() ? "" : ", ") + name;
-    if (!names.empty())
-        return done(fail(as_before + "no word came from " + names + " in 15 s that it has the new one"));
+    if (!item.missing.empty())
+        return done(
+            fail(as_before + "no word came from " + with_commas(item.missing) + " in 15 s that it has the new one"));
     auto kept = secret::write_key_file(next_file(), fresh_);
     if (kept) kept = keep();
     if (!kept) return done(tl::make_unexpected(kept.error()));
-    links_.use_next_key();  // the others hear it, and do the same
+    asker_ = std::move(asker);
+    links_.use_next_key(nodes_);  // the others hear it, and do the same
     done(secret::name_of(fresh_));
 }
 

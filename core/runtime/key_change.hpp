@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,8 +15,12 @@ namespace mainstay::runtime {
 
 class key_change {
 public:
-    // The key's name, or why nothing has changed.
-    using done_handler = std::function<void(const result<std::string>&)>;
+    struct handlers {
+        // The name of the key that this node uses from now on, or why nothing has changed.
+        std::function<void(const result<std::string>&)> changed;
+        // Comes only after a change. The nodes that were not seen to use the key, separated by commas; or empty.
+        std::function<void(const std::string&)> followed;
+    };
     using log_line = std::function<void(std::string severity, std::string text)>;
     // For the history: this node has taken that key from that node.
     using offer_handler = std::function<void(const std::string& from, const std::string& key)>;
@@ -31,7 +36,7 @@ public:
     [[nodiscard]] const std::string& key_in_use() const { return in_use_; }
 
     // Gives a new key to these nodes. All other nodes are no longer heard afterwards.
-    void begin(const std::vector<std::string>& nodes, done_handler done);
+    void begin(const std::vector<std::string>& nodes, handlers tell);
     // The log says that the key has changed, and without which nodes.
     void written_down(const node::string_pairs& details);
     void heard(const key_news& item);
@@ -46,8 +51,9 @@ private:
     links& links_;
     log_line log_;
     offer_handler tell_;
-    std::string offered_;  // the name of the last key that was taken
-    done_handler done_;
+    std::string offered_;            // the name of the last key that was taken
+    std::optional<handlers> asker_;  // until the other nodes have followed
+    std::vector<std::string> nodes_;
     seal_key fresh_{};
 };
 

@@ -25,6 +25,7 @@ public:
     // Returns the nodes to ask now.
     [[nodiscard]] std::vector<std::string> due(time_point now);
     void taken(const std::string& node, std::string_view key_name);
+    void answered(const std::string& node) { open_.erase(node); }
     // A node has refused, because it already holds a next key from the node `holder`.
     void refused(const std::string& holder);
     // Returns the result, only once.
@@ -50,6 +51,7 @@ public:
     [[nodiscard]] bool is_newest(const std::string& from, const std::string& session, std::uint64_t counter);
     // Frees the place, because the key is now in use or was given up.
     void free() { last_.reset(); }
+    [[nodiscard]] bool is_named(std::string_view name) const { return last_ && secret::name_of(*last_) == name; }
     [[nodiscard]] const std::string& holder() const { return from_; }
 
 private:

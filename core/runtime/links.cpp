@@ -147,6 +147,7 @@ struct links::worker {
     std::map<std::string, std::string> unusable;  // links whose plugin could not be made, and why
     node::links_seen told;                        // as last seen by the core
     key_spread spreading;
+    key_spread watching;  // who uses the key that was spread
     next_key coming;
     link_handlers tell;
 
@@ -269,12 +270,21 @@ void links::key_taken(const std::string& from, const seal_key& item) {
     });
 }
 
-void links::use_next_key() {
-    ask([](worker& me) { me.use_next_key(boot_now()); });
+void links::use_next_key(std::vector<std::string> nodes) {
+    ask([nodes = std::move(nodes)](worker& me) {
+        me.use_next_key(boot_now());
+        me.watching.begin(me.spreading.key(), nodes, boot_now());
+    });
 }
 
-void links::shut_out(std::string key, std::set<std::string> nodes) {
-    ask([key = std::move(key), nodes = std::move(nodes)](worker& me) { me.sealing.shut_out(key, nodes); });
+// Usually a greeting with that key has come first. But somebody may drop the greetings.
+void links::key_changed(std::string key, std::set<std::string> without) {
+    ask([key = std::move(key), without = std::move(without)](worker& me) {
+        me.sealing.shut_out(key, without);
+        if (!me.sealing.is_next(key)) return;
+        me.use_next_key(boot_now());
+        me.tell.keys(next_key_used{});
+    });
 }
 
 std::vector<link_status> links::status() const {
@@ -639,6 +649,7 @@ void links::worker::greeted(link& from, std::string_view datagram, time_point no
         use_next_key(now);
         tell.keys(next_key_used{});
     }
+    watching.answered(heard->sender);
     for (auto& item : list) {
         if (item->slow && !heard->for_slow_links) continue;
         for (const auto& answer : heard->answers)
@@ -666,10 +677,12 @@ void links::worker::about_keys(time_point now) {
     if (auto end = spreading.ended(now)) {
         if (!end->missing.empty() || !end->busy.empty()) {
             drop_next_key();
-            everywhere("", plugin::heartbeat_link::send_kind::log, frame_kind::key_given_up, {});
+            everywhere("", plugin::heartbeat_link::send_kind::log, frame_kind::key_given_up,
+                       secret::name_of(spreading.key()));
         }
         tell.keys(std::move(*end));
     }
+    if (auto end = watching.ended(now)) tell.keys(key_use_end{std::move(end->missing)});
     // What comes in short form counts for the last session that was named.
     if (sealing.goes_over(now))
         for (auto& item : list) item->sent = 0;
@@ -680,10 +693,15 @@ void links::worker::key_came(const seals::opened& item, time_point now) {
     if (item.kind == frame_kind::key_taken) return spreading.taken(item.sender, item.body);
     if (item.kind == frame_kind::key_refused) return spreading.refused(item.body);
     if (!coming.is_newest(item.sender, bytes(item.session.begin(), item.session.end()), item.counter)) return;
-    if (item.kind == frame_kind::key_given_up) return item.sender == coming.holder() ? drop_next_key() : void();
+    if (item.kind == frame_kind::key_given_up) {
+        // An earlier build names no key. Any other key may be the one that the sender uses already.
+        if (item.sender == coming.holder() && (item.body.empty() || coming.is_named(item.body))) drop_next_key();
+        return;
+    }
     auto raw = sealing.open_from(item.session, item.body);
     auto key = raw ? secret::key_from(*raw) : std::nullopt;
-    if (!key) return;
+    // The offer may be for a former session of this node. Any frame makes the sender forget that one.
+    if (!key) return everywhere(item.sender, plugin::heartbeat_link::send_kind::log, frame_kind::ping, with_time(now));
     if (coming.takes(item.sender, *key, now)) return tell.keys(key_offered{item.sender, *key});
     everywhere(item.sender, plugin::heartbeat_link::send_kind::log, frame_kind::key_refused, coming.holder());
 }

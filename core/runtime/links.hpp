@@ -58,7 +58,10 @@ struct key_offered {
 };
 struct next_key_used {};      // by another node
 struct next_key_given_up {};  // by the node that has offered it
-using key_news = std::variant<key_offered, key_spread_end, next_key_used, next_key_given_up>;
+struct key_use_end {
+    std::vector<std::string> missing;  // the nodes that were not seen to use this node's new key
+};
+using key_news = std::variant<key_offered, key_spread_end, next_key_used, next_key_given_up, key_use_end>;
 
 // All are called on the heartbeat thread. `seen` tells what is wrong on this machine, whenever it changes.
 struct link_handlers {
@@ -83,8 +86,10 @@ public:
     void spread_key(const seal_key& item, std::vector<std::string> nodes);
     void accept_key(const seal_key& next);
     void key_taken(const std::string& from, const seal_key& item);
-    void use_next_key();
-    void shut_out(std::string key, std::set<std::string> nodes);
+    // Uses the key that was spread, and watches until each of these nodes does too or the time is up.
+    void use_next_key(std::vector<std::string> nodes);
+    // The log says that the key of this name is in use, and that these nodes have not got it.
+    void key_changed(std::string key, std::set<std::string> without);
     [[nodiscard]] std::vector<link_status> status() const;
     [[nodiscard]] std::uint64_t refused_frames() const;
 

@@ -311,9 +311,12 @@ void seals::trust(const seal_key& with, const greeting& echo, time_point now) {
 // ---- another key -----------------------------------------------------------------------------------------
 
 std::optional<bytes> seals::seal_for(const std::string& node, std::string_view text) const {
-    auto found =
-        std::find_if(known_.begin(), known_.end(), [&](const auto& item) { return item.second.sender == node; });
-    auto agreed = found != known_.end() ? secret::agree({}, half_, found->second.half) : std::nullopt;
+    // Anybody who has had a key may have left a silent session under that name. But in a large cluster the node's own
+    // session may be silent too, so such a one counts if there is no other.
+    const window* chosen = nullptr;
+    for (const auto& [id, item] : known_)
+        if (item.sender == node && item.introduced_by == keys_.key && (chosen == nullptr || item.spoke)) chosen = &item;
+    auto agreed = chosen != nullptr ? secret::agree({}, half_, chosen->half) : std::nullopt;
     return agreed ? std::optional(secret::seal(*agreed, for_one, text)) : std::nullopt;
 }
 

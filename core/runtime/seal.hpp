@@ -105,12 +105,16 @@ public:
     // Returns nothing if none of our cluster keys has sealed the datagram.
     [[nodiscard]] std::optional<greeted> hear(std::string_view datagram, time_point now, bool by_slow_link = false);
 
-    // Seals for one node alone: other nodes that know this session can't open it. Returns nothing for an unknown node.
+    // Seals for one node alone: other nodes that know this session can't open it. Returns nothing for a node
+    // that has not shown the present key.
     [[nodiscard]] std::optional<bytes> seal_for(const std::string& node, std::string_view text) const;
     [[nodiscard]] std::optional<bytes> open_from(const session_id& sender, std::string_view sealed) const;
 
     // ---- changing the cluster's key while the cluster runs ----
     void accept(const seal_key& next) { keys_.next = next; }
+    [[nodiscard]] bool is_next(std::string_view name) const {
+        return keys_.next && secret::name_of(*keys_.next) == name;
+    }
     void drop_next() { keys_.next.reset(); }
     // Call this when all nodes accept the next key. A new session begins beside the present one, and the others soon
     // learn it. The former key opens nothing any more, so a node that has only that key is no longer heard some seconds

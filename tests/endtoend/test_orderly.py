@@ -195,9 +195,12 @@ class NewKey(Services):
     def test_nobody_notices(self):
         former = self.keys()["node1"]
         serves = self.prober.answered_by()
+        self.lab.run("node3", "nft", "add table ip t; add chain ip t i { type filter hook input priority 0; }; "
+                                     "add rule ip t i meta l4proto udp @th,64,8 2 drop")  # greetings
         self.assertIn("has a new key", self.lab.hactl("node1", "cluster", "key", "new").stdout)
         self.lab.wait("all have it", lambda: len(set(self.keys().values()) - {former}) == 1
                       and former not in self.keys().values())
+        self.lab.run("node3", "nft", "delete table ip t")
         for node in self.lab.names:
             self.assertFalse(os.path.exists(self.lab.path(node, "/etc/mainstay/key.next")))
         self.lab.wait("it is written down", lambda: self.kinds("node2", kind="key_changed"))

@@ -45,9 +45,9 @@ public:
         done({});
     }
     void validate_scripts(const std::vector<script_to_validate>&, validations_handler done) override { done({}); }
-    void change_key(const std::vector<std::string>&, runtime::key_change::done_handler done) override {
+    void change_key(const std::vector<std::string>&, runtime::key_change::handlers tell) override {
         changed_ = true;
-        done(fail("no key"));
+        tell.changed(fail("no key"));
     }
     void ask_report(node::report_message, runtime::node_reports::handler done) override { done(fail("no logs")); }
     bool work_beside(std::function<void()> work, std::function<void()> then) override {

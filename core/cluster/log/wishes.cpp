@@ -118,14 +118,22 @@ std::vector<const package_state*> states_of(const waiting& now, const std::strin
 
 verdict wait_for_all(const waiting& now, const std::string& name, const std::vector<const package_state*>& list) {
     std::string where;
+    std::string stuck;  // nobody waits here until these nodes can run it
     for (const auto* item : list) {
-        if (item->phase == package_phase::starting || (item->phase == package_phase::down && item->wish.node))
-            return {};
+        if (item->phase == package_phase::starting) return {};
+        if (item->phase == package_phase::down && item->wish.node) {
+            auto node = now.state.node_name(item->wish.node);
+            if (now.choose(instance_name(*now.state.find_package(name), node)).node) return {};
+            stuck += (stuck.empty() ? "" : ", ") + node;
+        }
         if (item->phase == package_phase::running)
             where += (where.empty() ? "" : ", ") + now.state.node_name(item->owner);
     }
-    if (where.empty()) return verdict::failed("package " + name + " did not start: " + list.front()->phase_by.reason);
-    return verdict::done("package " + name + " runs on " + where);
+    if (!stuck.empty()) stuck = "can't start on " + stuck + " as things are: hactl explain " + name;
+    if (where.empty())
+        return verdict::failed("package " + name + ' ' +
+                               (stuck.empty() ? "did not start: " + list.front()->phase_by.reason : stuck));
+    return verdict::done("package " + name + " runs on " + where + (stuck.empty() ? "" : "; it " + stuck));
 }
 
 // Names the packages that need the moved one and can't follow it.

@@ -35,9 +35,8 @@ public:
     virtual void look_at_programs(const std::map<std::string, std::vector<std::string>>& where, looks_handler done) = 0;
     // Calls external scripts with `validate` where they may run. `done` comes later, within minutes.
     virtual void validate_scripts(const std::vector<script_to_validate>& scripts, validations_handler done) = 0;
-    // Gives a new key to these nodes, which must be heard. `done` comes within half a minute, with the name of the key
-    // or the reason why the key is unchanged.
-    virtual void change_key(const std::vector<std::string>& nodes, key_change::done_handler done) = 0;
+    // Gives a new key to these nodes, which must be heard. Each handler is called within half a minute.
+    virtual void change_key(const std::vector<std::string>& nodes, key_change::handlers tell) = 0;
     // `done` comes later, within some seconds.
     virtual void ask_report(node::report_message question, node_reports::handler done) = 0;
     // Runs `work` beside the core, so it may look at copies only. `then` comes later (beside.hpp).

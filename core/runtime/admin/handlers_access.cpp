@@ -30,10 +30,15 @@ void tell_refusal(const admin_request& r, const access_question& asked) {
         r.actor(), r.patience(), [](const auto&) {}, [](const auto&) {});
 }
 
-bool admit_change(const admin_request& r) {
+bool admit_change(admin_request& r) {
     // A node that is cut off, or still catches up, may go by a policy that the cluster has taken back.
     if (!r.core().settled() || !is_led(r.core().look(boot_now()))) {
         r.error(no_leader, r.core().name() + " hears no leader, so it can't tell whether your role is still in force");
+        return false;
+    }
+    r.place = r.caller().users->place_to_wait(r.caller().user);
+    if (!r.place) {
+        r.error(refused, "too many of your commands are not done yet; hactl status shows what waits");
         return false;
     }
     if (r.caller().users->may_change(r.caller().user)) return true;

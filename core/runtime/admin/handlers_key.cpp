@@ -9,7 +9,26 @@ namespace mainstay::runtime::handlers {
 
 namespace {
 
-void key_changed(admin_request& r, const std::string& key, const std::vector<std::string>& without) {
+// A change is answered when it is in the history, and when the other nodes use the key.
+struct key_answer {
+    std::shared_ptr<admin_request> request;
+    std::string key;
+    std::string text;
+    std::string behind;  // nodes that were not seen to use the key
+    int steps_left = 2;
+
+    void step_done() {
+        if (--steps_left > 0) return;
+        if (behind.empty()) return request->answer({{"text", text}, {"key", key}});
+        request->error(failed, text + ". But " + behind +
+                                   " was not seen to use it in 15 s, and may still accept the former key: look at the "
+                                   "heartbeat links, and compare /etc/mainstay/key there with this node's");
+    }
+};
+
+void key_changed(const std::shared_ptr<key_answer>& answer, const std::string& key,
+                 const std::vector<std::string>& without) {
+    auto& r = *answer->request;
     std::string left_out;
     for (const auto& name : without) left_out += (left_out.empty() ? "" : ", ") + name;
     auto text = "the cluster has a new key, " + key;
@@ -19,12 +38,12 @@ void key_changed(admin_request& r, const std::string& key, const std::vector<std
                 "before its service starts again";
     cluster::cluster_event event{r.state().find_node(r.core().name()), "", "key_changed", "info", {{"key", key}}};
     if (!left_out.empty()) event.details.emplace_back("without", left_out);
-    // The key has changed even if no leader takes the event, so the answer is good in any case.
+    answer->key = key;
+    answer->text = text;
+    // The key has changed even if no leader takes the event.
     r.backend().ask(
         cluster::command_body{std::move(event)}, r.actor(), r.patience(), [](const auto&) {},
-        [self = r.shared_from_this(), text, key](const node::admin_done&) {
-            self->answer({{"text", text}, {"key", key}});
-        });
+        [answer](const node::admin_done&) { answer->step_done(); });
 }
 
 }  // namespace
@@ -55,10 +74,16 @@ void cluster_key(admin_request& r) {
     if (!without.empty() && 2 * static_cast<std::size_t>(with) <= voters.size())
         return r.error(refused, "the nodes with the new key would have no quorum: switch " + without.front() +
                                     " off first (hactl node fence " + without.front() + ")");
-    r.backend().change_key(nodes, [self = r.shared_from_this(), without](const result<std::string>& key) {
-        if (!key) return self->error(failed, key.error().message);
-        key_changed(*self, *key, without);
-    });
+    auto answer = std::make_shared<key_answer>(key_answer{r.shared_from_this()});
+    auto changed = [answer, without](const result<std::string>& key) {
+        if (!key) return answer->request->error(failed, key.error().message);
+        key_changed(answer, *key, without);
+    };
+    auto followed = [answer](const std::string& behind) {
+        answer->behind = behind;
+        answer->step_done();
+    };
+    r.backend().change_key(nodes, {changed, followed});
 }
 
 void cluster_key_given(admin_request& r) {

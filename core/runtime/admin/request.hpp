@@ -87,6 +87,7 @@ public:
     }
 
     std::optional<watch_filter> watches;  // `watch` sets it for the connection
+    std::shared_ptr<void> place;          // among the waiting commands of a user
 
 private:
     struct parsed;

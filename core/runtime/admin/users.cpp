@@ -41,6 +41,7 @@ struct admin_users::body {
     allowance long_questions;
     allowance refusals;
     std::map<std::string, allowance> changes;
+    std::map<std::string, std::shared_ptr<bool>> waiting;  // by user; each waiting command has a copy
 };
 
 admin_users::admin_users(boost::asio::io_context& loop) : body_(std::make_unique<body>(loop)) {}
@@ -63,6 +64,12 @@ bool admin_users::work_beside(std::function<void()> work, std::function<void()> 
 
 bool admin_users::may_change(const std::string& user) {
     return body_->changes[user].take(limits::user_changes, boot_now());
+}
+
+std::shared_ptr<void> admin_users::place_to_wait(const std::string& user) {
+    auto& own = body_->waiting[user];
+    if (!own) own = std::make_shared<bool>();
+    return static_cast<std::size_t>(own.use_count()) <= limits::user_commands_waiting ? own : nullptr;
 }
 
 bool admin_users::may_tell_refusal() { return body_->refusals.take(limits::refusals_told, boot_now()); }

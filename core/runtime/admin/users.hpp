@@ -23,6 +23,8 @@ public:
     // These two take from an allowance.
     [[nodiscard]] bool may_change(const std::string& user);
     [[nodiscard]] bool may_tell_refusal();
+    // One more command of that user waits, for as long as the result lives. Null if the user has too many.
+    [[nodiscard]] std::shared_ptr<void> place_to_wait(const std::string& user);
 
 private:
     struct body;

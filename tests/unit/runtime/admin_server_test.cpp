@@ -17,6 +17,7 @@
 
 #include "base/limits.hpp"
 #include "runtime/admin/methods.hpp"
+#include "runtime/admin/users.hpp"
 #include "support/small_cluster.hpp"
 #include "temp_dir.hpp"
 
@@ -70,8 +71,8 @@ public:
         for (const auto& item : scripts) validated.push_back(item.path);
         done(said);
     }
-    void change_key(const std::vector<std::string>&, runtime::key_change::done_handler done) override {
-        done(fail("no other node is here"));
+    void change_key(const std::vector<std::string>&, runtime::key_change::handlers tell) override {
+        tell.changed(fail("no other node is here"));
     }
     void ask_report(node::report_message, runtime::node_reports::handler done) override { done(fail("no logs")); }
     bool work_beside(std::function<void()> work, std::function<void()> then) override {
@@ -675,4 +676,16 @@ TEST_CASE("check names a fencing device that is known to fail, unless the files 
     CHECK_THAT(told(text.substr(0, text.rfind("true")) + "echo\n").dump(), !fails);
     past.lose(n2);  // what it has said is too old now
     CHECK_THAT(told(text).dump(), !fails);
+}
+
+TEST_CASE("only so many commands of one user wait at a time") {
+    boost::asio::io_context loop;
+    runtime::admin_users users(loop);
+    std::vector<std::shared_ptr<void>> places;
+    for (std::size_t i = 0; i < limits::user_commands_waiting; ++i)
+        REQUIRE(places.emplace_back(users.place_to_wait("alice")));
+    CHECK_FALSE(users.place_to_wait("alice"));
+    CHECK(users.place_to_wait("bob"));
+    places.pop_back();
+    CHECK(users.place_to_wait("alice"));
 }

@@ -471,6 +471,27 @@ TEST_CASE("a node that has only the former key can offer no key") {
     CHECK_FALSE(line.n1.sealing.open_from(line.n2.sealing.session_now(), *offer));
 }
 
+TEST_CASE("a new key is not sealed for a silent session that somebody has left under a node's name") {
+    for (int id : {1, 200}) {  // before and behind the real one
+        pair_of line;
+        line.meet();
+        node_at rogue{"n2", static_cast<unsigned char>(id)};
+        REQUIRE(greets(rogue, line.n1, rogue.sealing.hello().front()));
+        auto offer = line.n1.sealing.seal_for("n2", "the new key");
+        REQUIRE(offer);
+        CHECK(line.n2.sealing.open_from(line.n1.sealing.session_now(), *offer));
+        CHECK_FALSE(rogue.sealing.open_from(line.n1.sealing.session_now(), *offer));
+    }
+}
+
+TEST_CASE("the key after the next is not sealed for a session that only the former key has introduced") {
+    pair_of line;
+    line.meet();
+    line.n1.sealing.accept(key_of(2));
+    line.n1.sealing.use_next(session_of(20), now);
+    CHECK_FALSE(line.n1.sealing.seal_for("n2", "the third key"));
+}
+
 TEST_CASE("a node that is left out of a new key counts no more at once, also where the former key is still in use") {
     pair_of line;
     line.meet();
