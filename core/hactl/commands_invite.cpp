@@ -12,6 +12,7 @@
 #include <cstring>
 #include <nlohmann/json.hpp>
 
+#include "base/controls.hpp"
 #include "hactl/fields.hpp"
 #include "hactl/join_port.hpp"
 #include "hactl/letting_in.hpp"
@@ -44,15 +45,13 @@ public:
             guest_ = name;
             guest_secret_ = secret;
         }
-        note(name + " at " + address +
-             (out.contains("error") ? " was not let in: " + text_of(out, "error") : " is let in"));
+        if (out.contains("error")) note_refusal(name + " at " + address + " was not let in: " + text_of(out, "error"));
+        if (!out.contains("error")) note(name + " at " + address + " is let in");
         return out.dump(-1, ' ', false, json::error_handler_t::replace);
     }
 
-    // A stranger must not fill the disk.
     void turned_away(const std::string& address, const std::string& why) {
-        constexpr std::uint64_t logged_max = 100;
-        if (++strangers_ <= logged_max) note(address + " was turned away: " + why);
+        note_refusal(address + " was turned away: " + why);
     }
 
     // A new key ends it too: that is done to shut somebody out.
@@ -70,14 +69,23 @@ private:
                sodium_memcmp(secret.data(), guest_secret_.data(), secret.size()) == 0;
     }
     [[nodiscard]] std::string key_text() const { return runtime::read_text(c_.around.config_dir + "/key").text; }
-    void note(const std::string& text) const { c_.to.line(timestamp_text(runtime::wall_now().us) + ' ' + text); }
+    // The texts quote what came over the network.
+    void note(const std::string& text) const {
+        constexpr std::size_t line_max = 1000;
+        c_.to.line(timestamp_text(runtime::wall_now().us) + ' ' + without_controls(text.substr(0, line_max)));
+    }
+    // Nobody may fill the disk, with the token or without.
+    void note_refusal(const std::string& text) {
+        constexpr std::uint64_t logged_max = 100;
+        if (++refusals_ <= logged_max) note(text);
+    }
 
     const context& c_;
     std::string key_;
     time_point end_ = runtime::boot_now() + std::chrono::hours(1);
     std::string guest_;
     std::string guest_secret_;
-    std::uint64_t strangers_ = 0;
+    std::uint64_t refusals_ = 0;
 };
 
 // Its words go to a log: nobody looks at its terminal any more.
