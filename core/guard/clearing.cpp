@@ -13,6 +13,7 @@ namespace {
 constexpr std::int64_t leaving_us = 1'000'000;
 constexpr std::int64_t ending_us = 5'000'000;
 constexpr std::int64_t killing_us = 5'000'000;
+constexpr std::size_t named_max = 5'000;  // the answer must fit into one message
 
 }  // namespace
 
@@ -44,8 +45,9 @@ bool clearing::step(std::int64_t now_us, const std::vector<process_info>& all, c
 package_cleared clearing::result() const {
     package_cleared out{asked_.request, {}, {}};
     for (const auto& [pid, words] : told_)
-        if (!living_.contains(pid)) out.ended.push_back(words);
-    for (const auto& [pid, words] : living_) out.living.push_back(words);
+        if (!living_.contains(pid) && out.ended.size() < named_max) out.ended.push_back(words);
+    for (const auto& [pid, words] : living_)
+        if (out.living.size() < named_max) out.living.push_back(words);
     return out;
 }
 

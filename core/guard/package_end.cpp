@@ -57,9 +57,11 @@ void guard::clear_packages() {
         if (over) collect_orphans();
         entry = over ? clearings_.erase(entry) : std::next(entry);
     }
-    std::set<std::string> served;
-    for (const auto& [request, process] : processes_) served.insert(served_package(process->what()));
-    groups_.tidy(served);
+    // A new process joins its group only after the fork, so an empty group may still be needed.
+    std::set<std::string> needed;
+    for (const auto& [request, process] : processes_)
+        needed.insert({process->what().package, served_package(process->what())});
+    groups_.tidy(needed);
 }
 
 bool guard::kill_packages() {

@@ -173,6 +173,7 @@ bool is_of_somebody_else(std::string_view group, std::string_view own, bool othe
     for (auto rest = group; rest.find('/') != std::string_view::npos;) {
         rest.remove_prefix(rest.find('/') + 1);
         auto name = rest.substr(0, rest.find('/'));
+        if (name.ends_with(".slice")) continue;
         bool is_scope = name.ends_with(".scope");
         if (name == "mainstay.service" || (name.starts_with("mainstay-") && !is_scope && !name.ends_with(".service")))
             return false;

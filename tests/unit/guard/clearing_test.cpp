@@ -131,6 +131,37 @@ TEST_CASE("a group finds what hides its mark") {
     CHECK(own_group("0::/\n", "proc /proc proc rw 0 0\n").empty());
 }
 
+TEST_CASE("the end of one package leaves the group that a new process of another is about to join") {
+    auto own = own_group(whole("/proc/self/cgroup"), whole("/proc/self/mounts"));
+    if (own.empty() || ::access((own + "/cgroup.procs").c_str(), W_OK) != 0) return;  // this machine has no groups
+    real_guard g;
+    g.connect();
+    line_pipe pids(g.path("pids"));
+    g.run("echo $$ > " + pids.path() + "; exec sleep 1000", {.label = "service:s", .package = "web"});
+    auto pid = pids.read_line();
+    auto group = own_group(whole("/proc/" + pid + "/cgroup"), whole("/proc/self/mounts"));
+    REQUIRE(group != own);
+    // The process is put back to where it was between its fork and its joining.
+    REQUIRE(std::ofstream(own + "/cgroup.procs") << pid << std::flush);
+    g.send(clear_package{request_id{70}, "db"});
+    g.expect<package_cleared>();
+    g.send(clear_package{request_id{71}, "db"});  // the guard tidies after it has answered
+    g.expect<package_cleared>();
+    CHECK(::access(group.c_str(), F_OK) == 0);
+}
+
+TEST_CASE("the answer about very many processes fits into one message") {
+    std::vector<process_info> all;
+    std::set<pid_t> group;
+    for (pid_t pid = nobody; pid < nobody + 6'000; ++pid) {
+        all.push_back({.pid = pid, .parent = 1, .name = "worker"});
+        group.insert(pid);
+    }
+    clearing one("g", {request_id{1}, "web"}, 0);
+    CHECK_FALSE(one.step(0, all, group, true));
+    CHECK(one.result().living.size() == 5'000);
+}
+
 TEST_CASE("a server without mark, session and parent of its package is ended") {
     real_guard g;
     g.connect();

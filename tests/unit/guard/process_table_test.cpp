@@ -88,10 +88,11 @@ TEST_CASE("marks are read of descendants alone, and the brands of others after a
 TEST_CASE("a brand counts in a session that a package has made with su, and not in one of a user") {
     const std::string no_login = "4294967295";
     made_up_proc proc;
-    for (pid_t pid : {10, 20, 30, 40, 50, 60, 61, 62, 70}) proc.add(pid, 0, "");
+    for (pid_t pid : {10, 20, 30, 40, 50, 60, 61, 62, 63, 70}) proc.add(pid, 0, "");
     proc.place(60, "/system.slice/his.service/mainstay-g-web", no_login);
     proc.place(61, "/system.slice/docker-1f.scope/session-c1.scope", no_login);
     proc.place(62, "/system.slice/run-u7.service", no_login);
+    proc.place(63, "/mainstay.slice/mainstay-apps.slice/his.service", no_login);
     proc.place(70, "/user.slice/user-0.slice/session-3.scope/mainstay-g-web", "0");
     proc.place(10, "/system.slice/mainstay.service", no_login);
     proc.place(20, "/user.slice/user-104.slice/session-c1.scope", no_login);
@@ -103,7 +104,7 @@ TEST_CASE("a brand counts in a session that a package has made with su, and not 
     REQUIRE(all);
     CHECK(of(*all, 20).brand == 77);
     CHECK(of(*all, 70).brand == 77);
-    for (pid_t pid : {30, 40, 50, 60, 61, 62}) CHECK(of(*all, pid).brand == 0);
+    for (pid_t pid : {30, 40, 50, 60, 61, 62, 63}) CHECK(of(*all, pid).brand == 0);
 }
 
 TEST_CASE("a process whose parent nobody has seen counts as ours") {
