@@ -1,6 +1,7 @@
 #include "guard/guard.hpp"
 
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
@@ -39,7 +40,8 @@ constexpr std::int64_t strays_per_turn_us = second_us / 10;
 constexpr std::size_t processes_max = 4096;
 constexpr std::size_t unacknowledged_max = 4096;
 constexpr std::ptrdiff_t strays_per_log_max = 128;
-constexpr std::size_t messages_per_turn = 256;
+constexpr std::size_t messages_per_turn = 65536;
+constexpr std::int64_t backlog_per_turn_us = 10'000;
 constexpr std::uint64_t files_spared = 32;  // to look at processes, to end them, to reset the node
 
 std::int64_t to_us(time_point at) { return at.time_since_epoch().count(); }
@@ -63,6 +65,12 @@ std::string dated(const std::string& text) {
     char stamp[40];
     auto size = std::strftime(stamp, sizeof stamp, "%Y-%m-%d %H:%M:%S", &parts);
     return std::string(stamp, size) + "  " + text + '\n';
+}
+
+// Hundreds of starts take seconds. If these messages waited behind them, a healthy node would reset itself.
+bool is_urgent(const to_guard& message) {
+    return std::holds_alternative<daemon_hello>(message) || std::holds_alternative<set_lease>(message) ||
+           std::holds_alternative<are_you_there>(message) || std::holds_alternative<reset_node>(message);
 }
 
 }  // namespace
@@ -122,7 +130,7 @@ bool guard::prepare() {
 }
 
 std::int64_t guard::next_due_us() const {
-    auto due = std::min(collect_us_, never_us);
+    auto due = daemon_.backlog.empty() ? collect_us_ : now_us_;
     if (!daemon_.running && !shutting_down_ && ending_.empty()) due = std::min(due, daemon_.start_again_us);
     if (daemon_.running) due = std::min({due, daemon_.running->next_due_us(), daemon_.kill_us});
     for (const auto& [request, process] : processes_) due = std::min(due, process->next_due_us());
@@ -154,7 +162,12 @@ void guard::wait_for_something() {
     auto at = std::max<std::int64_t>(due, 1);
     if (due != never_us) when.it_value = {at / second_us, at % second_us * 1000};
     ::timerfd_settime(timer_.get(), TFD_TIMER_ABSTIME, &when, nullptr);
+    // The daemon has the same real-time priority, and may be waiting for this processor.
+    ::sched_yield();
     (void)::poll(polls.data(), polls.size(), -1);
+    ready_.clear();
+    for (const auto& item : polls)
+        if (item.revents != 0) ready_.insert(item.fd);
     std::uint64_t expirations = 0;
     (void)!::read(timer_.get(), &expirations, sizeof expirations);
 }
@@ -243,7 +256,8 @@ void guard::watch_daemon() {
     if (news == process::news::started) news = daemon_.running->step(now_us_);
     // What it said before it died still counts, all of it: nothing comes after that.
     bool over = news == process::news::exited;
-    read_messages(over ? std::numeric_limits<std::size_t>::max() : messages_per_turn);
+    read_messages();
+    work_off_backlog(over ? never_us : now_us_ + backlog_per_turn_us);
     if (news == process::news::start_failed) {
         daemon_failed("mainstayd can't be started: " + daemon_.running->failure());
         daemon_died();
@@ -282,13 +296,26 @@ void guard::daemon_died() {
     if (shutting_down_) shutdown_kill_us_ = std::min(shutdown_kill_us_, now_us_ + shutdown_grace_us);
 }
 
-void guard::read_messages(std::size_t limit) {
+void guard::read_messages() {
     if (!daemon_.channel) return;
     daemon_.channel->flush();
-    for (std::size_t i = 0; i < limit && daemon_.channel; ++i) {
+    for (std::size_t i = 0; i < messages_per_turn && daemon_.channel; ++i) {
         daemon_channel::arrived arrived;
         if (!daemon_.channel->receive(arrived)) return;
-        std::visit([this](const auto& message) { handle(message); }, arrived.message);
+        if (is_urgent(arrived.message))
+            std::visit([this](const auto& message) { handle(message); }, arrived.message);
+        else
+            daemon_.backlog.push_back(std::move(arrived.message));
+    }
+}
+
+void guard::work_off_backlog(std::int64_t until_us) {
+    while (!daemon_.backlog.empty()) {
+        auto next = std::move(daemon_.backlog.front());
+        daemon_.backlog.pop_front();
+        std::visit([this](const auto& message) { handle(message); }, next);
+        // Only starts are spread over turns. Services that end in one turn share a look at the processes.
+        if (std::holds_alternative<start_process>(next) && boot_time_us() >= until_us) return;
     }
 }
 
@@ -425,9 +452,10 @@ void guard::handle(const shut_down& message) {
 // ---- processes ---------------------------------------------------------------------------------
 
 void guard::step_processes() {
+    bool look_at_all = std::exchange(child_changed_, false);
     for (auto entry = processes_.begin(); entry != processes_.end();) {
         auto& process = *entry->second;
-        auto news = process.step(now_us_);
+        auto news = look_at_all || !process.is_quiet(now_us_, ready_) ? process.step(now_us_) : process::news::none;
         if (news == process::news::started) {
             tell(started{entry->first, process.pid()}, process.take_socket());
             news = process.step(now_us_);
@@ -519,6 +547,7 @@ void guard::read_signals() {
     while (::read(signals_.get(), &info, sizeof info) == static_cast<ssize_t>(sizeof info)) {
         if (info.ssi_signo == SIGCHLD) {
             collect_us_ = std::min(collect_us_, now_us_ + collect_after_us);
+            child_changed_ = true;
             continue_daemon();
         } else if (const auto* sender = sent_by(static_cast<pid_t>(info.ssi_pid)); sender != nullptr) {
             // To end one's supervisor is a habit of scripts; here that is the node.

@@ -4,8 +4,10 @@
 // messages.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -49,6 +51,7 @@ private:
     struct daemon_state {
         std::unique_ptr<process> running;
         std::unique_ptr<daemon_channel> channel;
+        std::deque<to_guard> backlog;  // read, and not carried out yet
         bool said_hello = false;
         bool ready = false;        // it answers hactl
         bool is_replaced = false;  // the guard goes on when this daemon leaves
@@ -68,7 +71,8 @@ private:
     void start_daemon();
     void watch_daemon();
     void daemon_died();
-    void read_messages(std::size_t limit);
+    void read_messages();
+    void work_off_backlog(std::int64_t until_us);
     void handle(const daemon_hello& message);
     void handle(const start_process& message);
     void begin(const start_process& message, std::int64_t give_up_us);
@@ -131,6 +135,8 @@ private:
     bool blind_ = false;            // the last attempt to read the process table failed
     unique_fd signals_;
     unique_fd timer_;
+    std::set<int> ready_;        // the descriptors that have ended the last wait
+    bool child_changed_ = true;  // a SIGCHLD has come since the processes were looked at
     std::unique_ptr<log_file> own_log_;
     std::uint64_t lines_lost_ = 0;  // on the way to the journal
 

@@ -89,6 +89,11 @@ void process::add_polls(std::vector<pollfd>& polls) const {
     if (!ended_) polls.push_back({child_.handle.get(), POLLIN, 0});
 }
 
+bool process::is_quiet(std::int64_t now_us, const std::set<int>& ready) const {
+    return phase_ == phase::running && !ended_ && now_us < next_due_us() && !ready.contains(child_.handle.get()) &&
+           !ready.contains(reader_.awaited(child_.output.get()));
+}
+
 void process::read_output() {
     if (!child_.output) return;
     int pipe = child_.output.get();

@@ -39,6 +39,8 @@ public:
     [[nodiscard]] kept_output take_kept() { return {std::move(child_.output), log_, std::move(reader_)}; }
 
     void add_polls(std::vector<pollfd>& polls) const;
+    // True if the process just runs, and poll() has found nothing of it in `ready`. It needs no step() then.
+    [[nodiscard]] bool is_quiet(std::int64_t now_us, const std::set<int>& ready) const;
     // After poll(): reads what is there. `now_us` is CLOCK_BOOTTIME.
     [[nodiscard]] news step(std::int64_t now_us);
     // Returns when step() is due even if nothing is readable; INT64_MAX = never.

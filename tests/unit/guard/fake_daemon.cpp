@@ -52,7 +52,10 @@ int main(int argc, char** argv) {
         while (auto message = test.receive_bytes(attached)) {
             if (message->front() == '\xff') ::_exit(message->at(1) - '0');
             if (message->front() == '\xfe') guard.reset();
-            if (guard) guard->send_bytes(std::move(*message), {});
+            if (message->front() == '\xfd')  // the rest comes back when all before it has been passed on
+                test.send_bytes(message->substr(1), {});
+            else if (guard)
+                guard->send_bytes(std::move(*message), {});
         }
         if (guard) carry(*guard, test);
         // The guard is gone: a real daemon would end its node now.

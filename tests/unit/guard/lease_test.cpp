@@ -1,5 +1,6 @@
 // What the guard does when the lease ends (D6), with a command in the place of a reset.
 #include <sys/stat.h>
+#include <sys/wait.h>
 
 #include <catch2/catch.hpp>
 #include <csignal>
@@ -64,6 +65,29 @@ TEST_CASE("a renewed lease, or one without packages, ends nothing") {
     SECTION("no packages") { g.send(set_lease{boot_now() + std::chrono::milliseconds(200), false}); }
     g.run("sleep 0.5");
     CHECK(g.expect<exited>().exit_code == 0);
+    CHECK(reset.called->is_empty());
+    g.send(set_lease{});
+}
+
+TEST_CASE("a renewal of the lease does not wait behind hundreds of starts") {
+    constexpr std::uint64_t starts = 300;
+    reset_script reset;
+    real_guard g({"--reset-command", reset.path()});
+    g.connect();
+    // The guard is stopped, so that it finds all these messages at once.
+    REQUIRE(::kill(g.pid(), SIGSTOP) == 0);
+    REQUIRE(::waitpid(g.pid(), nullptr, WUNTRACED) == g.pid());
+    g.send(set_lease{boot_now(), true});
+    for (std::uint64_t number = 1; number <= starts; ++number) {
+        start_process one{.request = request_id{number}};
+        one.argv = {"/bin/sleep", "1000"};
+        g.send(one);
+    }
+    g.send(set_lease{boot_now() + std::chrono::hours(1), true});
+    g.send_raw('\xfd' + encode(from_guard{here{}}));
+    g.expect<here>();
+    REQUIRE(::kill(g.pid(), SIGCONT) == 0);
+    for (std::uint64_t number = 1; number <= starts; ++number) g.expect<started>();
     CHECK(reset.called->is_empty());
     g.send(set_lease{});
 }
