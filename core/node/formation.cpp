@@ -136,6 +136,9 @@ void formation::on_hello(turn& now, const form_hello& item, boot_id boot, boot_i
     }
     if (!voter) empty_stores_[id] = now.at;
     if (!voter || now.raft.log().before().value > 0) return offer_membership(now, id, item, boot, written);
+    // Hellos come as often as beats. A copy of a large configuration for each would flood the link.
+    if (send_log_at_.contains(id) && now.at < send_log_at_[id]) return;
+    send_log_at_[id] = now.at + duration{static_cast<std::int64_t>(now.state.configuration_text.size())};  // 1 MB/s
     form_log founding;
     for (std::uint64_t i = 1; i <= 2 && i <= now.raft.last_index().value; ++i)
         founding.entries.push_back(now.raft.at(log_index{i}));
@@ -324,7 +327,7 @@ void formation::on_offer(turn& now, const join_offer& item, bool has_processes) 
     join_refused_.clear();
     now.disk.record().joined = cluster_membership{item.cluster, item.node, item.names};
     boot_id given{item.machine, now.self.boot.incarnation};
-    now.disk.write_record(now.out, given);
+    now.disk.write_record_now(now.out, given);
     now.disk.then(take_membership{given});
 }
 

@@ -61,7 +61,7 @@ public:
     void on_offer(turn& now, const join_offer& item, bool has_processes);
 
     MAINSTAY_FIELDS(forming_, founding_attempts_, founding_admin_, founding_until_, hellos_, empty_stores_,
-                    join_refused_)
+                    join_refused_, send_log_at_)
 
 private:
     [[nodiscard]] bool has_founded(const turn& now) const;
@@ -79,6 +79,7 @@ private:
     std::map<std::string, store_id> hellos_;      // nodes without a cluster that were heard
     std::map<node_id, time_point> empty_stores_;  // when an empty store has last asked to come in as that node
     std::string join_refused_;
+    std::map<node_id, time_point> send_log_at_;  // the founding entries are not sent to that node before
 };
 
 }  // namespace mainstay::node

@@ -2,6 +2,7 @@
 // they are made.
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <variant>
 
@@ -47,22 +48,26 @@ public:
     // The record as it is to be on disk. Whoever changes it calls write_record().
     [[nodiscard]] local_record& record() { return record_; }
     [[nodiscard]] const local_record& record() const { return record_; }
-    // `boot`: a leader has given this store another counter of lives.
-    void write_record(effects& out, std::optional<boot_id> boot = {});
-    // Writes what consensus wants written. True if there was anything.
-    bool write_log(consensus::raft& log, effects& out);
+    // The record holds all packages, and hundreds may change in one turn. So it is written once, by the next flush().
+    void write_record() { record_due_ = std::max(record_due_, due::before_log); }
     // The record names parts, and only the log has their settings. So the log's commit mark is written first.
-    void write_record_after_log(consensus::raft& log, effects& out);
-    // `what` waits for all writes made so far.
-    void then(follow_up what) { waiting_.emplace_back(made_, std::move(what)); }
+    void write_record_after_log() { record_due_ = due::after_log; }
+    // `boot`: a leader has given this store another counter of lives.
+    void write_record_now(effects& out, std::optional<boot_id> boot = {});
+    // Writes the record if it is due, and what consensus wants written. True if consensus had anything.
+    bool flush(consensus::raft& log, effects& out);
+    // `what` waits for all writes that were asked for so far.
+    void then(follow_up what);
 
     // The first `count` writes are durable. Returns what has waited for them.
     [[nodiscard]] std::vector<follow_up> stored(std::uint64_t count, consensus::raft& log, time_point at);
-    [[nodiscard]] bool is_idle() const { return open_.empty(); }
+    [[nodiscard]] bool is_idle() const { return open_.empty() && record_due_ == due::no; }
 
     MAINSTAY_FIELDS(record_, made_, open_, log_writes_done_, waiting_)
 
 private:
+    enum class due { no, before_log, after_log };
+
     void write(store what, effects& out);
 
     local_record record_;
@@ -70,6 +75,9 @@ private:
     std::deque<bool> open_;  // the writes that are not durable yet; true = one of the log
     std::uint64_t log_writes_done_ = 0;
     std::deque<std::pair<std::uint64_t, follow_up>> waiting_;
+    // Each turn ends with a flush(), so these two are never saved.
+    due record_due_ = due::no;
+    std::vector<follow_up> after_record_;
 };
 
 }  // namespace mainstay::node

@@ -26,7 +26,7 @@ node::node(const start_info& info, moment at)
     self_.joined = record.joined;
     for (const auto& name : record.outlived_by) peers_.note_elsewhere(name, time_point::min(), false);
     // Write now, or the next daemon would find the older record, and no sign that it is old.
-    if (info.went_back) journal_.write_record(out_);
+    if (info.went_back) journal_.write_record_now(out_);
     auto now = begin_turn();
     // The own id is in the log, so the log is read before consensus has to know who we are.
     replica_.raft() = consensus::raft({}, info.log, clock_.of_raft(), self_.seed, at.now);
@@ -99,7 +99,7 @@ void node::finish_turn(turn& now) {
         alarms_.tell_of_false_proof(now);
         collect_results(now);
         send_requests(now);
-        again = journal_.write_log(now.log, out_) || again;
+        again = journal_.flush(now.log, out_) || again;
     }
     // Others have gone on because somebody promised that this node was off, and they run its packages. If it is not
     // part of their history soon, it never will be.
@@ -117,7 +117,7 @@ void node::finish_turn(turn& now) {
     requests_.expire(now);
     formation_.finish_turn(now);
     certifier_.answer(now);
-    journal_.write_log(now.log, out_);
+    journal_.flush(now.log, out_);
     for (auto& message : now.log.take_messages()) transport_.transmit(now, message.to, std::move(message.body));
     slow_down(now);
     stalls_.look(now);
@@ -210,7 +210,7 @@ bool node::note_outlived(turn& now) {
     if (names == journal_.record().outlived_by) return outlived;
     if (outlived) out_.say("error", "former nodes of this cluster have made another one: this node runs no packages");
     journal_.record().outlived_by = std::move(names);
-    journal_.write_record(out_);
+    journal_.write_record();
     return outlived;
 }
 

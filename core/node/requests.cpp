@@ -190,7 +190,8 @@ void requests::hand_in(turn& now, const admin_call& item, const std::string& wai
 
 // A change that removes a node whose service is just ending waits until that node has left.
 bool requests::held_for_leaving(const view& now, const admin_call& item, const cluster::configure& change) {
-    if (item.patience.count() == 0) return false;
+    // The parsing takes long, and mostly no node is leaving at all.
+    if (item.patience.count() == 0 || cluster::leaving_just_now(now.state, {}).empty()) return false;
     auto parsed = cluster::parse_canonical(change.text);
     auto leaving = parsed ? cluster::leaving_just_now(now.state, parsed->cluster) : std::string();
     if (leaving.empty()) return false;

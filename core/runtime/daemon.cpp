@@ -2,6 +2,7 @@
 
 #include "runtime/daemon.hpp"
 
+#include <sched.h>
 #include <sodium.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -537,6 +538,7 @@ private:
         }
         turning_ = false;
         arm();
+        ::sched_yield();  // the guard and the store have the same real-time priority
     }
 
     void arm() {

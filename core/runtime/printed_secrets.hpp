@@ -16,7 +16,9 @@ public:
     void hide_in(node::input& item) const;
 
 private:
-    std::set<std::string> values_;
+    std::string text_;              // the configuration that was searched last
+    std::set<std::string> found_;   // in all configurations so far
+    std::set<std::string> values_;  // those that are hidden
 };
 
 }  // namespace mainstay::runtime

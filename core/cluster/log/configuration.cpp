@@ -173,11 +173,18 @@ void forget_devices(fold& at) {
     });
 }
 
+// The configuration is most of the state, so the present one is set aside for the copy.
+state with_configuration(state& current, configuration wanted) {
+    auto present = std::exchange(current.config, {});
+    auto copy = current;
+    current.config = std::move(present);
+    copy.config = std::move(wanted);
+    return copy;
+}
+
 // A package has to be halted by the same steps that started it. Other settings may change while it runs, if that would
 // not make it fail.
-bool packages_may_change(fold& at, const configuration& wanted) {
-    auto after = at.state;
-    after.config = wanted;
+bool packages_may_change(fold& at, const state& after) {
     for (const auto& [name, item] : at.state.packages) {
         if (!item.active() && !item.maintained) continue;
         auto wrong = against_change(at.state, name, item, after);
@@ -185,7 +192,7 @@ bool packages_may_change(fold& at, const configuration& wanted) {
         at.refuse(wrong);
         return false;
     }
-    auto in_use = find_part_in_use(at.state, wanted);
+    auto in_use = find_part_in_use(at.state, after.config);
     if (in_use) at.refuse(in_use->text);
     return !in_use;
 }
@@ -289,10 +296,11 @@ void apply(fold& at, const configure& body) {
     if (!parsed) return at.refuse(parsed.error().message);
     // A detached node would come back to another configuration than its packages were started with (SG 7.4).
     if (auto wrong = against_detached(at.state); !wrong.empty()) return at.refuse(wrong);
-    if (!at.founding && (!nodes_may_go(at, parsed->cluster) || !packages_may_change(at, *parsed))) return;
-    if (auto wrong = against_links(at, parsed->cluster); !wrong.empty()) return at.refuse(wrong);
+    auto after = with_configuration(at.state, std::move(*parsed));
+    if (!at.founding && (!nodes_may_go(at, after.config.cluster) || !packages_may_change(at, after))) return;
+    if (auto wrong = against_links(at, after.config.cluster); !wrong.empty()) return at.refuse(wrong);
     auto before = at.state.config.cluster;
-    take_configuration(at, body, std::move(*parsed));
+    take_configuration(at, body, std::move(after.config));
     if (at.founding) return;
     at.state.alarms.erase(subject_of(alarm_kind::links_taken_back));
     keep_links_of(at, before);

@@ -70,6 +70,8 @@ bool is_validation_variable(std::string_view name) {
 std::vector<script_to_validate> scripts_to_validate(const configuration& in_force, const configuration& wanted,
                                                     const program_looks& looks) {
     std::vector<script_to_validate> out;
+    auto has_scripts = [](const auto& package) { return !external_scripts_of(package).empty(); };
+    if (std::none_of(wanted.packages.begin(), wanted.packages.end(), has_scripts)) return out;
     auto same = unchanged_packages(in_force, wanted);
     for (const auto& package : wanted.packages) {
         if (same.contains(package.name)) continue;

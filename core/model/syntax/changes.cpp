@@ -78,8 +78,11 @@ bool only_appears(const std::string& name, const package_config& from, const pac
 
 std::vector<std::string> differing_among(const package_config& from, const package_config& to,
                                          const keyword_filter& wanted) {
-    auto before = text_lines_of(print_package(from, wanted));
-    auto after = text_lines_of(print_package(to, wanted));
+    auto former_text = print_package(from, wanted);
+    auto new_text = print_package(to, wanted);
+    if (former_text == new_text) return {};
+    auto before = text_lines_of(former_text);
+    auto after = text_lines_of(new_text);
     std::map<text_line, int> count;
     for (const auto& item : before) ++count[item];
     for (const auto& item : after) --count[item];
@@ -115,7 +118,9 @@ std::vector<std::string> needs_down(const package_config& from, const package_co
         if (row.when != parsing::counts::when_down) return false;
         return !row.part || !parts_may_change || (row.part == part_kind::service && !same_script_services);
     };
-    return differing_among(from, parts_may_change ? without_added_storage(to, from) : to, is_held);
+    if (!parts_may_change || (to.volume_groups.empty() && to.filesystems.empty()))
+        return differing_among(from, to, is_held);
+    return differing_among(from, without_added_storage(to, from), is_held);
 }
 
 std::string_view counts_from(const std::string& keyword) {

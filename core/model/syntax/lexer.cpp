@@ -43,6 +43,7 @@ private:
 };
 
 std::string_view without_comment(std::string_view line) {
+    if (line.find('#') == std::string_view::npos) return line;
     quote_state state;
     for (std::size_t i = 0; i < line.size(); ++i) {
         if (line[i] == '#' && state.at_word_start()) return line.substr(0, i);
@@ -122,7 +123,7 @@ std::string fault_of_line(std::string_view line) {
             return "control character (byte " + std::to_string(c) + ") in column " + std::to_string(i + 1) +
                    "; take it out, or save the file as plain text";
         }
-        auto length = utf8_length(line.substr(i));
+        auto length = c < 0x80 ? 1 : utf8_length(line.substr(i));
         if (length == 0) return "not UTF-8 text in column " + std::to_string(i + 1) + "; save the file as UTF-8";
         i += length;
     }
@@ -134,7 +135,8 @@ statement make_statement(source_position where, std::string_view line) {
     auto size = static_cast<std::size_t>(end - line.begin());
     statement out{.where = std::move(where), .written = std::string(line.substr(0, size))};
     out.keyword = out.written;
-    for (char& c : out.keyword) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    for (char& c : out.keyword)
+        if (c >= 'A' && c <= 'Z') c += 'a' - 'A';
     out.rest = trim(line.substr(size));
     return out;
 }
@@ -150,7 +152,9 @@ std::string_view readable_keyword(std::string_view line) {
 }  // namespace
 
 std::vector<statement> split_statements(const std::string& file, std::string_view text, problems& found) {
+    constexpr std::size_t usual_line = 20;
     std::vector<statement> out;
+    out.reserve(text.size() / usual_line);
     if (text.substr(0, 3) == "\xef\xbb\xbf") text.remove_prefix(3);
     for (std::uint32_t number = 1; !text.empty(); ++number) {
         auto end = std::min(text.find('\n'), text.size());
@@ -168,7 +172,7 @@ std::vector<statement> split_statements(const std::string& file, std::string_vie
             continue;
         }
         line = trim(without_comment(line));
-        if (!line.empty()) out.push_back(make_statement(where, line));
+        if (!line.empty()) out.push_back(make_statement(std::move(where), line));
     }
     return out;
 }
@@ -208,6 +212,7 @@ std::string whole_value(std::string_view rest) {
 }
 
 bool leaves_quote_open(std::string_view rest) {
+    if (rest.find('"') == std::string_view::npos && rest.find('\'') == std::string_view::npos) return false;
     quote_state state;
     for (char c : rest) state.take(c);
     return state.open();

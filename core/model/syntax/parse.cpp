@@ -55,7 +55,7 @@ bool note_line(builder& b, const statement& s, const keyword& k) {
         auto words = split_words(s.rest);
         name += ' ' + (words && !words->empty() ? words->front() : std::string());
     }
-    auto [first, fresh] = lines->emplace(name, s.where);
+    auto [first, fresh] = lines->try_emplace(std::move(name), s.where);
     if (fresh || k.repeats || k.opens) return true;
     b.error(s, "given twice in this section, first in " + to_string(first->second), "one of the two lines");
     return false;

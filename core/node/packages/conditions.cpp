@@ -64,6 +64,10 @@ void conditions::report_subnets(turn& now) {
 
 void conditions::report_strays(turn& now, const std::map<std::string, runner>& runners) {
     if (!now.settled() || now.replicated.stopped_applying() || now.self.leaves) return;
+    // Mostly there is nothing to raise and nothing to take back, and this runs in many turns.
+    bool has_alarm = std::any_of(now.state.alarms.begin(), now.state.alarms.end(),
+                                 [&now](const auto& item) { return item.first.ends_with(now.self.name); });
+    if (!has_alarm && strays_.parts.empty() && strays_.missing.empty() && strays_.unlocked.empty()) return;
     auto said = [](const auto& all, const std::string& package) {
         auto found = all.find(package);
         return found == all.end() ? std::string() : found->second;

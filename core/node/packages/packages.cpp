@@ -167,8 +167,10 @@ void packages::applied(turn& now, const applied_entry& done) {
 
 void packages::configuration_is_new(turn& now) {
     for (auto& [name, item] : runners_)
-        if (auto config = config_of(now, name))
-            item.take_config(*config, environment_of(now, *config, item.generation()), now.out);
+        if (auto config = config_of(now, name)) {
+            auto environment = environment_of(now, *config, item.generation());
+            item.take_config(std::move(*config), std::move(environment), now.out);
+        }
 }
 
 void packages::put_configurations_back(const view& now) {
@@ -367,7 +369,7 @@ void packages::begin_generation(turn& now, const std::string& name, const cluste
         if (auto address = address_of(resource); !address.empty() && !still_answered)
             runners_.at(name).probe_before_start(address);
     now.disk.record().packages[name] = record_of(now, runners_.at(name), runner_phase::starting);
-    now.disk.write_record_after_log(now.log, now.out);
+    now.disk.write_record_after_log();
     unbegun_.insert(name);
     if (mutated(mutation::start_before_record)) return stored(now, begin_package{name, item.generation});
     now.disk.then(begin_package{name, item.generation});
@@ -415,7 +417,7 @@ void packages::report_over(turn& now, cluster::package_report told) {
         return;
     }
     now.disk.record().packages.erase(recorded);
-    now.disk.write_record(now.out);
+    now.disk.write_record();
     unreported_.insert(name);
     now.disk.then(report_package_over{std::move(told)});
 }
@@ -458,7 +460,7 @@ void packages::runner_says(turn& now, const std::string& name, runner& item) {
         if (gone) {
             report_over(now, std::move(told));
         } else {
-            now.disk.write_record(now.out);
+            now.disk.write_record();
             now.ask.submit_about(now, report_on(name), std::move(told));
         }
     }
@@ -482,7 +484,7 @@ void packages::record_phases(turn& now) {
         found->second.parts = std::move(parts);
     }
     if (!changed && waiting.empty()) return;
-    waiting.empty() ? now.disk.write_record(now.out) : now.disk.write_record_after_log(now.log, now.out);
+    waiting.empty() ? now.disk.write_record() : now.disk.write_record_after_log();
     for (const auto& name : waiting) now.disk.then(go_on_with_package{name, runners_.at(name).generation()});
 }
 
@@ -494,7 +496,7 @@ void packages::forget_ended(turn& now) {
         auto found = now.state.packages.find(name);
         return found == now.state.packages.end() || found->second.generation > record.generation;
     });
-    if (stale > 0) now.disk.write_record(now.out);
+    if (stale > 0) now.disk.write_record();
     std::erase_if(runners_, [&](const auto& item) {
         if (item.second.phase() != runner_phase::over || unbegun_.contains(item.first)) return false;
         if (now.ask.is_open(report_on(item.first)) || unreported_.contains(item.first)) return false;
@@ -580,7 +582,7 @@ void packages::script_asks(turn& now, const admin_call& call, script_call asked)
     if (!found->second.script_asks(asked, call.id, now.out)) return;
     MAINSTAY_ASSERT(known);
     record->second.parts = found->second.recorded();
-    now.disk.write_record(now.out);
+    now.disk.write_record();
     now.disk.then(answer_script{call.id, std::move(asked)});
 }
 
