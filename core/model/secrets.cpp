@@ -47,13 +47,15 @@ secret_place secret_at(std::string_view rest, bool in_parameter, const std::set<
     auto word = rest.substr(0, rest.find_first_of(" \t"));
     auto behind = rest.substr(std::min(rest.find_first_not_of(" \t", word.size()), rest.size()));
     auto lower = in_lower_case(word);
-    for (auto equals = word.find('='); equals != nowhere; equals = word.find('=', equals + 1))
-        if (sounds_secret(word.substr(0, equals))) return {first_value(rest.substr(equals + 1))};
-    if (auto scheme = word.find("://"); scheme != nowhere) {
-        auto colon = word.find(':', scheme + 3);
-        auto at = word.rfind('@');
-        return {at != nowhere && colon < at ? word.substr(colon + 1, at - colon - 1) : ""};
-    }
+    auto equals = word.find('=');
+    while (equals != nowhere && !sounds_secret(word.substr(0, equals))) equals = word.find('=', equals + 1);
+    // A URL may have a password before its host and another one in its query. The first one is taken first.
+    auto scheme = word.find("://");
+    auto colon = scheme == nowhere ? nowhere : word.find(':', scheme + 3);
+    if (auto at = word.rfind('@', equals); at != nowhere && colon + 1 < at && colon != nowhere)
+        return {word.substr(colon + 1, at - colon - 1)};
+    if (equals != nowhere) return {first_value(rest.substr(equals + 1))};
+    if (scheme != nowhere) return {};
     if (lower.starts_with("pev_") && word.find('=') == nowhere) return {behind, sounds_secret(word)};
     if (!toolkit_of(word).empty() && sounds_secret(word)) return {behind};
     if (in_parameter && (parameters.contains(lower) || sounds_secret(word))) return {behind};

@@ -213,14 +213,15 @@ private:
 
     // Raises an alarm when a package should run but has had no node for a while, so that a notifier calls somebody.
     void tell_stranded(const subject& item) {
-        constexpr const char* no_proof_yet = "nothing proves yet that ";
         auto alarm = item.name() + " package_down";
         bool missed = item.wanted && !item.held && !item.now->maintained && !cluster::is_away(state_, item.name());
         bool unproven = item.now->active() && !plan_->alive(item.now->owner) && !state_.is_detached(item.now->owner);
         bool stranded = missed && (unproven || (item.now->phase == package_phase::down && !item.where));
         bool told = !state_.alarms.empty() && state_.alarms.contains(alarm);
-        // The alarm still waits for a proof that has come meanwhile.
-        bool outdated = told && !unproven && state_.alarms.at(alarm).text.find(no_proof_yet) != std::string::npos;
+        // The alarm still waits for a proof that has come meanwhile. Only its beginning counts, because the rest may
+        // quote a user.
+        bool outdated =
+            told && !unproven && state_.alarms.at(alarm).text.starts_with("package " + item.name() + " is on ");
         if (stranded == told && !outdated) return;
         constexpr duration patience{10'000'000};
         const auto& since = unproven ? state_.nodes.at(item.now->owner).status_by.when : item.now->phase_by.when;
@@ -232,7 +233,7 @@ private:
             "package_down",
             stranded ? "alarm" : "info",
             {{"said", !stranded  ? std::string()
-                      : unproven ? no_proof_yet + state_.node_name(item.now->owner) + " is dead"
+                      : unproven ? "nothing proves yet that " + state_.node_name(item.now->owner) + " is dead"
                                  : plan_->reason(item)},
              {"lost", stranded && unproven ? state_.node_name(item.now->owner) : std::string()}}});
     }

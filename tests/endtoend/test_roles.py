@@ -83,6 +83,7 @@ class Roles(MainstayCase):
         self.check_what_each_may_do()
         self.check_secrets()
         self.check_what_a_package_admin_may_not()
+        self.check_after_a_failed_halt()
         self.check_descriptors_of_users()
         self.check_stop_with_a_door_that_hangs()
         self.check_watchers()
@@ -132,6 +133,15 @@ class Roles(MainstayCase):
         self.exits(6, "bin", "package", "maintenance", "off", "web")
         self.exits(0, "lp", "package", "maintenance", "off", "web")
         self.exits(0, "lp", "package", "enable", "web")
+
+    def check_after_a_failed_halt(self):
+        """An enable would have the node fenced once its service is stopped."""
+        self.lab.run("node1", "sh", "-c", "cat >/etc/mainstay/db.sh", text='#!/bin/sh\ntest "$1" != stop\n')
+        self.exits(0, "sys", "package", "start", "db")
+        self.exits(1, "sys", "package", "halt", "db")
+        self.assertIn("after a failed halt", self.exits(6, "sys", "package", "enable", "db"))
+        self.lab.run("node1", "sh", "-c", "echo true >>/etc/mainstay/db.sh")
+        self.exits(0, "sys", "package", "halt", "db")
 
     def check_descriptors_of_users(self):
         """Whoever closes the last copy of a lingering socket waits. If the daemon did, its node would be fenced."""

@@ -45,11 +45,24 @@ void check_access_policies(const std::vector<access_policy>& policies, const clu
     }
 }
 
+void check_fail_fast(const package_config& package, problems& found) {
+    bool resets = package.node_fail_fast || std::any_of(package.services.begin(), package.services.end(),
+                                                        [](const auto& service) { return service.fail_fast; });
+    if (!resets || package.access.empty()) return;
+    add_warning(found, package.access.front().where, "user_name",
+                "package " + package.name +
+                    " has a fail-fast setting. So a user who starts it where it fails can reset a node, and end the "
+                    "other packages there");
+}
+
 }  // namespace
 
 void check_access(const configuration& config, problems& found) {
     check_access_policies(config.cluster.access, config.cluster, found);
-    for (const auto& package : config.packages) check_access_policies(package.access, config.cluster, found);
+    for (const auto& package : config.packages) {
+        check_access_policies(package.access, config.cluster, found);
+        check_fail_fast(package, found);
+    }
 }
 
 }  // namespace mainstay::checking

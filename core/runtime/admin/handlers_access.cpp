@@ -4,6 +4,7 @@
 
 #include "base/controls.hpp"
 #include "base/limits.hpp"
+#include "cluster/alarms.hpp"
 #include "model/access.hpp"
 #include "runtime/admin/handlers.hpp"
 #include "runtime/admin/users.hpp"
@@ -28,6 +29,20 @@ void tell_refusal(const admin_request& r, const access_question& asked) {
         cluster::command_body{cluster::cluster_event{
             r.core().self(), "", "access_refused", "warning", {{"user", r.actor()}, {"said", said}}}},
         r.actor(), r.patience(), [](const auto&) {}, [](const auto&) {});
+}
+
+// Says when only root may do this to the package, or is empty. After a failed halt, `enable` may have a stopped node
+// fenced. The alarm active_twice ends with a start, a halt or an enable, and root has to see it first.
+std::string when_only_for_root(const cluster::state& now, const access_question& asked) {
+    const auto* package = find_package(now.config, asked.package);
+    for (const auto& name : package == nullptr ? std::vector<std::string>() : now.instances(*package)) {
+        if (now.alarms.contains(subject_of(cluster::alarm_kind::active_twice, name)))
+            return " while the alarm active_twice stands";
+        auto found = now.packages.find(name);
+        bool has_failed = found != now.packages.end() && found->second.phase == cluster::package_phase::halt_failed;
+        if (has_failed && asked.action != "package.halt") return " after a failed halt";
+    }
+    return {};
 }
 
 bool admit_change(admin_request& r) {
@@ -70,6 +85,11 @@ bool admit_user(admin_request& r, const admin_method* row) {
         if (!r.has(name)) continue;
         asked.action += std::string(" with `") + name + '`';
         if (changes) tell_refusal(r, asked);
+        return needs_root(r, asked.action);
+    }
+    if (auto when = when_only_for_root(r.state(), asked); changes && !when.empty()) {
+        asked.action += when;
+        tell_refusal(r, asked);
         return needs_root(r, asked.action);
     }
     auto is_plain = [](const json& value) {

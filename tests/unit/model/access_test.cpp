@@ -20,8 +20,8 @@ parse_outcome with_policies(const std::string& of_cluster, const std::string& of
     return parse_configuration(std::span(&file, 1));
 }
 
-std::string policy_problems(const std::string& lines) {
-    auto parsed = with_policies(lines);
+std::string policy_problems(const std::string& lines, const std::string& of_web = {}) {
+    auto parsed = with_policies(lines, of_web);
     checking::check_access(parsed.config, parsed.found);
     std::string out;
     for (const auto& item : parsed.found) out += to_text(item) + '\n';
@@ -58,4 +58,14 @@ TEST_CASE("policies that are incomplete or in conflict are errors") {
     CHECK_THAT(policy_problems(policy_lines("ann ANY_USER", "n1", "monitor")), Contains("together with names"));
     CHECK_THAT(policy_problems(policy_lines("ann", "desk", "monitor")),
                Contains("warning: user_host: desk is no node"));
+}
+
+TEST_CASE("a role in a package that can reset its node is a warning") {
+    auto ann = policy_lines("ann", "n1", "package_admin");
+    CHECK(policy_problems("", ann).empty());
+    for (const auto* lines :
+         {"node_fail_fast_enabled yes\n", "service_name s\nservice_cmd /bin/true\nservice_fail_fast_enabled yes\n"}) {
+        CHECK(policy_problems("", lines).empty());
+        CHECK_THAT(policy_problems("", lines + ann), Contains("warning: user_name: ") && Contains("can reset a node"));
+    }
 }
