@@ -94,6 +94,10 @@ std::string failed_packages(const context& c, const one_change& change, bool sta
         } else if (ran != generations.end() && (state != "running" || ran->second != member(package, "generation"))) {
             out += fmt::format(". Package {} has not kept running: see hactl explain {}", instance, name);
         }
+        for (const auto& service : member(package, "services"))
+            if (starts_service && text_of(service, "state") == "failed")
+                out += fmt::format(". Service {} does not stay up, and {} runs without it: see hactl status",
+                                   text_of(service, "name"), instance);
     }
     return out;
 }

@@ -27,6 +27,8 @@ health health_of(const json& status) {
             warnings.push_back(name + " has its switching off");
         if (state == "running" && !member(package, "disabled_on").empty())
             warnings.push_back(name + " is switched off on " + joined(member(package, "disabled_on"), ", "));
+        if (state == "running" && is_set(package, "no_standby"))
+            warnings.push_back(name + " has no node to fail over to");
         if (state == "running" || (state == "halted" && on_demand)) continue;
         (bad ? critical : warnings).push_back(fmt::format("{} is {}", name, state));
     }

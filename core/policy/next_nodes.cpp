@@ -51,6 +51,24 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
            ", then hactl package start";
 }
 
+// A server of the package runs outside of Mainstay. A start on that node takes it over or fails; a start elsewhere
+// makes a second copy.
+std::string against_second_copy(const cluster::state& state, const cluster::command_body& asked) {
+    const auto* start = std::get_if<cluster::package_start_asked>(&asked);
+    const auto* flag = std::get_if<cluster::package_switching>(&asked);
+    if (start == nullptr && (flag == nullptr || !flag->enabled)) return {};
+    auto found = state.packages.find(start != nullptr ? start->package : flag->package);
+    if (found == state.packages.end() || found->second.active()) return {};
+    for (const auto& [id, node] : state.nodes) {
+        auto alarm = state.alarms.find(found->first + ' ' + cluster::stray_event + ' ' + node.name);
+        if (alarm == state.alarms.end() || node.status != cluster::node_status::up) continue;
+        if (alarm->second.text.ends_with(cluster::stray_blocks_start) || (start != nullptr && start->node == node.name))
+            continue;
+        return "a start would make a second copy: " + alarm->second.text + ". The node sees that within 30 s";
+    }
+    return {};
+}
+
 }  // namespace
 
 node_id next_nodes::of(const std::string& package) {
@@ -66,6 +84,7 @@ node_id next_nodes::of(const std::string& package) {
 }
 
 std::string against_sending(const cluster::state& state, const cluster::command_body& asked) {
+    if (auto wrong = against_second_copy(state, asked); !wrong.empty()) return wrong;
     const auto* move = std::get_if<cluster::package_move>(&asked);
     if (auto wrong = move == nullptr ? std::string() : against_leaving_down(state, move->package); !wrong.empty())
         return wrong;

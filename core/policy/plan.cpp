@@ -599,7 +599,7 @@ bool plan::would_disturb(std::size_t index, node_id node) {
     const auto& item = all_[index];
     const auto& now = *item.now;
     if (!now.wish.anywhere || (now.switching && !now.wish.avoid) || item.here == node) return false;
-    if (state_->against_start(item.name(), node).empty()) return false;
+    if (now.wish.node == node || state_->against_start(item.name(), node).empty()) return false;
     refuse(index, node, refusal::kind::disturbs);
     return true;
 }

@@ -254,7 +254,7 @@ program_seen look_at_unit(const std::string& unit) {
         for (const auto& other : named_by(own, {key}))
             if (out.digest.size() < unit_names_max) out.digest.append(key).append("=").append(real_name(other)) += ' ';
     auto is_yes = [](const auto& word) { return word == "yes" || word == "true" || word == "on" || word == "1"; };
-    for (const char* key : {"RefuseManualStart", "RefuseManualStop"})
+    for (const char* key : {"RefuseManualStart", "RefuseManualStop", "Persistent"})
         if (auto words = named_by(own, {key}); !words.empty() && is_yes(words.back()))
             out.digest.append(key).append("=yes ");
     if (has_other_writer(unit) || std::any_of(family.begin(), family.end(), has_other_writer))

@@ -79,6 +79,30 @@ class OneChange(MainstayCase):
         self.assertIn("hactl package enable brief", self.hactl("node1", "package", "add", "/var/brief.conf", code=1))
         self.hactl("node1", "package", "remove", "brief")
 
+    def a_typo_in_a_new_service_leaves_its_package_running(self):
+        before = self.lab.package("web")["generation"]
+        typo = "EDITOR=printf 'service_name typo\\nservice_cmd /bin/sleep typo\\n' >>"
+        self.assertIn("typo does not stay up", self.hactl("node1", "edit", "web", "--yes", code=1, variables=[typo]))
+        self.assertIn("did not take service typo", self.hactl("node1", "package", "move", "web", code=1))
+        self.hactl("node1", "edit", "web", "--yes", variables=["EDITOR=sed -i 's/sleep typo/sleep 1000/'"])
+        self.lab.wait("the alarm has ended", lambda: "typo" not in str(self.lab.status("node1")["alarms"]))
+        self.assertEqual(self.lab.package("web")["generation"], before)
+
+    def no_node_is_added_with_new_links(self):
+        both = "heartbeat_port 406\nnode_name node4\n" + "".join(
+            f"network_interface eth{i}\nheartbeat_ip 10.{77 + i}.0.4/24\n" for i in (0, 1))
+        self.lab.write("node1", "/var/both.conf", self.lab.text + both)
+        self.assertIn("two steps", self.lab.hactl("node1", "cluster", "apply", "/var/both.conf", check=False).stderr)
+
+    def a_timer_that_catches_up(self):
+        self.lab.write("node1", "/var/bill.conf", "package_name bill\nresource_name r\nresource_plugin systemd-unit\n"
+                                                  "resource_param unit bill.timer\n")
+        self.lab.run("node1", "sh", "-c", "mkdir -p /run/systemd/system; cat >/run/systemd/system/bill.timer",
+                     text="[Timer]\nPersistent=true\n")
+        done = self.lab.hactl("node1", "cluster", "check", "/etc/mainstay/cluster.conf", "/var/bill.conf", check=False)
+        self.lab.run("node1", "rm", "-r", "/run/systemd/system")
+        self.assertIn("bill.timer has Persistent=yes", done.stdout + done.stderr)
+
     def no_link_leads_a_package_to_the_store(self):
         self.lab.run("node2", "ln", "-s", "/var/lib", "/var/link")
         for lines in ("script_log_file /var/link/mainstay/mainstay.db\nservice_name x_s\nservice_cmd /bin/sleep 9",
@@ -157,6 +181,9 @@ class OneChange(MainstayCase):
 
     def output(self):
         self.assertIn("MAINSTAY OK", self.hactl("node2", "status", "--check"))
+        self.hactl("node2", "package", "pin", "web", "node1")
+        self.assertIn("web has no node to fail over to", self.hactl("node2", "status", "--check", code=1))
+        self.hactl("node2", "package", "unpin", "web")
         for words in ("status", "history", "timing", "explain web", "plugin list", "simulate --fail-node node1"):
             said = self.hactl("node1", *words.split(), variables=["COLUMNS=80"])
             self.assertEqual([line for line in said.splitlines() if len(line) > 80], [])
@@ -192,6 +219,9 @@ class OneChange(MainstayCase):
         self.add_and_change()
         self.refused_edits()
         self.units_that_end_each_other()
+        self.a_timer_that_catches_up()
+        self.no_node_is_added_with_new_links()
+        self.a_typo_in_a_new_service_leaves_its_package_running()
         self.apply_takes_nothing_back()
         self.an_add_is_finished_by_the_next()
         self.report()

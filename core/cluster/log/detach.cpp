@@ -149,7 +149,8 @@ verdict done(const waiting& now, const node_attach& asked) {
         if (there) return {};
         later += (later.empty() ? "" : ", ") + node.name;
     }
-    if (!later.empty()) return verdict::done(later + " will attach as soon as the service runs there again");
+    if (!later.empty())
+        return verdict::done(later + " will attach as soon as the service runs there again and is heard");
     return verdict::done(asked.node.empty() ? "the cluster is attached" : "node " + asked.node + " is attached");
 }
 

@@ -31,7 +31,8 @@ void failed_or_halted(fold& at, package_state& item, const package_report& body,
     if (body.what != report::halted) item.failed = true;
     // A wish for "anywhere" goes on at the next node. A package that ended with its node's lease is started again.
     bool lost = body.what == report::lease_ended;
-    if (lost ? !at.entry.origin : static_cast<bool>(item.wish.node)) end_wish(item);
+    bool goes_on = body.what == report::start_exit_2 && item.wish.anywhere;
+    if (lost ? !at.entry.origin : item.wish.node && !goes_on) end_wish(item);
     if (body.what != report::halted && body.what != report::lease_ended) {
         at.state.alarms[subject_of(alarm_kind::package_failed, body.package)] = {
             "package " + body.package + " on " + at.state.node_name(body.node) + ": " + reason, at.entry.when};
@@ -75,6 +76,7 @@ void failed_or_halted(fold& at, package_state& item, const package_report& body,
             // Something of it may be left: only its node, or a proof of that node's death, ends it. A machine that
             // shuts down may have taken away what the halt needs. Its next boot is a proof, and the package fails over.
             if (!is_shutting_down(at.state, body.node)) switched_off(at, item, reason);
+            drop_wish(item);  // else a move that was under way would have the stopped node fenced
             item.phase = package_phase::halt_failed;
             item.phase_by = at.by(reason);
             break;

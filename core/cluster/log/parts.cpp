@@ -119,7 +119,7 @@ bool fails_changed_check(const state& current, const std::string& instance) {
 }
 
 std::string failed_to_add(const state& current, const std::string& instance) {
-    for (const char* event : {"storage_not_added", "script_not_started"})
+    for (const char* event : {"storage_not_added", "script_not_started", "service_not_started"})
         if (auto parts = parts_warned_of(current, instance, event); !parts.empty()) return parts.front();
     return {};
 }

@@ -451,6 +451,8 @@ void apply(fold& at, const package_move& body) {
         if (!id) return;
         drop_wish(*item);
         item->wish.node = id;
+        // A move is meant to leave the package running, also if it does not start there.
+        item->wish.anywhere = !item->switching;
     }
     item->wish.by = at.entry.actor;
 }
@@ -528,6 +530,9 @@ void describe(story& told, const package_switching& body) {
 
 // A package that is enabled as a whole still goes to no node where it has failed.
 verdict done(const waiting& now, const package_switching& asked) {
+    if (!asked.enabled && !asked.node.empty())
+        return verdict::done("done. This ends when " + asked.node +
+                             " joins the cluster again, for example after a boot");
     std::string off;
     if (asked.enabled && asked.node.empty())
         for (const auto* item : states_of(now, asked.package))

@@ -61,6 +61,14 @@ void judge_refusals_of_unit(const named_program& item, const program_looks& look
     }
 }
 
+void judge_timer(const named_program& item, const program_looks& looks, problems& found) {
+    if (item.nodes.size() < 2 || nodes_that_say("Persistent=yes", item, looks).empty()) return;
+    report(found, item, false,
+           item.path.substr(unit_prefix.size()) +
+               " has Persistent=yes. Each node remembers only its own runs, so a job may be repeated after a move; "
+               "if that does harm, switch it off with systemctl edit");
+}
+
 }  // namespace
 
 void judge_unit(const named_program& item, const program_looks& looks, problems& found) {
@@ -71,6 +79,7 @@ void judge_unit(const named_program& item, const program_looks& looks, problems&
                                        "unit of your server");
     judge_refusals_of_unit(item, looks, found);
     judge_writers_of_unit(item, looks, found);
+    judge_timer(item, looks, found);
     std::vector<std::string> missing;
     nodes_by_text active;   // nodes, by the part that runs; empty = the unit
     nodes_by_text enabled;  // nodes, by the unit to disable

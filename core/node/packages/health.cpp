@@ -81,7 +81,9 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
         return words_of(what, answer.text);
     }
     // A plugin that can't tell does not fail the package. The status shows the doubt.
-    const char* doubt = gone_again ? "resource_down" : answer.outcome == call_outcome::ok ? "" : "resource_in_doubt";
+    // In maintenance, `resource_down` stands for all that would fail the package afterwards.
+    bool down = gone_again || (broken && now.maintained);
+    const char* doubt = down ? "resource_down" : answer.outcome == call_outcome::ok ? "" : "resource_in_doubt";
     if (std::exchange(seen.doubt, doubt) == doubt) return std::nullopt;
     seen.doubt.empty() ? now.tell("resource_seen_again", name, name)
                        : now.tell(doubt, name + ": " + said_by(answer), name);

@@ -107,6 +107,10 @@ void runner::begin(step next, effects& out) {
     if (held.how() == run_as::process) {
         if (!start) return begin_service_stops(next.what.kind, out);
         if (next.online) services_.doubt_check(next.what.name, out);  // its check has never been seen to pass
+        // If this change has halted a service, the new one may stand in its place, and the package needs it.
+        auto is_halt = [](const std::string& done) { return done.ends_with(" halted"); };
+        if (next.online && std::none_of(changed_.begin(), changed_.end(), is_halt))
+            services_.put_on_trial(next.what.name);
         services_.start(now_, held, true, out);
     } else if (held.how() == run_as::nothing) {
         if (start) return;  // lacks() ends the wait

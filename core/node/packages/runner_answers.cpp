@@ -134,7 +134,9 @@ void runner::step_ended(request_id request, const outcome& end, effects& out) {
     if (done.to == verb::check) return checked(held, end, out);
     if (done.online && held.restarting) return restart_went_on(held, done.to, end, out);
     if (done.to == verb::start) return done.online ? added(held, end, out) : started(held, end, out);
-    done.online ? removed(held, end) : halted(held, end, out);
+    if (!done.online) return halted(held, end, out);
+    removed(held, end);
+    if (end.ok && done.what.kind != part_kind::service) services_.doubt_all(now_, out);
 }
 
 // True the first time: then the cluster is told.
@@ -203,8 +205,8 @@ void runner::added(held_part& held, const outcome& end, effects& out) {
 void runner::removed(const held_part& held, const outcome& end) {
     auto name = name_of(held.what);
     if (held.how() == run_as::process) {
+        changed_.push_back(name + (services_.has_failed_trial(held.what.name) ? " removed" : " halted"));
         services_.forget(now_, held.what.name);
-        changed_.push_back(name + " halted");
     } else if (held.how() == run_as::script) {
         // It is in no configuration any more, so nobody could ask for its stop again.
         end.ok ? changed_.push_back(name + " stopped") : now_.tell("script_not_stopped", name + ' ' + end.how);

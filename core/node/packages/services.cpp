@@ -99,6 +99,7 @@ request_id services::stop(const situation& now, const held_part& held, effects& 
 void services::forget(situation& now, const std::string& name) {
     all_[name].watch.take_back_warning("is halted");
     tell_watch(now, name);
+    if (has_failed_trial(name)) now.tell("step_over", "service " + name + " was removed", "service " + name);
     all_.erase(name);
 }
 
@@ -132,6 +133,7 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
     const auto& config = settings_of(now, held);
     auto& own = all_[name];
     own.process = request_id{};
+    own.trial_ends = never;
     own.watch.stop(out);
     // Nothing starts beside what is not gone. The halt looks for those processes again, and fails if they are there.
     if (exit.timed_out && !now.maintained && !now.is_ending() && now.phase != runner_phase::over) {
@@ -170,6 +172,7 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
     if (healed && own.watch.was_ready()) own.restarts = 0;
     auto limit = by_script(held) ? held.restart_max : config.restart_max;
     if (!limit || own.restarts < *limit) return restart(now, held, how, at, out);
+    if (own.on_trial) return fail_trial(now, held, how, at);
     if (now.phase == runner_phase::starting && by_script(held)) {
         own.ended_early = how;
     } else {
@@ -198,10 +201,35 @@ void services::restart(situation& now, held_part& held, const std::string& how, 
     if (own.restarts >= often) warn_of_restarts(now, held, how);
 }
 
+// The cause is most likely a typo. A failover would take it along, and end the package on one node after the other.
+void services::fail_trial(situation& now, const held_part& held, const std::string& how, time_point at) {
+    constexpr duration again{10'000'000};
+    auto& own = all_[held.what.name];
+    auto name = name_of(held.what);
+    own.restart_at = at + again;
+    own.steady_at = never;
+    if (!std::exchange(own.trial_failed, true))
+        now.tell("service_not_started",
+                 name + ' ' + how + "; the package runs on without it, and its next start would fail", name);
+}
+
+void services::time_trial(situation& now, const held_part& held, time_point at) {
+    constexpr duration trial_time{5'000'000};
+    auto& own = all_[held.what.name];
+    if (!own.on_trial || !own.process) return;
+    own.trial_ends = std::min(own.trial_ends, at + trial_time);
+    if (at < own.trial_ends) return;
+    own.on_trial = false;
+    own.trial_ends = never;
+    if (std::exchange(own.trial_failed, false))
+        now.tell("step_over", name_of(held.what) + " stays up", name_of(held.what));
+}
+
 // The package is shown as running while nobody is served, so the status gets a warning.
 void services::warn_of_restarts(situation& now, const held_part& held, const std::string& how) {
     auto& own = all_[held.what.name];
     auto name = name_of(held.what);
+    if (own.trial_failed) return;  // that alarm says more
     if (own.steady_at == never)
         now.tell("service_unsteady", name + " ends again and again, soon after each start: " + how, name);
     own.steady_at = own.restart_at + steady_after;
@@ -243,6 +271,8 @@ void services::tick(situation& now, time_point at, effects& out) {
         now.maintained ? ended_in_maintenance(now, held.what.name, "was about to be restarted")
                        : start(now, held, false, out);
     }
+    for (const auto& held : now.parts)
+        if (is_service(held)) time_trial(now, held, at);
 }
 
 // ---- does it answer? -----------------------------------------------------------------------------
@@ -279,6 +309,14 @@ void services::act_on(situation& now, const held_part& held, service_watch::verd
         out.add(kill_process{own.process, grace});
     }
     tell_watch(now, name);
+}
+
+void services::doubt_all(const situation& now, effects& out) {
+    for (const auto& held : now.parts) {
+        if (!is_service(held)) continue;
+        doubt_check(held.what.name, out);
+        if (!settings_of(now, held).probes.ready_command.empty()) doubt_ready_command(held.what.name, out);
+    }
 }
 
 void services::tell_watch(situation& now, const std::string& name) {
@@ -343,6 +381,9 @@ void services::note_missing(const situation& now) {
 }
 
 void services::resume_asking(const situation& now, const cluster::state& known) {
+    auto failed = cluster::parts_warned_of(known, now.config.name, "service_not_started");
+    for (auto& [name, own] : all_)
+        own.on_trial = own.trial_failed = std::count(failed.begin(), failed.end(), "service " + name) > 0;
     for (const auto& held : now.parts)
         if (is_service(held))
             all_[held.what.name].watch.resume(terms_of(now, held),
@@ -366,6 +407,11 @@ bool services::runs(const std::string& name) const {
     return found != all_.end() && found->second.process;
 }
 
+bool services::has_failed_trial(const std::string& name) const {
+    auto found = all_.find(name);
+    return found != all_.end() && found->second.trial_failed;
+}
+
 bool services::has_ended_early(const std::string& name) const {
     auto found = all_.find(name);
     return found != all_.end() && !found->second.ended_early.empty();
@@ -380,7 +426,8 @@ std::vector<living_process> services::living(const situation& now) const {
 
 time_point services::deadline() const {
     auto due = never;
-    for (const auto& [name, own] : all_) due = std::min({due, own.restart_at, own.steady_at, own.watch.deadline()});
+    for (const auto& [name, own] : all_)
+        due = std::min({due, own.restart_at, own.steady_at, own.trial_ends, own.watch.deadline()});
     return due;
 }
 

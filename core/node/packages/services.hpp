@@ -41,6 +41,11 @@ public:
     // The check of this service is new or changed, so it has to pass once before it counts.
     void doubt_check(const std::string& name, effects& out) { all_[name].watch.doubt_check(out); }
     void doubt_ready_command(const std::string& name, effects& out) { all_[name].watch.doubt_ready_command(out); }
+    // An address or a script was taken out, and the commands that ask the services may still rely on it.
+    void doubt_all(const situation& now, effects& out);
+    // The service is added to a package that runs well without it. Its end fails nothing until it has stayed up once.
+    void put_on_trial(const std::string& name) { all_[name].on_trial = true; }
+    [[nodiscard]] bool has_failed_trial(const std::string& name) const;
     // SG 4.5: a service that ended during a script of the start has failed when that script is over.
     void judge_early_ends(situation& now);
     [[nodiscard]] std::optional<service_failure> take_failure();
@@ -74,13 +79,18 @@ private:
         std::vector<std::uint64_t> halters;  // cmhaltserv: these are answered when it is gone
         bool unjudged = false;               // it has ended while the log was behind
         time_point steady_at = never;        // the warning that it dies again and again is taken back then
+        bool on_trial = false;
+        bool trial_failed = false;  // an alarm stands for it
+        time_point trial_ends = never;
         service_watch watch;
         MAINSTAY_FIELDS(process, restarts, free_restarts, started, restart_at, back_off, ended_early, halters, unjudged,
-                        steady_at, watch)
+                        steady_at, on_trial, trial_failed, trial_ends, watch)
     };
 
     void ended(situation& now, held_part& held, const process_exited& exit, time_point at, effects& out);
     void restart(situation& now, held_part& held, const std::string& how, time_point at, effects& out);
+    void fail_trial(situation& now, const held_part& held, const std::string& how, time_point at);
+    void time_trial(situation& now, const held_part& held, time_point at);
     void warn_of_restarts(situation& now, const held_part& held, const std::string& how);
     void act_on(situation& now, const held_part& held, service_watch::verdict verdict, time_point at, effects& out);
     void ended_in_maintenance(situation& now, const std::string& name, const std::string& how);

@@ -8,6 +8,7 @@
 #include "cluster/change_refusals.hpp"
 #include "cluster/newer_keywords.hpp"
 #include "cluster/plan_id.hpp"
+#include "model/links_in_use.hpp"
 #include "model/rules/check.hpp"
 #include "model/syntax/difference.hpp"
 #include "model/syntax/written.hpp"
@@ -129,6 +130,18 @@ problems failing_devices(const cluster::state& now, const configuration& wanted)
     return found;
 }
 
+// A change of the links may take itself back. A node that was added meanwhile would have no former links to go back to.
+problems nodes_added_with_links(const cluster::state& now, const cluster_config& wanted) {
+    problems found;
+    if (!now.formed() || (!now.former_links && !links_are_replaced(now.config.cluster, wanted))) return found;
+    for (const auto& node : wanted.nodes)
+        if (!now.find_node(node.name))
+            checking::add_error(found, node.where, "node_name",
+                                node.name + " can't be added while the heartbeat links of the others change",
+                                "two steps: change the links, then add the node");
+    return found;
+}
+
 std::string first_changes(const json& changes) {
     constexpr std::size_t shown = 5;
     std::string out;
@@ -199,6 +212,7 @@ void compare_with_present(const shared_candidate& c) {
     if (c->apply && !c->since.empty() && c->since != c->judged_by)
         return r.error(refused, "somebody else has applied another configuration meanwhile: try again");
     add_problems(c->checked, c->files, failing_devices(*now, c->checked.config));
+    if (c->checked.ok()) add_problems(c->checked, c->files, nodes_added_with_links(*now, c->checked.config.cluster));
     auto work = [now, wanted = c->checked.config, good = c->checked.ok(), meant = r.names_in("remove"),
                  standing = standing_of(r.core(), r.backend().links(), boot_now()),
                  from = outset_of(r.core(), r.backend().links(), boot_now(), wall_now()),

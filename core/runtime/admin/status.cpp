@@ -429,7 +429,9 @@ private:
         if (package["state"] != "running") return;
         for (auto& service : package["services"]) {
             auto name = service["name"].get<std::string>();
-            if (!cluster::says_not_ready(cluster::service_warning(state_, instance, name))) continue;
+            if (service["state"] == "failed" ||
+                !cluster::says_not_ready(cluster::service_warning(state_, instance, name)))
+                continue;
             package["state"] = service["state"] = "starting";
             package["reason"] = "service " + name + " has started and does not answer yet";
         }
@@ -486,6 +488,8 @@ private:
         out["failovers"] = failovers(config, item);
         auto next = nodes.of(instance);
         if (next && cluster::is_unfit(state_, instance, next)) out["next_is_unfit"] = true;
+        if (!next && item.switching && !config.everywhere() && state_.node_list(config).size() > 1)
+            out["no_standby"] = true;
         out["next"] = next ? json(state_.node_name(next)) : json(nullptr);
         out["addresses"] = json::array();
         for (const auto& address : config.addresses) out["addresses"].push_back(address.address);
@@ -498,9 +502,11 @@ private:
                             : end_text(end, instance);
         out["services"] = json::array();
         auto step_state = item.phase == package_phase::running && end.empty() ? "running" : "halted";
+        auto not_started = cluster::parts_warned_of(state_, instance, "service_not_started");
         for (const auto& service : config.services) {
             auto count = item.restarts.find(service.name);
-            bool ended = item.maintained && item.maintained->services_down.contains(service.name);
+            bool ended = (item.maintained && item.maintained->services_down.contains(service.name)) ||
+                         std::count(not_started.begin(), not_started.end(), "service " + service.name) > 0;
             out["services"].push_back(
                 {{"name", service.name},
                  {"state", !begins(service.by_script() ? part_kind::control_script : part_kind::service) ? "halted"

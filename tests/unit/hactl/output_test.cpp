@@ -29,6 +29,9 @@ TEST_CASE("the health of a cluster, and what it is busy with") {
     auto status = nlohmann::json::parse(R"({"quorum":{"have":true},"nodes":[{"name":"n1","state":"running"}],
         "packages":[{"name":"web","node":"n1","state":"running","switching":true,"start_took_us":4100000}]})");
     CHECK(health_of(status).level == health::ok);
+    auto stuck = status;
+    stuck["packages"][0]["no_standby"] = true;
+    CHECK(health_of(stuck).level == health::warning);
     auto unfenced = status;
     unfenced["alarms"] = nlohmann::json::parse(R"([{"severity":"critical","configured":true,"text":"fencing none"}])");
     CHECK(health_of(unfenced).level == health::warning);
@@ -44,7 +47,8 @@ TEST_CASE("passwords are hidden") {
          {"  event_param password \"x s3cr3t\"", "stonith_node_param n1 pin s3cr3t", "#stonith_param passwd s3cr3t",
           "pev_DB s3cr3t", "service_cmd PGPASSWORD='x s3cr3t' psql", "fence -p s3cr3t -o off", "mysql -ps3cr3t",
           "fence --password s3cr3t", "fence --password=s3cr3t", "curl https://me:s3cr3t@host/", "curl -u me:s3cr3t",
-          "curl 'http://h/?a=1&token=s3cr3t'"})
+          "curl 'http://h/?a=1&token=s3cr3t'", "pg://u:s3cr3t@h/passports?ssl=true", "pg://u:s3cr3t@h/?password=other",
+          "pg://u:other@h/?password=s3cr3t", "http://h:80/?password=a@s3cr3t"})
         CHECK_THAT(mainstay::without_secrets(line, {"pin"}, {}), Contains("(hidden)") && !Contains("s3cr3t"));
     auto configured = mainstay::secrets_in("event_param pin s3cr3t", {"pin"});
     CHECK(mainstay::without_secrets("it said s3cr3t\n", {}, configured) == "it said (hidden)\n");

@@ -67,6 +67,47 @@ TEST_CASE("a service that is taken out is no failure, one that is added fails li
     CHECK(lab.details.back().starts_with("service late"));
 }
 
+TEST_CASE("a service that is only added fails its package after it has stayed up once, and not before") {
+    change_lab lab;
+    lab.run();
+    auto config = web_package();
+    config.services.push_back({.name = "late", .command = "/bin/late"});
+    CHECK(lab.takes(config) == words{"run service:late"});
+    lab.told();
+    CHECK(lab.ends("run service:late", 1).empty());
+    CHECK(lab.told().starts_with("service_not_started: service late"));
+    SECTION("it is tried again") {
+        lab.item.tick(lab.now += 10'000 * ms, lab.out);
+        CHECK(lab.asked() == words{"run service:late"});
+        lab.item.tick(lab.now += 5'000 * ms, lab.out);
+        CHECK(lab.told() == "step_over: service late stays up");
+        lab.ends("run service:late", 1);
+        CHECK(lab.news() == words{"service_failed"});
+    }
+    SECTION("a second typo is spared too") {
+        config.services.back().command = "/bin/later";
+        CHECK(lab.takes(config) == words{"run service:late"});
+        CHECK(lab.told().starts_with("step_over: service late was removed"));
+        CHECK(lab.ends("run service:late", 1).empty());
+        CHECK(lab.told().starts_with("service_not_started"));
+    }
+}
+
+TEST_CASE("a check that fails after an address was taken out does not end its service") {
+    auto config = with_address();
+    config.services[0].probes.check_command = "/bin/check";
+    config.services[0].probes.tries = 1;
+    change_lab lab(config);
+    lab.run();
+    config.addresses.pop_back();
+    CHECK(lab.go_on(lab.takes(config)) == words{"stop address"});
+    lab.item.tick(lab.now, lab.out);
+    lab.item.tick(lab.now += config.services[0].probes.interval, lab.out);
+    lab.asked();
+    CHECK(lab.ends("run check:probe", 1).empty());
+    CHECK_THAT(lab.told(), Catch::Contains("is not ended for it"));
+}
+
 TEST_CASE("a service that waits for its restart is just forgotten") {
     auto config = web_package();
     config.services[0].restart_max = std::nullopt;

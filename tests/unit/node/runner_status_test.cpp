@@ -170,6 +170,14 @@ TEST_CASE("a part that is down in maintenance is told of, and fails the package 
     CHECK(lab.told() == "service_failed: nginx is gone: exit 3");
 }
 
+TEST_CASE("a resource that does not work in maintenance counts as down, so the maintenance can't end") {
+    status_lab lab;
+    lab.up();
+    lab.item.maintained(true);
+    lab.look_with("status nginx", call_outcome::failed, "its part has ended");
+    CHECK(lab.told() == "resource_down: nginx: its part has ended");
+}
+
 TEST_CASE("whoever wants to end maintenance has all parts looked at, once for each question") {
     status_lab lab;
     lab.up();

@@ -1,4 +1,5 @@
 // Placement with monitored subnets, generic resources and maintenance.
+#include "policy/next_nodes.hpp"
 #include "policy_lab.hpp"
 
 using namespace mainstay;
@@ -145,4 +146,57 @@ TEST_CASE("an end of maintenance is kept, unless something is wrong") {
     REQUIRE(lab.all<cluster::package_maintenance>().size() == 1);
     lab.say(lab.all<cluster::package_maintenance>().front());
     CHECK_FALSE(lab.state.alarms.contains("web maintenance_overdue"));
+}
+
+TEST_CASE("the alarm about a package that is down is raised once, whatever a user's reason says") {
+    needy_lab lab;
+    auto reason = GENERATE("nothing proves yet that n1 is dead", "package web is on n1, which is lost: ");
+    REQUIRE(lab.say(cluster::package_pin{"web", "n1", reason, {}}, "alice@n1").accepted);
+    REQUIRE(lab.say(cluster::package_switching{"web", "n1", false}).accepted);
+    lab.view.wall.us += 60'000'000;
+    auto alarms = lab.all<cluster::cluster_event>();
+    REQUIRE_FALSE(alarms.empty());
+    for (const auto& item : alarms) lab.say(item);
+    CHECK_THAT(lab.state.alarms.at("web package_down").text, Catch::Contains(reason));
+    CHECK(lab.all<cluster::cluster_event>().empty());
+}
+
+TEST_CASE("a move whose start fails leaves the package running, also with switching off") {
+    policy_lab lab;
+    lab.run("web", n1);
+    REQUIRE(lab.say(cluster::package_switching{"web", "", false}).accepted);
+    REQUIRE(lab.say(cluster::package_move{"web", "n2"}).accepted);
+    lab.say(lab.all<cluster::package_halt>().at(0));
+    lab.report("web", report::halted);
+    REQUIRE(lab.starts("web") == "n2");
+    lab.start("web", n2);
+    lab.report("web", report::start_exit_2);
+    REQUIRE(lab.starts("web") == "n1");
+    lab.run("web", n1);
+    CHECK_FALSE(lab.package("web").wish.to_run());
+}
+
+TEST_CASE("a move that was under way does not get a stopped node fenced") {
+    policy_lab lab;
+    lab.run("web", n2);
+    REQUIRE(lab.say(cluster::package_move{"web", "n1"}, "alice@n1").accepted);
+    REQUIRE(lab.say(cluster::node_admin{"n2", false}, "shutdown@n2").accepted);
+    lab.report("web", report::halt_exit_1);
+    lab.lose(n2);
+    CHECK(lab.all<cluster::fence_request>().empty());
+    REQUIRE(lab.say(cluster::package_switching{"web", "", true}).accepted);
+    CHECK(lab.all<cluster::fence_request>().size() == 1);
+}
+
+TEST_CASE("no command starts a second copy of a server that runs outside of Mainstay") {
+    policy_lab lab;
+    cluster::cluster_event stray{n2, "web", cluster::stray_event, "alarm", {{"target", "n2"}, {"said", "resource r"}}};
+    lab.say(stray);
+    auto refusal = [&lab](const cluster::command_body& asked) { return policy::against_sending(lab.state, asked); };
+    CHECK_THAT(refusal(cluster::package_start_asked{"web", ""}), Catch::Contains("second copy"));
+    CHECK_THAT(refusal(cluster::package_switching{"web", "", true}), Catch::Contains("second copy"));
+    CHECK(refusal(cluster::package_start_asked{"web", "n2"}).empty());
+    stray.severity = "info";
+    lab.say(stray);
+    CHECK(refusal(cluster::package_start_asked{"web", ""}).empty());
 }
