@@ -16,4 +16,7 @@ inline constexpr const char* unit_permits = "/run/mainstay/package-runs-here";
     return name + ".service";
 }
 
+// The status of the plugin systemd-unit begins so if the unit is down and has an error in its files.
+inline constexpr const char* unit_not_loaded = "systemd can't load ";
+
 }  // namespace mainstay

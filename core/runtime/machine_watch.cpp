@@ -135,7 +135,7 @@ void machine_watch::look_for_strays(const std::vector<host_address>& here, const
     for (auto& call : servers_.look(config, places_.node, begun, around_.new_request, starting))
         around_.call(std::move(call));
     both.merge(servers_.found());
-    tell({std::move(both), told_.missing});
+    tell({std::move(both)});
 }
 
 // A restart of the network takes addresses away. Their plugins are asked at once then, and not after 30 s.
@@ -153,7 +153,7 @@ void machine_watch::look_for_lost_addresses(const std::vector<host_address>& her
 void machine_watch::look_for_missing_programs() {
     constexpr std::uint64_t programs_every = 12;
     bool due = std::exchange(programs_changed_, false) || looks_ % programs_every == 1;
-    if (!due && told_.missing.empty()) return;
+    if (!due && missing_.empty()) return;
     auto config = std::make_shared<configuration>(around_.core().state().config);
     auto missing = std::make_shared<std::map<std::string, std::string>>();
     programs_changed_ = !program_reader_.run(
@@ -163,13 +163,16 @@ void machine_watch::look_for_missing_programs() {
         },
         [this, missing] {
             programs_seen_ = true;
-            tell({told_.parts, std::move(*missing)});
+            missing_ = std::move(*missing);
+            tell({told_.parts});
         });
 }
 
 void machine_watch::tell(node::strays_seen now) {
     // A server has to be seen twice, and each answer counts at the next look.
     now.complete = looks_ > 2;
+    now.missing = missing_;
+    now.missing.merge(servers_.unloadable());
     now.programs_seen = programs_seen_;
     now.unlocked = around_.unlocked();
     if (now == told_) return;

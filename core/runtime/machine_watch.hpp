@@ -73,7 +73,8 @@ private:
     bool reads_mounts_ = false;
     bool programs_changed_ = false;
     bool programs_seen_ = false;
-    std::map<std::string, std::string> strays_;  // as the last look found them
+    std::map<std::string, std::string> strays_;   // as the last look found them
+    std::map<std::string, std::string> missing_;  // programs, by package
     node::strays_seen told_{.complete = false};
     stray_servers servers_;
     service_files files_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/unit_name.hpp"
+
 namespace mainstay::runtime {
 
 namespace {
@@ -51,7 +53,8 @@ std::vector<node::call_plugin> stray_servers::look(const configuration& config, 
             auto name = server_of(resource, own_node);
             auto instance = package.name + "/" + resource.name;
             // What was seen still holds until the start has succeeded.
-            if (starting.contains(package.name) && former[instance].seen == seen_enough) {
+            bool is_reported = former[instance].seen == seen_enough || !former[instance].load_error.empty();
+            if (starting.contains(package.name) && is_reported) {
                 (servers_[instance] = former[instance]).call = {};
                 continue;
             }
@@ -84,7 +87,9 @@ bool stray_servers::answered(const node::plugin_answer& item) {
         }
         // The words of an init script stay out, because all users may read an alarm.
         if (runs) each.said = each.of_systemd && item.outcome == node::call_outcome::failed ? ": " + item.text : "";
-        each.looks_left = runs ? 1 : looks_between;
+        if (each.of_systemd && (runs || item.outcome == node::call_outcome::not_running))
+            each.load_error = item.text.starts_with(unit_not_loaded) ? item.text : "";
+        each.looks_left = runs || !each.load_error.empty() ? 1 : looks_between;
         return true;
     }
     return false;
@@ -98,6 +103,13 @@ std::map<std::string, std::string> stray_servers::found() const {
     std::map<std::string, std::string> all;
     for (const auto& [instance, item] : servers_)
         if (item.seen == seen_enough) all.emplace(item.package, item.words + item.said);
+    return all;
+}
+
+std::map<std::string, std::string> stray_servers::unloadable() const {
+    std::map<std::string, std::string> all;
+    for (const auto& [instance, item] : servers_)
+        if (!item.load_error.empty()) all.emplace(item.package, item.load_error);
     return all;
 }
 

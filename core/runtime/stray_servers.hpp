@@ -30,12 +30,15 @@ public:
     void forget(const std::string& package);
     // Returns a description for each package. A server counts only after it was seen twice in a row.
     [[nodiscard]] std::map<std::string, std::string> found() const;
+    // The same answers show which packages have a unit that systemd can't load here.
+    [[nodiscard]] std::map<std::string, std::string> unloadable() const;
 
 private:
     struct server {
         std::string package;
         std::string words;
         std::string said;  // by the plugin
+        std::string load_error;
         bool of_systemd = false;
         request_id call;  // 0 = none is under way
         int looks_left = 0;

@@ -84,6 +84,7 @@ public:
             lift_trigger_limit(systemd, part);
         }
         if (before.active != "active") (void)std::remove(had_server_file().c_str());
+        note_stop_command(systemd);
         restarts_ = restarts_when_well_ = 0;
         auto end = systemd.start(unit_, limit("start_timeout"));
         // The job is done also when a condition of the unit is not met, or a part has failed.
@@ -104,6 +105,11 @@ public:
         constexpr int rounds = 5;
         watch_.reset();
         auto systemd = reach_systemd();
+        if (has_lost_stop_command(systemd))
+            return {
+                sdk::outcome::failed,
+                "systemd can't run the stop command of " + unit_ +
+                    ", because its file is masked, missing or wrong. Restore the file, then halt the package again"};
         auto family = units_to_stop(systemd, unit_);
         for (int round = 1;; ++round) {
             for (const auto& unit : family)
@@ -136,6 +142,8 @@ public:
         if (!systemd.is_down_for_good(unit_))
             return {sdk::outcome::unknown, unit_ + " waits for its start: systemctl list-jobs"};
         if (auto rest = runs_without_unit(systemd, now); !rest.empty()) return {sdk::outcome::failed, rest};
+        if (auto bad = unit_with_error(systemd); !bad.empty())
+            return {sdk::outcome::not_running, mainstay::unit_not_loaded + bad + ": systemctl status says why"};
         return {sdk::outcome::not_running,
                 unit_ + " is " + now.active + (now.active == "failed" ? " (" + now.result + ")" : "")};
     }
@@ -143,6 +151,28 @@ public:
 private:
     [[nodiscard]] unit_manager reach_systemd() const {
         return unit_manager([this] { host_.log(sdk::severity::warning, "systemd does not answer; still waiting"); });
+    }
+
+    [[nodiscard]] std::string unit_with_error(unit_manager& systemd) const {
+        auto family = parts_of(systemd, unit_);
+        family.push_back(unit_);
+        for (const auto& name : family)
+            if (auto load = systemd.look_at(name).load; load == "bad-setting" || load == "error") return name;
+        return {};
+    }
+
+    // Only its ExecStop= undoes what a unit of Type=oneshot has done. systemd forgets that command together with the
+    // unit's file, and then "stops" the unit without it. So a file notes at the start that it is such a unit.
+    [[nodiscard]] std::string needs_stop_file() const { return "/run/systemd/system/" + unit_ + ".d/mainstay-oneshot"; }
+    void note_stop_command(unit_manager& systemd) const {
+        (void)std::remove(needs_stop_file().c_str());
+        if (systemd.look_at(unit_).type == "oneshot" && systemd.has_stop_command(unit_))
+            std::ofstream(needs_stop_file()) << '\n';
+    }
+    [[nodiscard]] bool has_lost_stop_command(unit_manager& systemd) const {
+        auto now = systemd.look_at(unit_);
+        std::error_code ignored;
+        return now.detail == "exited" && now.load != "loaded" && std::filesystem::exists(needs_stop_file(), ignored);
     }
 
     // Returns what went wrong, if another round would not help.

@@ -295,9 +295,17 @@ std::vector<std::string> unit_manager::related(const std::string& unit, std::ini
 }
 
 bool unit_manager::does_nothing(const std::string& unit) {
+    return runs_only_true(unit, {"ExecStartPre", "ExecStart", "ExecStartPost", "ExecStop"});
+}
+
+bool unit_manager::has_stop_command(const std::string& unit) {
+    return !runs_only_true(unit, {"ExecStop", "ExecStopPost"});
+}
+
+bool unit_manager::runs_only_true(const std::string& unit, const std::vector<const char*>& lists) {
     return over_upgrades([&] {
         auto path = path_of(unit);
-        for (const char* list : {"ExecStartPre", "ExecStart", "ExecStartPost", "ExecStop"}) {
+        for (const char* list : lists) {
             sd_bus_message* raw = nullptr;
             check(sd_bus_get_property(bus_.get(), service, path.c_str(), "org.freedesktop.systemd1.Service", list,
                                       nullptr, &raw, "a(sasbttttuii)"),

@@ -36,6 +36,7 @@ public:
     [[nodiscard]] std::vector<std::string> related(const std::string& unit, std::initializer_list<const char*> lists);
     // True for a service whose only command is `true`.
     [[nodiscard]] bool does_nothing(const std::string& unit);
+    [[nodiscard]] bool has_stop_command(const std::string& unit);
     // For a socket with Accept=yes: the services that serve its connections now.
     [[nodiscard]] std::vector<std::string> connections_of(const std::string& socket);
     [[nodiscard]] std::string pam_name(const std::string& unit);
@@ -57,6 +58,7 @@ public:
     [[nodiscard]] bool wait_for_end(const std::string& unit, int cancel);
 
 private:
+    [[nodiscard]] bool runs_only_true(const std::string& unit, const std::vector<const char*>& lists);
     [[nodiscard]] int connect();
     void reload();
     void take_signals();

@@ -135,6 +135,11 @@ class SystemdUnit(MachinesCase):
         once = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n"
         self.add_unit("wrapper", {"wrapper.service": once + "ExecStop=/bin/false\n"})
         self.assertIn("stop command of wrapper.service has failed", self.refused("node1", "hactl package halt wrapper"))
+        self.add_unit("undo", {"undo.service": once + "ExecStop=/bin/touch /run/undone\n"})
+        self.on("node1", "mv /etc/systemd/system/undo.service .; systemctl daemon-reload")
+        self.assertIn("Restore the file", self.refused("node1", "hactl package halt undo"))
+        self.on("node1", "mv undo.service /etc/systemd/system; systemctl daemon-reload; hactl package halt undo")
+        self.on("node1", "test -e /run/undone")
         self.assertIn("or its program is", self.add_unit("gone", {"gone.service": "[Service]\nExecStart=/bin/gone\n"}))
         self.assertIn("runs nothing itself", self.add_unit("empty", {"empty.service": once}))
         self.assertIn("not active after its start",
@@ -294,8 +299,14 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "hactl node halt node1 --yes", check=False)
         self.until("node1", "hactl history", "End that first")
         self.assertNotIn("by itself any more", self.on("node1", "hactl history"))
-        self.on("node2", "nginx -s stop")
+        # The same look finds the usual mistake in an override: a second ExecStart=.
+        override = "/etc/systemd/system/nginx.service.d/override.conf"
+        self.machines.write("node2", override, "[Service]\nExecStart=/usr/sbin/nginx\n")
+        self.on("node2", "systemctl daemon-reload; nginx -s stop")
         self.until("node1", "hactl history", "by itself any more")
+        self.until("node1", "hactl status", "systemd can't load nginx.service")
+        self.on("node2", f"rm {override}; systemctl daemon-reload")
+        self.until("node1", "hactl history", "node2 has what package web needs")
 
     def wait_for_the_lock(self, node, unit):
         self.until(node, f"systemctl show -p DropInPaths {unit}", "zz-mainstay-lock.conf")

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/unit_name.hpp"
 #include "node/requests.hpp"
 
 namespace mainstay::node {
@@ -90,6 +91,10 @@ void conditions::report_of_package(turn& now, const std::string& package, const 
     if (said.empty() && !is_known) return;
     auto subject = package + ' ' + event + ' ' + now.self.name;
     if (said.empty() != now.state.alarms.contains(subject) || now.ask.is_open(subject)) return;
+    // A new daemon has read the programs before systemd has answered.
+    if (said.empty() && !strays_.complete &&
+        now.state.alarms.at(subject).text.find(unit_not_loaded) != std::string::npos)
+        return;
     string_pairs details{{"target", now.self.name}};
     if (!said.empty()) details.emplace_back("said", said);
     now.ask.submit_about(
