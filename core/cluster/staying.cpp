@@ -48,6 +48,12 @@ stay longest_stay(const state& now, const std::function<bool(node_id)>& could) {
     return longest;
 }
 
+// A repeated halt keeps the reason of the failure, which begins with the name of its report.
+bool has_failed_to_halt(const package_state& item) {
+    return item.phase == package_phase::halt_failed ||
+           (item.phase == package_phase::halting && item.phase_by.reason.starts_with("halt_"));
+}
+
 bool has_only_failed_halts(const state& now, node_id node) {
     return std::all_of(now.packages.begin(), now.packages.end(), [node](const auto& item) {
         return !item.second.active() || item.second.owner != node || item.second.phase == package_phase::halt_failed;

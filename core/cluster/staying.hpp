@@ -29,6 +29,8 @@ void note_that_it_stops(state& now, node_id node, boot_id life);
 [[nodiscard]] stay stay_of(const state& now, node_id node);
 // The longest stay among the nodes that are up and `could` have a vote now; `stopping` if there is no such node.
 [[nodiscard]] stay longest_stay(const state& now, const std::function<bool(node_id)>& could);
+// The halt of the package has failed. It may be under way a second time.
+[[nodiscard]] bool has_failed_to_halt(const package_state& item);
 // No package of that node runs or halts any more, but some may have failed to halt.
 [[nodiscard]] bool has_only_failed_halts(const state& now, node_id node);
 // The node should leave its vote to others, whose stay is `longest`.

@@ -25,9 +25,15 @@ std::string in_lower_case(std::string_view text) {
 bool sounds_secret(std::string_view written) {
     auto name = in_lower_case(written);
     if (name.ends_with("file") || name.ends_with("script")) return false;
-    for (const char* part : {"pass", "_pw", "secret", "token", "community", "apikey", "api_key", "api-key"})
+    for (const char* part : {"pass", "_pw", "pwd", "secret", "token", "community", "apikey", "api_key", "api-key"})
         if (name.find(part) != nowhere) return true;
     return false;
+}
+
+// Stricter than sounds_secret(), because a colon also follows words of a sentence.
+bool is_secret_label(std::string_view written) {
+    auto name = in_lower_case(written.substr(0, written.find_last_not_of("\"'\\") + 1));
+    return name.ends_with("password") || name.ends_with("secret") || name.ends_with("token");
 }
 
 // The first word of `text`, or all that its quotes hold.
@@ -52,7 +58,8 @@ secret_place secret_at(std::string_view rest, bool in_parameter, const std::set<
     // A URL may have a password before its host and another one in its query. The first one is taken first.
     auto scheme = word.find("://");
     auto colon = scheme == nowhere ? nowhere : word.find(':', scheme + 3);
-    if (auto at = word.rfind('@', equals); at != nowhere && colon + 1 < at && colon != nowhere)
+    auto host_end = scheme < equals ? std::max(word.find_first_of("/?;,&", scheme + 3), equals) : equals;
+    if (auto at = word.rfind('@', host_end); at != nowhere && colon + 1 < at && colon != nowhere)
         return {word.substr(colon + 1, at - colon - 1)};
     if (equals != nowhere) return {first_value(rest.substr(equals + 1))};
     if (scheme != nowhere) return {};
@@ -60,6 +67,10 @@ secret_place secret_at(std::string_view rest, bool in_parameter, const std::set<
     if (!toolkit_of(word).empty() && sounds_secret(word)) return {behind};
     if (in_parameter && (parameters.contains(lower) || sounds_secret(word))) return {behind};
     if ((word.starts_with('-') && sounds_secret(word)) || lower == "bearer") return {first_value(behind)};
+    // JSON, an HTTP header, or `password = VALUE`.
+    for (auto end = word.find(':'); end != nowhere; end = word.find(':', end + 1))
+        if (is_secret_label(word.substr(0, end))) return {first_value(rest.substr(end + 1))};
+    if (is_secret_label(word) && behind.starts_with('=')) return {first_value(behind.substr(1))};
     if (lower.starts_with("-p")) return {first_value(rest.substr(2)), false};
     if ((word == "-u" || word == "--user") && first_value(behind).find(':') != nowhere) return {first_value(behind)};
     return {};

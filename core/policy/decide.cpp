@@ -76,7 +76,7 @@ private:
     [[nodiscard]] static bool waits_for_proof(const package_state& item, const cluster::node_state& node) {
         bool stopped = node.halted && (!item.switching || node.halted_by.actor.starts_with("shutdown@"));
         bool wanted = (item.switching && item.switching_by.when > item.phase_by.when) || item.wish.to_run();
-        return item.active() && (item.phase != package_phase::halt_failed || wanted || !stopped);
+        return item.active() && (!cluster::has_failed_to_halt(item) || wanted || !stopped);
     }
 
     [[nodiscard]] bool proof_is_awaited(node_id id, const cluster::node_state& node) const {

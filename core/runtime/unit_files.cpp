@@ -49,16 +49,20 @@ std::string real_name(const std::string& unit) {
     return is_alias ? file.filename().string() : unit;
 }
 
+std::vector<std::filesystem::path> entries_of(const std::filesystem::path& folder) {
+    std::vector<std::filesystem::path> out;
+    std::error_code wrong;
+    for (std::filesystem::directory_iterator at(folder, wrong), end; !wrong && at != end; at.increment(wrong))
+        out.push_back(at->path());
+    return out;
+}
+
 // The entries of "nginx.service.d" and the like, from all of systemd's folders. Those of its template count too.
 std::vector<std::filesystem::path> entries_in(const std::string& unit, const char* ending) {
     auto pattern = template_of(unit);
     auto out = pattern.empty() ? std::vector<std::filesystem::path>() : entries_in(pattern, ending);
-    for (std::filesystem::path folder : unit_folders) {
-        std::error_code wrong;
-        for (std::filesystem::directory_iterator at(folder / (unit + ending), wrong), end; !wrong && at != end;
-             at.increment(wrong))
-            out.push_back(at->path());
-    }
+    for (std::filesystem::path folder : unit_folders)
+        for (auto& entry : entries_of(folder / (unit + ending))) out.push_back(std::move(entry));
     return out;
 }
 
@@ -127,11 +131,11 @@ std::string triggered_by(const std::string& unit) {
 }
 
 // The real name of the unit, then those of the units that systemd starts with it; with a blank after each.
-std::string started_with(const std::string& unit) {
+std::string started_with(const std::string& unit, std::size_t bytes_max = unit_names_max) {
     std::string text;
     std::set<std::string> seen;
     std::vector<std::string> units{unit};
-    for (std::size_t i = 0; i < units.size() && text.size() < unit_names_max; ++i) {
+    for (std::size_t i = 0; i < units.size() && text.size() < bytes_max; ++i) {
         auto name = real_name(units[i]);
         if (!seen.insert(name).second || name == "sysinit.target") continue;
         text += name + ' ';
@@ -194,12 +198,40 @@ std::set<std::string> family_among(const std::string& own, const std::string& st
     return family;
 }
 
-// Whoever may change a unit can make it run anything as root.
+// The names under which systemd looks for settings of these units: also "a@.service", "a-.service" and "service".
+std::set<std::string> names_with_settings(const std::set<std::string>& units) {
+    std::set<std::string> names;
+    for (const auto& unit : units) {
+        auto type = std::filesystem::path(unit).extension().string();
+        names.insert({unit, template_of(unit), type.empty() ? type : type.substr(1)});
+        for (auto dash = unit.find('-'); dash != std::string::npos; dash = unit.find('-', dash + 1))
+            names.insert(unit.substr(0, dash + 1) + type);
+    }
+    return names;
+}
+
+// Whoever may change a unit, or one that starts with it, can make it run anything as root.
 bool has_other_writer(const std::string& unit) {
-    auto files = entries_in(unit, ".d");
-    for (std::filesystem::path folder : unit_folders)
-        for (const auto& name : {unit, template_of(unit)})
-            if (!name.empty()) files.insert(files.end(), {folder / name, folder / (name + ".d")});
+    std::set<std::string> units{unit};
+    std::istringstream started(started_with(unit, 16 * unit_names_max));
+    for (std::string name; started >> name;) {
+        units.insert(name);
+        if (name.ends_with(".socket")) units.insert(name.substr(0, name.rfind('.')) + "@.service");  // Accept=yes
+    }
+    const auto names = names_with_settings(units);
+    std::vector<std::filesystem::path> folders{"/etc/systemd/system.control", "/run/systemd/system.control"};
+    folders.insert(folders.end(), unit_folders.begin(), unit_folders.end());
+    auto files = folders;
+    for (const auto& folder : folders)
+        for (const auto& entry : entries_of(folder)) {
+            bool is_list =
+                entry.extension() == ".d" || entry.extension() == ".wants" || entry.extension() == ".requires";
+            const std::string name = is_list ? entry.stem() : entry.filename();
+            if (!names.contains(name) && !(is_list && names.contains(real_name(name)))) continue;
+            files.push_back(entry);
+            if (entry.extension() == ".d")
+                for (auto& drop_in : entries_of(entry)) files.push_back(std::move(drop_in));
+        }
     return std::any_of(files.begin(), files.end(), [](const auto& file) {
         std::error_code none;
         bool is_masked = std::filesystem::canonical(file, none) == "/dev/null";  // which anybody may write
@@ -257,8 +289,7 @@ program_seen look_at_unit(const std::string& unit) {
     for (const char* key : {"RefuseManualStart", "RefuseManualStop", "Persistent"})
         if (auto words = named_by(own, {key}); !words.empty() && is_yes(words.back()))
             out.digest.append(key).append("=yes ");
-    if (has_other_writer(unit) || std::any_of(family.begin(), family.end(), has_other_writer))
-        out.digest.append(unit_has_other_writer) += ' ';
+    if (has_other_writer(unit)) out.digest.append(unit_has_other_writer) += ' ';
     return out;
 }
 

@@ -262,7 +262,13 @@ class Doors(MachinesCase):
         self.on("node1", "chown postgres /opt/deep.service; systemctl link /opt/deep.service; "
                          "sed s/app/deep/ app.conf >deep.conf")
         self.assertIn("a user may change deep.service", self.refused("node1", "hactl package add deep.conf"))
-        self.on("node1", "chown root /opt/deep.service; hactl package add deep.conf")
+        self.on("node1", "chown root /opt/deep.service; cd /etc/systemd/system; mkdir deep.service.wants; "
+                         "ln -s ../a-b.socket deep.service.wants; touch a-b.socket; ln -s a-b.socket nick.socket")
+        for place in ("service.d", "a-.socket.d", "nick.socket.d", "a-b@.service.d", "a-b.socket.requires"):
+            self.on("node1", f"install -d -o postgres /etc/systemd/system/{place}")
+            self.assertIn("a user may change deep.service", self.refused("node1", "hactl package add deep.conf"))
+            self.on("node1", f"rmdir /etc/systemd/system/{place}")
+        self.on("node1", "rm -r /etc/systemd/system/deep.service.wants; hactl package add deep.conf")
         self.until("node1", "pgrep -ax sleep", "6001")
         self.on("node1", "hactl package halt deep")
         self.refused("node1", "pgrep -xf 'sleep 6001'")

@@ -126,9 +126,7 @@ void apply(fold& at, const node_lost& body) {
     if (!has_left(at.state, body.node)) fail_fence_test_of(at.state, body.node, at.entry.when);
     // A failed halt was to be tried again. The node may have left before it heard of that, with the parts still up.
     for (auto& [name, item] : at.state.packages)
-        if (item.owner == body.node && item.phase == package_phase::halting &&
-            item.phase_by.reason.starts_with("halt_"))
-            item.phase = package_phase::halt_failed;
+        if (item.owner == body.node && has_failed_to_halt(item)) item.phase = package_phase::halt_failed;
 }
 
 void describe(story& told, const node_lost& body) {

@@ -5,6 +5,7 @@
 #include "base/controls.hpp"
 #include "base/limits.hpp"
 #include "cluster/alarms.hpp"
+#include "cluster/staying.hpp"
 #include "model/access.hpp"
 #include "runtime/admin/handlers.hpp"
 #include "runtime/admin/users.hpp"
@@ -39,7 +40,7 @@ std::string when_only_for_root(const cluster::state& now, const access_question&
         if (now.alarms.contains(subject_of(cluster::alarm_kind::active_twice, name)))
             return " while the alarm active_twice stands";
         auto found = now.packages.find(name);
-        bool has_failed = found != now.packages.end() && found->second.phase == cluster::package_phase::halt_failed;
+        bool has_failed = found != now.packages.end() && cluster::has_failed_to_halt(found->second);
         if (has_failed && asked.action != "package.halt") return " after a failed halt";
     }
     return {};

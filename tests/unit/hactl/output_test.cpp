@@ -43,12 +43,28 @@ TEST_CASE("the health of a cluster, and what it is busy with") {
 }
 
 TEST_CASE("passwords are hidden") {
-    for (const char* line :
-         {"  event_param password \"x s3cr3t\"", "stonith_node_param n1 pin s3cr3t", "#stonith_param passwd s3cr3t",
-          "pev_DB s3cr3t", "service_cmd PGPASSWORD='x s3cr3t' psql", "fence -p s3cr3t -o off", "mysql -ps3cr3t",
-          "fence --password s3cr3t", "fence --password=s3cr3t", "curl https://me:s3cr3t@host/", "curl -u me:s3cr3t",
-          "curl 'http://h/?a=1&token=s3cr3t'", "pg://u:s3cr3t@h/passports?ssl=true", "pg://u:s3cr3t@h/?password=other",
-          "pg://u:other@h/?password=s3cr3t", "http://h:80/?password=a@s3cr3t"})
+    for (const char* line : {"  event_param password \"x s3cr3t\"",
+                             "stonith_node_param n1 pin s3cr3t",
+                             "#stonith_param passwd s3cr3t",
+                             "pev_DB s3cr3t",
+                             "service_cmd PGPASSWORD='x s3cr3t' psql",
+                             "fence -p s3cr3t -o off",
+                             "mysql -ps3cr3t",
+                             "fence --password s3cr3t",
+                             "fence --password=s3cr3t",
+                             "curl https://me:s3cr3t@host/",
+                             "curl -u me:s3cr3t",
+                             "curl 'http://h/?a=1&token=s3cr3t'",
+                             "pg://u:s3cr3t@h/passports?ssl=true",
+                             "pg://u:s3cr3t@h/?password=other",
+                             "pg://u:other@h/?password=s3cr3t",
+                             "http://h:80/?password=a@s3cr3t",
+                             "https://x-token:s3cr3t==@git/x",
+                             R"({"user":"u","password": "s3cr3t"})",
+                             "curl -H 'X-Auth-Token: s3cr3t'",
+                             "password = s3cr3t",
+                             "Uid=u;Pwd=s3cr3t",
+                             "jdbc:sql://db:1433;user=sa;password=P@s3cr3t"})
         CHECK_THAT(mainstay::without_secrets(line, {"pin"}, {}), Contains("(hidden)") && !Contains("s3cr3t"));
     auto configured = mainstay::secrets_in("event_param pin s3cr3t", {"pin"});
     CHECK(mainstay::without_secrets("it said s3cr3t\n", {}, configured) == "it said (hidden)\n");

@@ -200,3 +200,14 @@ TEST_CASE("no command starts a second copy of a server that runs outside of Main
     lab.say(stray);
     CHECK(refusal(cluster::package_start_asked{"web", ""}).empty());
 }
+
+TEST_CASE("a failed halt that is repeated while its node leaves does not get that node fenced") {
+    policy_lab lab;
+    lab.run("web", n2);
+    REQUIRE(lab.say(cluster::node_admin{"n2", false}, "shutdown@n2").accepted);
+    lab.report("web", report::halt_exit_1);
+    REQUIRE(lab.say(cluster::package_halt_asked{"web"}, "alice@n1").accepted);
+    lab.view.silent[n2] = true;
+    REQUIRE(lab.all<cluster::node_lost>().size() == 1);
+    CHECK(lab.all<cluster::fence_request>().empty());
+}
