@@ -153,7 +153,7 @@ exit_code cluster_key(context& c) {
     return act(c, "cluster.key", std::move(params));
 }
 
-// At a terminal it asks first if a package would be left without a node.
+// At a terminal it asks first if a package would be left without a node, or may fail at its next start.
 exit_code node_halt(context& c) {
     json params{{"node", c.given.words.at(0)}};
     if (!may_ask(c) || c.given.plan || !c.given.plan_id.empty()) return act(c, "node.halt", std::move(params));
@@ -165,8 +165,12 @@ exit_code node_halt(context& c) {
         if (!text_of(package, "before").empty() && text_of(package, "after").empty() && name.find('@') == name.npos)
             down += (down.empty() ? "" : ", ") + name;
     }
-    if (!down.empty() && !says_yes(c, "This leaves " + down + " down. Halt the node all the same?"))
-        return refuse(c, "nothing was changed; --plan shows why no other node takes over");
+    auto risk = down.empty() ? "" : "This leaves " + down + " down. ";
+    for (const auto& entry : member(plan, "entries"))
+        if (text_of(entry, "kind") == "package_failed" && text_of(entry, "severity") == "warning")
+            risk += "The " + text_of(entry, "text") + ". ";
+    if (!risk.empty() && !says_yes(c, risk + "Halt the node all the same?"))
+        return refuse(c, "nothing was changed; --plan shows what would happen");
     return act(c, "node.halt", std::move(params));
 }
 

@@ -157,8 +157,10 @@ std::string package_table(const json& status, const console& to) {
         if (state != "running" && !reason.empty()) notes += fmt::format("{}: {}\n", name, reason);
         for (const auto& service : member(package, "services")) {
             if (state == "running" && text_of(service, "state") == "failed")
-                notes += fmt::format("{}: service {} has ended; nothing follows from it in maintenance\n", name,
-                                     text_of(service, "name", "-"));
+                notes += fmt::format("{}: service {} {}\n", name, text_of(service, "name", "-"),
+                                     member(package, "maintenance").is_object()
+                                         ? "has ended; nothing follows from it in maintenance"
+                                         : "does not stay up");
             auto restarts = number_of(service, "restarts").value_or(0);
             if (restarts == 0) continue;
             auto most = number_of(service, "restart_max");

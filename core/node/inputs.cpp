@@ -212,7 +212,7 @@ void node::on(turn& now, const admin_call& item) {
     if (const auto* asked = std::get_if<form_cluster>(&item.body)) return formation_.form(now, item, *asked);
     if (!now.state.formed())
         return out_.add(admin_done{item.id, admin_result::refused,
-                                   "this node is in no cluster yet: hactl cluster apply on one node forms it"});
+                                   "this node is in no cluster yet: hactl status says what it waits for"});
     if (const auto* asked = std::get_if<certify_down>(&item.body)) return certifier_.certify(now, item, *asked);
     if (const auto* asked = std::get_if<script_call>(&item.body)) return packages_.script_asks(now, item, *asked);
     requests_.take(now, item, waiting_for(now.at));

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cluster/configuration.hpp"
+#include "cluster/service_warnings.hpp"
 #include "consensus/voters.hpp"
 #include "model/syntax/changes.hpp"
 #include "policy/explain.hpp"
@@ -141,7 +142,9 @@ forecaster::forecaster(const cluster::state& now, const outset& from)
         before_[name] = item.active() && !is_lost(item) ? item.owner : node_id{};
         gaps_[name].serving = serves(item);
         gaps_[name].interrupted = item.phase == cluster::package_phase::halting;  // its outage counts from now
-        if (auto part = cluster::failed_to_add(state_, name); !part.empty()) doubtful_[name] = std::move(part);
+        if (auto part = cluster::failed_to_add(state_, name); !part.empty())
+            doubtful_[name] = "did not take " + part + " when it was added";
+        if (cluster::fails_changed_check(state_, name)) doubtful_[name] = "fails a check that was changed while it ran";
     }
 }
 

@@ -90,8 +90,7 @@ void forecaster::work(const std::string& name, const cluster::package_state& ite
             if (!begun_.emplace(name, item.generation, item.phase).second) return;
             next.when = later(item.start_took, "start " + name);
             if (auto doubt = doubtful_.find(name); doubt != doubtful_.end())
-                tell("package " + name + " did not take " + doubt->second +
-                         " when it was added: this start may fail, here and on each other node",
+                tell("package " + name + ' ' + doubt->second + ": this start may fail, here and on each other node",
                      "package_failed", "warning", item.owner);
         } else {
             if (!config.run_script_timeout) return;

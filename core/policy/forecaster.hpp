@@ -130,7 +130,7 @@ private:
     };
     std::map<std::string, gap> gaps_;
     std::map<std::string, node_id> before_;
-    std::map<std::string, std::string> doubtful_;  // packages, and the part that could not be added to them
+    std::map<std::string, std::string> doubtful_;  // packages, and why their next start may fail
     forecast out_;
 };
 

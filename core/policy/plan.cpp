@@ -304,7 +304,7 @@ bool plan::settle_somewhere(std::size_t index) {
         if (attempt(index, item.here, runs_there)) return true;
     }
     if (back && attempt(index, item.of->list.front(), first_again)) return true;
-    // If switching is off and the command named a node, try no other node.
+    // If switching is off and a start has named a node, try no other node.
     bool anywhere = now.switching || now.wish.anywhere || now.wish.avoid;
     std::vector<node_id> sorted;
     auto begun = prepared_node(index);

@@ -43,8 +43,8 @@ result<key> read_key_file(const std::string& path) {
     auto wrong = [&path](const std::string& why) { return fail(path + ": " + why); };
     int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (file < 0)
-        return wrong(std::string(std::strerror(errno)) + "; hactl key new " + path +
-                     " makes one, the same on all machines that have to understand each other");
+        return wrong(std::string(std::strerror(errno)) +
+                     "; copy it from a machine that has it. If none has, hactl key new " + path + " makes one");
     struct stat info {};
     std::array<char, 256> text{};
     bool known = ::fstat(file, &info) == 0;

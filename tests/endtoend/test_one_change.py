@@ -81,12 +81,17 @@ class OneChange(MainstayCase):
 
     def a_typo_in_a_new_service_leaves_its_package_running(self):
         before = self.lab.package("web")["generation"]
-        typo = "EDITOR=printf 'service_name typo\\nservice_cmd /bin/sleep typo\\n' >>"
+        typo = "EDITOR=printf 'service_name typo\\nservice_cmd /bin/sleep typo\\nservice_restart 8\\n' >>"
         self.assertIn("typo does not stay up", self.hactl("node1", "edit", "web", "--yes", code=1, variables=[typo]))
         self.assertIn("did not take service typo", self.hactl("node1", "package", "move", "web", code=1))
+        self.assertIn("this start may fail", self.hactl("node1", "node", "halt", "node1", "--plan"))
         self.hactl("node1", "edit", "web", "--yes", variables=["EDITOR=sed -i 's/sleep typo/sleep 1000/'"])
         self.lab.wait("the alarm has ended", lambda: "typo" not in str(self.lab.status("node1")["alarms"]))
         self.assertEqual(self.lab.package("web")["generation"], before)
+
+    def maintenance_ends_where_no_plugin_has_to_answer(self):
+        for words in ("disable", "maintenance on", "maintenance off", "enable"):
+            self.hactl("node1", "package", *words.split(), "mail")
 
     def no_node_is_added_with_new_links(self):
         both = "heartbeat_port 406\nnode_name node4\n" + "".join(
@@ -217,6 +222,7 @@ class OneChange(MainstayCase):
 
     def test_a_day_of_changes(self):
         self.add_and_change()
+        self.maintenance_ends_where_no_plugin_has_to_answer()
         self.refused_edits()
         self.units_that_end_each_other()
         self.a_timer_that_catches_up()

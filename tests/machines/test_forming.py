@@ -130,6 +130,10 @@ class Forming(MachinesCase):
         self.assertIn("/opt/serve", self.refused("node1", "hactl package move app node3"))
         self.until("node1", "hactl status", "node2 (unfit)")
         self.assertIn("likely to fail, because node node2", self.on("node1", "hactl explain app"))
+        self.on("node1", "cp a c; echo 'service_check_cmd /bin/false' >>c; hactl package change c")
+        self.until("node1", "hactl status", "is not ended for it")
+        self.assertIn("fails a check that was changed",
+                      self.refused("node1", "echo n | script -qec 'hactl node halt node1' /dev/null"))
         # Taking a bad change back does not start the package, and says so.
         self.on("node1", "sed s/999/--typo/ a >b; hactl package change b", check=False)
         self.until("node1", "hactl explain app", "no node of its list")

@@ -188,7 +188,10 @@ void packages::collect_results(turn& now) {
 void packages::finish_turn(turn& now) {
     bool due = now.at >= due_;
     if (!busy_ && !due) return;
-    for (auto& [name, item] : runners_) item.tick(now.at, now.out);
+    for (auto& [name, item] : runners_) {
+        due = due || now.at >= item.deadline();  // this turn may have set a timer that is due at once
+        item.tick(now.at, now.out);
+    }
     record_phases(now);
     due_ = conditions_.deadline(now.at);
     for (const auto& [name, item] : runners_) due_ = std::min(due_, item.deadline());

@@ -76,6 +76,7 @@ void services::start(situation& now, const held_part& held, bool first, effects&
     auto run = process_of(now, name, own.restarts, "service:", by_script(held) ? held.command : held.what.detail, out);
     run.service = true;
     own.process = run.request;
+    own.restart_at = never;
     own.watch.begin(terms_of(now, held));
     now.log_step("service " + name + ": started" +
                      (own.restarts > 0 ? ", restart " + std::to_string(own.restarts) : std::string()),
@@ -158,7 +159,8 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
         how += ": a service has to stay in the foreground, its end is a failure";
     if (!own.watch.failure().empty()) how = own.watch.failure();
     now.log_step("service " + name + ": " + how, out);
-    if (now.maintained) return ended_in_maintenance(now, name, how);
+    if (own.on_trial) fail_trial(now, held, how, at);
+    if (now.maintained) return own.on_trial ? void() : ended_in_maintenance(now, name, how);
     if (at < now.unsteady_until) {
         constexpr duration again{1'000'000};
         now.log_step("service " + name + " is started again, which does not count: what the package needs restarts",
@@ -172,7 +174,7 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
     if (healed && own.watch.was_ready()) own.restarts = 0;
     auto limit = by_script(held) ? held.restart_max : config.restart_max;
     if (!limit || own.restarts < *limit) return restart(now, held, how, at, out);
-    if (own.on_trial) return fail_trial(now, held, how, at);
+    if (own.on_trial) return;
     if (now.phase == runner_phase::starting && by_script(held)) {
         own.ended_early = how;
     } else {
@@ -202,6 +204,7 @@ void services::restart(situation& now, held_part& held, const std::string& how, 
 }
 
 // The cause is most likely a typo. A failover would take it along, and end the package on one node after the other.
+// The alarm comes at the first end, also with restarts left, because a new daemon knows of the trial only by it.
 void services::fail_trial(situation& now, const held_part& held, const std::string& how, time_point at) {
     constexpr duration again{10'000'000};
     auto& own = all_[held.what.name];
@@ -268,8 +271,9 @@ void services::tick(situation& now, time_point at, effects& out) {
         own.restart_at = never;
         own.started = at;
         if (now.is_ending() || now.phase == runner_phase::over || held.leaving) continue;
-        now.maintained ? ended_in_maintenance(now, held.what.name, "was about to be restarted")
-                       : start(now, held, false, out);
+        // A service on trial has never been up, so its end must not keep the package in maintenance.
+        now.maintained && !own.on_trial ? ended_in_maintenance(now, held.what.name, "was about to be restarted")
+                                        : start(now, held, false, out);
     }
     for (const auto& held : now.parts)
         if (is_service(held)) time_trial(now, held, at);

@@ -131,7 +131,8 @@ void own_links::tell_reached(turn& now) {
 void own_links::tell_dead(turn& now) {
     bool ready = now.settled() && !now.replicated.stopped_applying() && !now.self.leaves && !now.state.former_links;
     if (!ready) return;
-    const auto configured = effective_links(now.state.config.cluster);
+    const auto configured =
+        dead_links_.empty() ? std::vector<plugin_instance>() : effective_links(now.state.config.cluster);
     for (const auto& [link, reason] : links_) {
         auto subject = cluster::link_alarm(link, now.self.name);
         // An old link that only the node's own file still has is no loss.

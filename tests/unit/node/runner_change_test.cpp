@@ -84,6 +84,13 @@ TEST_CASE("a service that is only added fails its package after it has stayed up
         lab.ends("run service:late", 1);
         CHECK(lab.news() == words{"service_failed"});
     }
+    SECTION("it does not keep the package in maintenance") {
+        lab.item.maintained(true);
+        lab.item.tick(lab.now += 10'000 * ms, lab.out);
+        CHECK(lab.asked() == words{"run service:late"});
+        lab.ends("run service:late", 1);
+        CHECK(lab.news().empty());
+    }
     SECTION("a second typo is spared too") {
         config.services.back().command = "/bin/later";
         CHECK(lab.takes(config) == words{"run service:late"});
