@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/limits.hpp"
 #include "model/syntax/lexer.hpp"
 #include "model/toolkit.hpp"
 
@@ -22,8 +23,14 @@ std::string in_lower_case(std::string_view text) {
     return out;
 }
 
+// Only the end of a long word is read as a name, so that a user's line can't make the search slow.
+std::string name_at_end_of(std::string_view word) {
+    constexpr std::size_t name_max = 80;
+    return in_lower_case(word.substr(word.size() - std::min(word.size(), name_max)));
+}
+
 bool sounds_secret(std::string_view written) {
-    auto name = in_lower_case(written);
+    auto name = name_at_end_of(written);
     if (name.ends_with("file") || name.ends_with("script")) return false;
     for (const char* part : {"pass", "_pw", "pwd", "secret", "token", "community", "apikey", "api_key", "api-key"})
         if (name.find(part) != nowhere) return true;
@@ -32,7 +39,7 @@ bool sounds_secret(std::string_view written) {
 
 // Stricter than sounds_secret(), because a colon also follows words of a sentence.
 bool is_secret_label(std::string_view written) {
-    auto name = in_lower_case(written.substr(0, written.find_last_not_of("\"'\\") + 1));
+    auto name = name_at_end_of(written.substr(0, written.find_last_not_of("\"'\\") + 1));
     return name.ends_with("password") || name.ends_with("secret") || name.ends_with("token");
 }
 
@@ -150,6 +157,8 @@ std::string without_secrets(const std::string& text, const std::set<std::string>
     std::string out;
     std::istringstream lines(text);
     for (std::string line; std::getline(lines, line);) {
+        if (line.size() > limits::line_bytes)
+            line = without_values(line, values).substr(0, limits::line_bytes) + " (cut)";
         std::set<std::string> found;
         auto shown = line_without_secrets(line, secret_parameters, found);
         out += without_values(shown, found) + '\n';

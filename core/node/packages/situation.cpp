@@ -13,12 +13,18 @@ namespace {
 // For calls without a limit: longer than any fsck.
 constexpr duration no_timeout{std::int64_t{7} * 24 * 3600 * 1'000'000};
 
+// Maintenance lifts the time limits (SG 7.2). But the administrator of one package must not be able to hold up the halt
+// of its node for ever.
+bool has_time_limit(const situation& now, bool stops) {
+    return !now.maintained || (stops && !now.config.access.empty());
+}
+
 duration limit_of(const situation& now, part_kind kind, std::string_view verb) {
     if (verb == "status") return look_patience;
     bool online = now.phase == runner_phase::running;
     if (kind == part_kind::script_address || (kind == part_kind::address && online)) return address_timeout;
     const auto& configured = verb == "stop" ? now.config.halt_script_timeout : now.config.run_script_timeout;
-    if (configured && !now.maintained) return *configured;
+    if (configured && has_time_limit(now, verb == "stop")) return *configured;
     return kind == part_kind::address || mutated(mutation::slow_start_fails) ? address_timeout : no_timeout;
 }
 
@@ -91,7 +97,7 @@ request_id situation::run_script(const part& script, bool start, effects& out) c
     if (!start) run.environment.emplace_back("SG_HALT_REASON", reason_for_scripts(*this));
     add_attributes(run.environment);
     run.log_file = config.script_log_file;
-    if (!maintained) run.timeout = start ? config.run_script_timeout : config.halt_script_timeout;
+    if (has_time_limit(*this, !start)) run.timeout = start ? config.run_script_timeout : config.halt_script_timeout;
     out.add(std::move(run));
     return request;
 }

@@ -74,6 +74,7 @@ TEST_CASE("passwords are hidden") {
     CHECK(mainstay::secrets_in(R"(service_cmd " /bin/a --password 'fo\\ur'")").contains(R"(fo\ur)"));
     CHECK(mainstay::without_values("a one-zulu-two b", {"one-zulu-two", "zulu", "two b"}) == "a (hidden)");
     CHECK(mainstay::without_secrets("key 4f0e7a19\n", {}, {"4f0e7a19"}) == "key (hidden)\n");
+    CHECK(mainstay::without_secrets(std::string(30'000, '='), {}, {}) == std::string(4096, '=') + " (cut)\n");
     const std::string harmless = "  stonith_param password_file /etc/k\nthe time has passed now\n\n";
     CHECK(mainstay::without_secrets(harmless, {}, {}) == harmless);
 }

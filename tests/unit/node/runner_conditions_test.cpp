@@ -208,3 +208,14 @@ TEST_CASE("a changed configuration is taken while it runs when its steps stay th
                          "stop address"});
     CHECK(lab.graces[lab.open["run service:probe"]] == 9'000 * ms);
 }
+
+TEST_CASE("in maintenance the halt keeps its time limit if the package has administrators of its own") {
+    auto web = web_package();
+    web.access.resize(GENERATE(0, 1));
+    conditions_lab lab(web);
+    lab.run();
+    lab.item.maintained(true);
+    lab.item.halt(lab.out);
+    lab.go_on(lab.asked(), "run halt_script");
+    CHECK(lab.processes.at("run halt_script").timeout.has_value() == !web.access.empty());
+}
