@@ -210,6 +210,12 @@ std::set<std::string> names_with_settings(const std::set<std::string>& units) {
     return names;
 }
 
+bool may_user_change(const std::filesystem::path& file) {
+    std::error_code none;
+    bool is_masked = std::filesystem::canonical(file, none) == "/dev/null";  // which anybody may write
+    return !is_masked && !guard::other_writer(file).empty();
+}
+
 // Whoever may change a unit, or one that starts with it, can make it run anything as root.
 bool has_other_writer(const std::string& unit) {
     std::set<std::string> units{unit};
@@ -232,11 +238,20 @@ bool has_other_writer(const std::string& unit) {
             if (entry.extension() == ".d")
                 for (auto& drop_in : entries_of(entry)) files.push_back(std::move(drop_in));
         }
-    return std::any_of(files.begin(), files.end(), [](const auto& file) {
-        std::error_code none;
-        bool is_masked = std::filesystem::canonical(file, none) == "/dev/null";  // which anybody may write
-        return !is_masked && !guard::other_writer(file).empty();
-    });
+    return std::any_of(files.begin(), files.end(), may_user_change);
+}
+
+// systemd has many more ways from one unit to another than started_with() knows. So all files are looked at that an
+// administrator has put there. Returns the first one that a user may change, or nothing.
+std::string any_unit_of_a_user() {
+    for (const char* folder : {"/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system"})
+        for (const auto& entry : entries_of(folder)) {
+            if (may_user_change(entry)) return entry;
+            if (entry.extension() != ".d") continue;
+            for (const auto& drop_in : entries_of(entry))
+                if (may_user_change(drop_in)) return drop_in;
+        }
+    return {};
 }
 
 // systemd keeps this link for as long as the unit is active.
@@ -289,7 +304,10 @@ program_seen look_at_unit(const std::string& unit) {
     for (const char* key : {"RefuseManualStart", "RefuseManualStop", "Persistent"})
         if (auto words = named_by(own, {key}); !words.empty() && is_yes(words.back()))
             out.digest.append(key).append("=yes ");
-    if (has_other_writer(unit)) out.digest.append(unit_has_other_writer) += ' ';
+    if (has_other_writer(unit))
+        out.digest.append(unit_has_other_writer) += ' ';
+    else if (auto other = any_unit_of_a_user(); !other.empty())
+        out.digest += "Elsewhere=" + other + ' ';
     return out;
 }
 

@@ -26,10 +26,13 @@ using std::chrono::milliseconds;
 constexpr milliseconds no_limit = 7 * 24h;
 
 // systemd fails a socket that gets 200 connections in 2 s. Any client could so fail the package on one node after the
-// other.
-void lift_trigger_limit(unit_manager& systemd, const std::string& unit) {
-    if (unit.ends_with(".socket"))
-        systemd.add_drop_in(unit, "50-mainstay-limit.conf", "[Socket]\nTriggerLimitIntervalSec=0\n");
+// other. With Accept=yes it also keeps the unit of each failed connection, and thousands of those make the halt slow.
+void protect_from_clients(unit_manager& systemd, const std::string& unit) {
+    if (!unit.ends_with(".socket")) return;
+    systemd.add_drop_in(unit, "50-mainstay-limit.conf", "[Socket]\nTriggerLimitIntervalSec=0\n");
+    if (unit.find('@') == std::string::npos)
+        systemd.add_drop_in(unit.substr(0, unit.rfind('.')) + "@.service", "50-mainstay-limit.conf",
+                            "[Unit]\nCollectMode=inactive-or-failed\n");
 }
 
 class unit_resource {
@@ -77,11 +80,11 @@ public:
             host_.log(sdk::severity::warning,
                       unit_ + " is ordered after mainstay.service, so a shutdown ends it before its package is halted");
         mark_unit(systemd, unit_);
-        lift_trigger_limit(systemd, unit_);
+        protect_from_clients(systemd, unit_);
         for (const auto& part : parts_of(systemd, unit_)) {
             systemd.let_cluster_stop(part);
             mark_unit(systemd, part);
-            lift_trigger_limit(systemd, part);
+            protect_from_clients(systemd, part);
         }
         if (before.active != "active") (void)std::remove(had_server_file().c_str());
         note_stop_command(systemd);

@@ -175,6 +175,8 @@ class SystemdUnit(MachinesCase):
         self.add_unit("k.socket", files)
         self.on("node1", "systemctl enable y; for i in 1 2 3 4 5; do echo >/dev/tcp/127.0.0.1/7000; done")
         self.until("node1", "pgrep -cfx '/bin/sleep 7000'", "5")  # no burst of clients fails the socket
+        self.on("node1", "pkill -KILL -ofx '/bin/sleep 7000'")
+        self.until("node1", "systemctl list-units --all --no-legend 'k@*' | wc -l", "4")  # failed ones don't pile up
         self.on("node1", "systemctl daemon-reload; hactl package halt k")
         self.refused("node1", "pgrep -x sleep")
         self.assertIn("systemctl disable --now y.service", self.add_unit("z.socket", {}))

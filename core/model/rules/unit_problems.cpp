@@ -44,6 +44,12 @@ std::vector<std::string> nodes_that_say(std::string_view word, const named_progr
 }
 
 void judge_writers_of_unit(const named_program& item, const program_looks& looks, problems& found) {
+    constexpr std::string_view elsewhere = " Elsewhere=";
+    for (const auto& node : nodes_that_say(elsewhere, item, looks)) {
+        const auto& said = seen_on(looks, node, item)->digest;
+        auto text = "a user may change " + said.substr(said.find(elsewhere) + elsewhere.size());
+        report(found, item, false, text.append("on ").append(node) += ", and so become root when that unit starts");
+    }
     auto nodes = nodes_that_say(unit_has_other_writer, item, looks);
     if (nodes.empty()) return;
     report(found, item, item.required,
