@@ -1,6 +1,7 @@
 #include "runtime/unit_files.hpp"
 
 #include <fmt/core.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <array>
@@ -227,13 +228,19 @@ bool has_other_writer(const std::string& unit) {
     const auto names = names_with_settings(units);
     std::vector<std::filesystem::path> folders{"/etc/systemd/system.control", "/run/systemd/system.control"};
     folders.insert(folders.end(), unit_folders.begin(), unit_folders.end());
+    std::set<std::string> links;  // only these names can be aliases
+    std::error_code wrong;
+    for (const auto& folder : folders)
+        for (std::filesystem::directory_iterator at(folder, wrong), end; !wrong && at != end; at.increment(wrong))
+            if (at->is_symlink(wrong)) links.insert(at->path().filename());
     auto files = folders;
     for (const auto& folder : folders)
         for (const auto& entry : entries_of(folder)) {
             bool is_list =
                 entry.extension() == ".d" || entry.extension() == ".wants" || entry.extension() == ".requires";
             const std::string name = is_list ? entry.stem() : entry.filename();
-            if (!names.contains(name) && !(is_list && names.contains(real_name(name)))) continue;
+            if (!names.contains(name) && !(is_list && links.contains(name) && names.contains(real_name(name))))
+                continue;
             files.push_back(entry);
             if (entry.extension() == ".d")
                 for (auto& drop_in : entries_of(entry)) files.push_back(std::move(drop_in));
@@ -244,12 +251,18 @@ bool has_other_writer(const std::string& unit) {
 // systemd has many more ways from one unit to another than started_with() knows. So all files are looked at that an
 // administrator has put there. Returns the first one that a user may change, or nothing.
 std::string any_unit_of_a_user() {
+    // This runs for each unit of a package, so a plain file of root's costs only one call.
+    auto is_open = [](const std::filesystem::path& file) {
+        struct stat info {};
+        bool is_roots = ::lstat(file.c_str(), &info) == 0 && info.st_uid == 0 && (info.st_mode & 022U) == 0;
+        return !is_roots && may_user_change(file);
+    };
     for (const char* folder : {"/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system"})
         for (const auto& entry : entries_of(folder)) {
-            if (may_user_change(entry)) return entry;
+            if (is_open(entry)) return entry;
             if (entry.extension() != ".d") continue;
             for (const auto& drop_in : entries_of(entry))
-                if (may_user_change(drop_in)) return drop_in;
+                if (is_open(drop_in)) return drop_in;
         }
     return {};
 }
