@@ -20,7 +20,8 @@ option(MAINSTAY_WERROR "Warnings are errors (packagers may turn it off)" ON)
 # Most of a compiler's time goes into headers. So names in an anonymous namespace are unique in their target.
 option(MAINSTAY_UNITY "Compile several sources of a target in one go: a quarter of the time" ON)
 set(CMAKE_UNITY_BUILD ${MAINSTAY_UNITY})
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 10)
+set(MAINSTAY_UNITY_SOURCES 32 CACHE STRING "How many sources in one go. Fewer need less memory; 0: the whole target")
+set(CMAKE_UNITY_BUILD_BATCH_SIZE ${MAINSTAY_UNITY_SOURCES})
 if(MAINSTAY_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-subobject-linkage)  # takes every source that is included for a header
 endif()
@@ -38,6 +39,8 @@ if(MAINSTAY_SANITIZE)
   else()
     # Optimising code with sanitizers takes longer than running its tests. core/CMakeLists.txt names the exceptions.
     add_compile_options(-O0)
+    # These check each use of a pointer, and take a third of the compile time. ASan finds most of the same faults.
+    add_compile_options(-fno-sanitize=null,alignment,object-size,vptr,pointer-overflow)
   endif()
 endif()
 

@@ -93,7 +93,7 @@ def pure_programs(directory):
 
 def with_sanitizers():
     directory = sanitized.FOR_TESTS
-    wrong = sanitized.configure(directory) or sanitized.build(directory, pure_programs(directory))
+    wrong = sanitized.configure(directory) or sanitized.build(directory, [*pure_programs(directory), "fuzzers"])
     if wrong:
         return Tally(failed=1), wrong
     result, texts = programs.suite(directory, lambda name: PURE_PROGRAMS.search(name))
@@ -124,16 +124,15 @@ def suites(level):
         yield "end to end, smoke", lambda: counted(["tests/endtoend/run.py", "--smoke"], 400)
 
 
-# Of the full tests, beside those above. The long ones are first, so that their limits have room for the waiting.
+# Of the full tests, beside those above. The simulator is last, because it keeps all cores busy to its end.
 IN_SPARE_TIME = {
     "the package of the last build": lambda: succeeds(["tests/machines/former.py"], 2000),
-    "simulator": lambda: long_simulator(*SEEDS["full"], 3000),
+    "address and undefined-behaviour sanitizers": with_sanitizers,
+    "every deliberate breakage is found": mutations,
     f"checks, with {HEADERS} headers, and clang-tidy on {TIDY_FILES} files at most":
         lambda: counted(["/usr/bin/env", f"MAINSTAY_TIDY_MAX={TIDY_FILES}", f"MAINSTAY_HEADERS_MAX={HEADERS}",
                          "tests/checks/run.py"], 2400),
-    "every deliberate breakage is found": mutations,
-    "address and undefined-behaviour sanitizers": with_sanitizers,
-    "the fuzzers' corpus": lambda: counted(["tests/fuzz/run.py", "--replay"], 1200),
+    "simulator": lambda: long_simulator(*SEEDS["full"], 3000),
 }
 
 
@@ -163,9 +162,11 @@ def run_all(level):
     if level != "full":
         return done + [report(*suite) for suite in suites(level)]
     done.append(report("Debian packages", lambda: succeeds(["./dev", "package"], 600)))
-    with spare_time.worker() as worker:
-        beside = worker.map_async(report, list(IN_SPARE_TIME))
-        return done + [report(*suite) for suite in suites(level)] + beside.get()
+    with spare_time.workers() as workers:
+        beside = workers.map_async(report, list(IN_SPARE_TIME), chunksize=1)
+        done += [report(*suite) for suite in suites(level)] + beside.get()
+    # Not in spare time: libFuzzer takes a slow input for a hang.
+    return done + [report("the fuzzers' corpus", lambda: counted(["tests/fuzz/run.py", "--replay"], 1200))]
 
 
 def main(arguments):

@@ -87,9 +87,9 @@ public:
         if (path.size() >= sizeof address.sun_path) return fail(path + ": too long for a socket");
         std::memcpy(address.sun_path, path.c_str(), path.size());
         made->fd_.reset(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0));
-        const timeval patience{1, 0};
-        ::setsockopt(made->fd_.get(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-        ::setsockopt(made->fd_.get(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+        const timeval one_second{1, 0};
+        ::setsockopt(made->fd_.get(), SOL_SOCKET, SO_RCVTIMEO, &one_second, sizeof one_second);
+        ::setsockopt(made->fd_.get(), SOL_SOCKET, SO_SNDTIMEO, &one_second, sizeof one_second);
         if (::connect(made->fd_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
             return trouble_with(path, "can't be reached", errno);
         if (!made->say("timeout " + std::to_string(timeout.count()))) return trouble_with(path, "does not hear", errno);

@@ -13,7 +13,7 @@ namespace mainstay::runtime {
 
 namespace {
 
-constexpr duration look_every{250'000};
+constexpr duration compare_every{250'000};
 constexpr std::int64_t told_from_seconds = 2;  // two whole seconds apart: surely more than one
 
 bool is_virtual_machine() {
@@ -50,7 +50,7 @@ hardware_clock::hardware_clock() {
 
 duration hardware_clock::stood_still(time_point own) {
     if (!file_ || own < next_) return duration{0};
-    next_ = own + look_every;
+    next_ = own + compare_every;
     auto now = seconds_in(file_.get());
     return now ? seen_.look(*now, own) : duration{0};
 }

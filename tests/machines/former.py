@@ -34,6 +34,10 @@ def package():
         os.makedirs(tree)
         files = subprocess.check_output(["git", "archive", name], cwd=ROOT)
         subprocess.run(["tar", "-xmC", tree], input=files, check=True)
+        if name == LAST_BUILD:
+            # More sources in one go take less time. Another commit may not compile that way.
+            with open(f"{tree}/cmake/MainstayOptions.cmake", "a") as options:
+                options.write("set(CMAKE_UNITY_BUILD_BATCH_SIZE 30)\n")
         # clang without optimisation compiles fastest. Its warnings are of no use in a former commit.
         subprocess.run(["./dev", "package"], cwd=tree, check=True, stdout=sys.stderr,
                        env={**os.environ, "MAINSTAY_BUILD": "build/main", "CMAKE_BUILD_TYPE": "None",

@@ -14,6 +14,6 @@ def _give_way():
         os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
 
 
-def worker():
-    """A pool of one process."""
-    return multiprocessing.get_context("spawn").Pool(1, _give_way)
+def workers():
+    """A pool of two processes, so that no core is idle while one suite waits for its last program."""
+    return multiprocessing.get_context("spawn").Pool(2, _give_way)

@@ -168,8 +168,8 @@ void judge(const named_program& program, const program_looks& looks, problems& f
     for (const auto& [how, nodes] : wrong) {
         program_seen seen{.what = std::get<0>(how), .error = std::get<1>(how), .digest = std::get<2>(how)};
         auto text = program.path + ' ' + wrong_text(seen) + " on " + listed(nodes) + remedy(seen, program, good);
-        bool nowhere = program.alone && nodes.size() == program.nodes.size();
-        report(found, program, (program.required || nowhere) && seen.what != program_seen::kind::unreadable,
+        bool on_no_node = program.alone && nodes.size() == program.nodes.size();
+        report(found, program, (program.required || on_no_node) && seen.what != program_seen::kind::unreadable,
                std::move(text));
     }
     if (!at_boot.empty())

@@ -9,7 +9,7 @@ using namespace mainstay;
 
 namespace {
 
-const std::string cluster = R"(cluster_name lab
+const std::string cluster_file = R"(cluster_name lab
 member_timeout 1s
 node_name n1
   network_interface eth0
@@ -20,7 +20,7 @@ node_name n2
 stonith_name strip
   stonith_plugin stonith-exec
 )";
-const std::string web = R"(package_name web
+const std::string web_file = R"(package_name web
 node_name n1
 node_name n2
 service_name probe
@@ -37,37 +37,39 @@ std::string replaced(std::string text, const std::string& from, const std::strin
     REQUIRE(at != std::string::npos);
     return text.replace(at, from.size(), to);
 }
-std::vector<std::string> changes(const std::string& after) { return difference(read(cluster + web), read(after)); }
-using list = std::vector<std::string>;
+std::vector<std::string> changes(const std::string& after) {
+    return difference(read(cluster_file + web_file), read(after));
+}
+using text_lines = std::vector<std::string>;
 
 }  // namespace
 
 TEST_CASE("the difference of two configurations, a line for each keyword") {
-    CHECK(changes(cluster + web).empty());
-    CHECK(changes(replaced(cluster, "member_timeout 1s", "member_timeout 2s") + web) ==
-          list{"cluster: member_timeout 1s -> 2s"});
-    CHECK(changes(cluster + replaced(web, "service_restart 1", "service_restart 3")) ==
-          list{"package web: service probe: service_restart 1 -> 3"});
-    CHECK(changes(replaced(cluster, "10.77.0.2/24", "10.77.0.9/24") + web) ==
-          list{"node n2: network_interface eth0: heartbeat_ip 10.77.0.2/24 -> 10.77.0.9/24"});
+    CHECK(changes(cluster_file + web_file).empty());
+    CHECK(changes(replaced(cluster_file, "member_timeout 1s", "member_timeout 2s") + web_file) ==
+          text_lines{"cluster: member_timeout 1s -> 2s"});
+    CHECK(changes(cluster_file + replaced(web_file, "service_restart 1", "service_restart 3")) ==
+          text_lines{"package web: service probe: service_restart 1 -> 3"});
+    CHECK(changes(replaced(cluster_file, "10.77.0.2/24", "10.77.0.9/24") + web_file) ==
+          text_lines{"node n2: network_interface eth0: heartbeat_ip 10.77.0.2/24 -> 10.77.0.9/24"});
 }
 
 TEST_CASE("what comes and goes as a whole is one line") {
     auto third = "node_name n3\n  network_interface eth0\n    heartbeat_ip 10.77.0.3/24\n";
-    CHECK(changes(replaced(cluster, "stonith_name", third + std::string("stonith_name")) + web) ==
-          list{"node n3: added"});
-    CHECK(changes(replaced(cluster, "stonith_name strip\n  stonith_plugin stonith-exec\n", "") + web) ==
-          list{"stonith strip: removed"});
-    CHECK(changes(cluster + web + "package_name mail\nrun_script /x\n") == list{"package mail: added"});
-    CHECK(changes(cluster) == list{"package web: removed"});
-    CHECK(changes(cluster + web + "service_name more\n  service_cmd /bin/more\n") ==
-          list{"package web: service more added"});
+    CHECK(changes(replaced(cluster_file, "stonith_name", third + std::string("stonith_name")) + web_file) ==
+          text_lines{"node n3: added"});
+    CHECK(changes(replaced(cluster_file, "stonith_name strip\n  stonith_plugin stonith-exec\n", "") + web_file) ==
+          text_lines{"stonith strip: removed"});
+    CHECK(changes(cluster_file + web_file + "package_name mail\nrun_script /x\n") == text_lines{"package mail: added"});
+    CHECK(changes(cluster_file) == text_lines{"package web: removed"});
+    CHECK(changes(cluster_file + web_file + "service_name more\n  service_cmd /bin/more\n") ==
+          text_lines{"package web: service more added"});
 }
 
 TEST_CASE("order counts where it decides") {
-    CHECK(changes(cluster + replaced(web, "node_name n1\nnode_name n2", "node_name n2\nnode_name n1")) ==
-          list{"package web: the same lines in another order"});
+    CHECK(changes(cluster_file + replaced(web_file, "node_name n1\nnode_name n2", "node_name n2\nnode_name n1")) ==
+          text_lines{"package web: the same lines in another order"});
     auto mail = std::string("package_name mail\nrun_script /x\n");
-    CHECK(difference(read(cluster + web + mail), read(cluster + mail + web)) ==
-          list{"packages: the same ones in another order"});
+    CHECK(difference(read(cluster_file + web_file + mail), read(cluster_file + mail + web_file)) ==
+          text_lines{"packages: the same ones in another order"});
 }
