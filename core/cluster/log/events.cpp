@@ -179,7 +179,9 @@ void apply(fold& at, const cluster_event& body) {
     } else if (body.event == "package_down" && body.severity == "alarm") {
         at.raise(subject, package_down_text(body));
     } else if (body.event == lived_on_event) {
-        distrust_device(at, at.state.find_node(detail_of(body, "target")));
+        auto target = at.state.find_node(detail_of(body, "target"));
+        distrust_device(at, target);
+        correct_proof(at.state, target);
         at.raise(subject, lived_on_text(body));
     } else if (subject == subject_of(alarm_kind::fence_limit) && body.severity == "alarm") {
         at.raise(subject, fence_limit_text(body));

@@ -34,6 +34,18 @@ void distrust_device(fold& at, const std::string& device, const std::string& liv
                  lives);
 }
 
+// The packages start elsewhere when the node has fallen silent. Their history must not thank the device for that.
+void correct_proof(state& current, node_id lives) {
+    auto node = current.nodes.find(lives);
+    if (node == current.nodes.end() || node->second.status != node_status::fenced || ran_on(current, lives)) return;
+    constexpr const char* wrong = ", which was wrong: the node ran on, and said that it ends its packages itself";
+    auto& reason = node->second.status_by.reason;
+    for (auto& [name, item] : current.packages)
+        if (item.owner == lives && !item.active() && item.phase_by.reason.ends_with(reason))
+            item.phase_by.reason += wrong;
+    reason += wrong;
+}
+
 void died_with_node(package_state& item, proof_kind proof, provenance why) {
     end_wish(item);
     item.failed = true;

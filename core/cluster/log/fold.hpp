@@ -59,6 +59,8 @@ using instance_test = std::function<bool(const std::string& name, const package_
 
 // ---- nodes.cpp
 void forget_words_of(state& current, const std::string& node);
+// The node has reported that it runs, although it is written down that it is off.
+void correct_proof(state& current, node_id lives);
 bool is_another_up(const state& current, node_id node);
 bool takes_part(const state& current, node_id id);
 
