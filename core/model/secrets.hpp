@@ -8,6 +8,8 @@
 namespace mainstay {
 
 inline constexpr std::string_view hidden_value = "(hidden)";
+// These words stand before each quote of a program's output. Only root is shown the rest of that line.
+inline constexpr const char* before_output = ", said: ";
 
 // A password is recognised by its place: the value of a pev_ variable, of a parameter in `secret_parameters`, or of
 // anything whose name sounds like a password; after -p or -P; or in a URL. It is hidden in the whole line that has

@@ -208,7 +208,8 @@ command_end run_command(const command& what) {
 
 std::string command_end::text() const {
     auto said = last_line(output);
-    auto with_output = [&said](const std::string& first) { return said.empty() ? first : first + ": " + said; };
+    // Only root is shown what follows ", said: ".
+    auto with_output = [&said](const std::string& first) { return said.empty() ? first : first + ", said: " + said; };
     switch (what) {
         case how::exited:
             return with_output("exit code " + std::to_string(code));

@@ -26,7 +26,7 @@ struct command_end {
     std::string output;  // the last of standard output and error together
 
     [[nodiscard]] bool exited_with(int wanted) const { return what == how::exited && code == wanted; }
-    // "exit code 1: last line of output", "killed by signal 9", "no end after ..."
+    // "exit code 1, said: last line of output", "killed by signal 9", "no end after ..."
     [[nodiscard]] std::string text() const;
 };
 

@@ -124,7 +124,7 @@ private:
         auto has = [&reply](const char* line) { return reply.output.find(line) != std::string::npos; };
         if (has("Chassis Power is on\n")) return {sdk::outcome::on, "read back: on"};
         if (has("Chassis Power is off\n")) return {sdk::outcome::off, "read back: off"};
-        return {sdk::outcome::unknown, "ipmitool tells no power state: " + kit::last_line(reply.output)};
+        return {sdk::outcome::unknown, "ipmitool tells no power state, said: " + kit::last_line(reply.output)};
     }
 
     // A BMC takes the command at once and switches later. Some refuse `off` for a machine that is off already, so the

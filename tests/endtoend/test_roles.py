@@ -19,7 +19,9 @@ user_role full_admin
 """
 OF_PACKAGE = f"pev_db_password {PASSWORD}\nuser_name bin\nuser_host node1\nuser_role package_admin\n"
 DB = "package_name db\nnode_name node1\npev_password s3cr3t-of-db\nexternal_script /etc/mainstay/db.sh\n"
-DB_SCRIPT = '#!/bin/sh\ntest "$1" != start || { echo "no login with $PEV_PASSWORD"; exit 1; }\n'
+DB_SCRIPT = r"""#!/bin/sh
+test "$1" != start || { printf '%s\n' "no login with $PEV_PASSWORD"', nor \n "from-a-file"\'; exit 1; }
+"""
 # A user can make the door wait in the kernel, where no signal ends it. A debugger has the same effect, and is harmless.
 HOLD = """
 import ctypes, signal, sys
@@ -118,7 +120,10 @@ class Roles(MainstayCase):
         self.assertIn("it is s3cr3t-of-db", self.exits(0, "daemon", "history"))
         self.exits(0, "bin", "package", "unpin", "web")
         self.exits(0, "sys", "package", "enable", "db")
-        self.lab.wait("the failed start is shown", lambda: "with (hidden)" in self.exits(0, "daemon", "history"))
+        self.lab.wait("the failed start is shown", lambda: "from-a-file" in self.lab.hactl("node1", "history").stdout)
+        for command in (["history"], ["status"], ["explain", "db"], ["proof", "db"]):
+            self.assertNotIn("from-a-file", self.exits(0, "daemon", *command, "--json"))
+        self.assertIn("exit 1, said: (shown to root only)", self.exits(0, "daemon", "history"))
         self.assertNotIn("with s3cr3t", self.lab.hactl("node1", "history").stdout)  # so no later daemon can show it
 
     def check_what_a_package_admin_may_not(self):

@@ -102,7 +102,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     for (const auto& request : fuzz::messages_of(fuzz::text_of(data, size))) {
         bool answered = false;
         methods.handle(request, caller, [&](std::string line) {
-            if (!caller.is_root()) runtime::hide_plan_ids(line);
+            if (!caller.is_root()) runtime::hide_from_users(line);
             fuzz::must(line.find('\n') == std::string::npos && nlohmann::ordered_json::accept(line));
             answered = true;
         });

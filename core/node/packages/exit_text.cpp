@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "model/secrets.hpp"
 #include "model/syntax/reword.hpp"
 
 namespace mainstay::node {
@@ -66,7 +67,7 @@ std::string how_it_ended(const process_exited& item) {
                        : item.code < 0 ? "killed by signal " + std::to_string(-item.code)
                                        : "exit " + std::to_string(item.code);
     auto said = item.code > 0 && !item.timed_out ? lines_that_say_why(item.tail) : last_line(item.tail);
-    return said.empty() ? text : text + ", said: " + said;
+    return said.empty() ? text : text + before_output + said;
 }
 
 std::string words_of(const std::string& part, const std::string& said) {
@@ -75,7 +76,8 @@ std::string words_of(const std::string& part, const std::string& said) {
 
 std::string how_it_ended(const plugin_answer& item) {
     std::string text = to_string(item.outcome);
-    return item.text.empty() ? text : text + ", said: " + last_line(item.text);
+    if (item.text.find(before_output) != std::string::npos) return words_of(text, last_line(item.text));
+    return item.text.empty() ? text : text + before_output + last_line(item.text);
 }
 
 }  // namespace mainstay::node

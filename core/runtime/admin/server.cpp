@@ -112,7 +112,7 @@ public:
         if (!watching_ || lagging_) return;
         auto line = admin_methods::event_line(item, *watching_);
         if (!line) return;
-        if (!caller_.is_root()) hide_plan_ids(*line);
+        if (!caller_.is_root()) hide_from_users(*line);
         if (unsent_ + line->size() > unsent_bytes_max) return lag();
         send(std::move(*line), item.index.value);
     }
@@ -195,7 +195,7 @@ private:
         auto filter = methods_.handle(line, caller_, [weak, asked = asked_](std::string answer) {
             auto self = weak.lock();
             if (!self || !self->open_) return;
-            if (!self->caller_.is_root()) hide_plan_ids(answer);
+            if (!self->caller_.is_root()) hide_from_users(answer);
             self->send(std::move(answer));
         });
         if (filter) watching_ = filter;

@@ -3,6 +3,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <deque>
 #include <map>
@@ -74,6 +75,23 @@ std::shared_ptr<void> admin_users::place_to_wait(const std::string& user) {
 
 bool admin_users::may_tell_refusal() { return body_->refusals.take(limits::refusals_told, boot_now()); }
 
+namespace {
+
+// No pattern finds every password in what a program has printed. So users get none of it.
+void hide_output(std::string& line) {
+    constexpr std::string_view mark = before_output;
+    std::string shown;
+    std::size_t from = 0;
+    for (auto at = line.find(mark); at != std::string::npos; at = line.find(mark, from)) {
+        shown.append(line, from, at + mark.size() - from).append("(shown to root only)");
+        from = at + mark.size();
+        while (from < line.size() && line[from] != '"' && line.compare(from, 2, "\\n") != 0)
+            from = std::min(from + (line[from] == '\\' ? 2 : 1), line.size());
+    }
+    line.replace(0, from, shown);
+}
+
+// The id of a plan, 412-9f3a77c01b2e-51d2, has a hash of the configuration. Guessed passwords could be tried on it.
 void hide_plan_ids(std::string& line) {
     constexpr std::string_view form = "-xxxxxxxxxxxx-xxxx";
     auto fits = [](char wanted, char c) {
@@ -85,6 +103,13 @@ void hide_plan_ids(std::string& line) {
         if (std::equal(form.begin(), form.end(), line.begin() + static_cast<std::ptrdiff_t>(dash), fits))
             line.replace(dash + 1, form.size() - 1, hidden_value);
     }
+}
+
+}  // namespace
+
+void hide_from_users(std::string& line) {
+    hide_output(line);
+    hide_plan_ids(line);
 }
 
 }  // namespace mainstay::runtime

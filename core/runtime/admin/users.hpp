@@ -31,7 +31,7 @@ private:
     std::unique_ptr<body> body_;
 };
 
-// The id of a plan, 412-9f3a77c01b2e-51d2, has a hash of the configuration. Guessed passwords could be tried on it.
-void hide_plan_ids(std::string& line);
+// Each line of JSON for a user passes through here. It takes out the output of programs, and the ids of plans.
+void hide_from_users(std::string& line);
 
 }  // namespace mainstay::runtime

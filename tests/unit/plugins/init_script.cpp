@@ -92,7 +92,7 @@ TEST_CASE("init-script: scripts that lie are found out") {
     CHECK(mute.call(verb::start).outcome == outcome::ok);
 
     test::host_process failing(service(make_script(dir, "case $1 in status) exit 3;; esac\necho no port >&2; exit 7")));
-    CHECK_THAT(failing.call(verb::start).text, Contains("start: exit code 7: no port"));
+    CHECK_THAT(failing.call(verb::start).text, Contains("start: exit code 7, said: no port"));
 }
 
 TEST_CASE("init-script: hanging scripts are killed, what they left running is not") {

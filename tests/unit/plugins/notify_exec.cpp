@@ -34,7 +34,7 @@ TEST_CASE("notify-exec: a failed try is repeated, a hopeless one reported") {
          .params = {{"command", "cat >/dev/null; echo no relay; exit 69"}, {"retries", "1"}, {"retry_wait", "1ms"}}});
     auto reply = hopeless.call(verb::notify, "e");
     CHECK(reply.outcome == outcome::failed);
-    CHECK(reply.text == "exit code 69: no relay");
+    CHECK(reply.text == "exit code 69, said: no relay");
 
     test::host_process slow(
         {.file = "notify-exec", .params = {{"command", "sleep 1000"}, {"timeout", "100ms"}, {"retries", "0"}}});

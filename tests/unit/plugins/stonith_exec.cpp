@@ -95,7 +95,7 @@ TEST_CASE("stonith-exec: failures and hangs are unknown and say what the command
     test::host_process failing(two_nodes({{"command", "echo no route to %n >&2; exit 1"}}));
     auto reply = failing.call(verb::off, "b");
     CHECK(reply.outcome == outcome::unknown);
-    CHECK_THAT(reply.text, Contains("off command: exit code 1: no route to b"));
+    CHECK_THAT(reply.text, Contains("off command: exit code 1, said: no route to b"));
 
     test::host_process hanging(two_nodes({{"command", "sleep 1000"}, {"timeout", "200ms"}}));
     CHECK_THAT(hanging.call(verb::off, "b").text, Contains("not finished in time, killed"));
