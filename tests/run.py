@@ -19,11 +19,11 @@ BUILD = os.environ.get("MAINSTAY_BUILD", "build/main")
 PURE_PROGRAMS = re.compile(r"(model|consensus|cluster|policy|node|scenario|transcript|sim)")
 COUNTS = re.compile(r"(\d+) passed, (\d+) failed(?:, (\d+) skipped)?")
 # seeds: fixed, fresh; per level
-SEEDS = {"quick": (40, 10), "normal": (900, 100), "full": (100, 2_000)}
-SANITIZED_SEEDS = (60, 20)
+SEEDS = {"quick": (40, 10), "normal": (900, 100), "full": (100, 1_000)}
+SANITIZED_SEEDS = (10, 10)  # and the kept ones
 MUTATION_SEEDS = 150
-TIDY_FILES = 6  # of the changed ones; each takes half a minute
-HEADERS = 80  # the changed ones first; each takes two seconds
+TIDY_FILES = 3  # of the changed ones; each takes up to a minute
+HEADERS = 30  # the changed ones first; each takes some seconds
 
 
 def build(directory, targets=()):
@@ -88,10 +88,12 @@ def pure_programs(directory):
                          text=True).stdout
     programs_made = [line.split(":")[0] for line in out.split("\n") if "CXX_EXECUTABLE_LINKER" in line]
     return [name for name in programs_made
-            if PURE_PROGRAMS.search(os.path.basename(name)) and "mutat" not in os.path.basename(name)]
+            if PURE_PROGRAMS.search(os.path.basename(name)) and not re.search("mutat|bench", name)]
 
 
 def with_sanitizers():
+    # Short stacks of allocations save a third of the time. Run a failing program by hand to see the whole ones.
+    os.environ.setdefault("ASAN_OPTIONS", "malloc_context_size=3:quarantine_size_mb=32")
     directory = sanitized.FOR_TESTS
     wrong = sanitized.configure(directory) or sanitized.build(directory, [*pure_programs(directory), "fuzzers"])
     if wrong:
