@@ -95,12 +95,14 @@ struct wrapper {
     std::string_view options_with_value;
     std::size_t operands = 0;         // between the options and the command
     std::string_view changes_user{};  // options
+    std::string_view changes_directory{};
 };
 constexpr std::array wrappers{
-    wrapper{" ! { if then elif else while until do command nohup setsid busybox prlimit unshare ", ""},
+    wrapper{" ! { if then elif else while until do command nohup setsid busybox prlimit ", ""},
+    wrapper{" unshare ", " -w --wd ", 0, "", " -w --wd "},
     wrapper{" nsenter ", " -t --target "},
     wrapper{" exec ", " -a "},
-    wrapper{" env ", " -u --unset -C --chdir "},
+    wrapper{" env ", " -u --unset -C --chdir ", 0, "", " -C -iC --chdir "},
     wrapper{" nice ionice ", " -n -c --adjustment --class --classdata "},
     wrapper{" stdbuf time ", " -i -o -e -f "},
     wrapper{" numactl ", " -N -C -m -i -p "},
@@ -109,10 +111,10 @@ constexpr std::array wrappers{
             " --ruid --euid --rgid --egid --regid --groups --inh-caps --ambient-caps --bounding-set --pdeathsig "
             "--securebits --selinux-label --apparmor-profile ",
             0, " --reuid "},
-    wrapper{" sudo ", " -g ", 0, " -u -iu -Eu -Hu -nu --user "},
+    wrapper{" sudo ", " -g -D --chdir ", 0, " -u -iu -Eu -Hu -nu --user ", " -D --chdir "},
     wrapper{" chrt taskset ", "", 1},
     wrapper{" chroot ", "", 1, " --userspec "},
-    wrapper{" systemd-run ", " -u -E --unit -p --property ", 0, " --uid "},
+    wrapper{" systemd-run ", " -u -E --unit -p --property --working-directory ", 0, " --uid ", " --working-directory "},
     wrapper{" timeout ", " -s -k --signal --kill-after ", 1},
     wrapper{" flock ", " -w -E --timeout --wait ", 1},
 };
@@ -185,17 +187,14 @@ private:
                 return evaluated(words.subspan(1), "env " + *first + ' '), rest_of_command();
             if (word.starts_with('-') && words.size() > 1) {
                 if (has_option(open.changes_user, word)) {
-                    bool joined = !is_among(open.changes_user, word);
-                    auto value_at = word.starts_with("--") ? word.find('=') + 1 : 2;
-                    if (!is_among(" root 0 ", joined ? word.substr(value_at) : words[1])) return {};
-                    if (!joined) words = words.subspan(1);
+                    if (!is_among(" root 0 ", value_of(open.changes_user, words))) return {};
+                    if (is_among(open.changes_user, word)) words = words.subspan(1);
                     continue;
                 }
                 if (open.names == " systemd-run " && (word + words[1]).find("User=") != nowhere) return {};
                 if (open.names == " flock " && is_among(" -c --command ", word))
                     return line(words[1]), rest_of_command();
-                if (word.starts_with("--chdir=")) change_directory(word.substr(word.find('=') + 1));
-                if (word == "-C" && open.names == " env ") change_directory(words[1]);
+                if (has_option(open.changes_directory, word)) change_directory(value_of(open.changes_directory, words));
                 if (takes_next_word(open.options_with_value, word)) words = words.subspan(1);
             } else if (open.operands > 0) {
                 --open.operands;
@@ -209,6 +208,12 @@ private:
             }
         }
         return words;
+    }
+
+    // The first word is one of `options`: "-C DIR", "-CDIR", "--chdir DIR" or "--chdir=DIR".
+    static std::string value_of(std::string_view options, rest_of_command words) {
+        const auto& word = words.front();
+        return is_among(options, word) ? words[1] : word.substr(word.starts_with("--") ? word.find('=') + 1 : 2);
     }
 
     void started_daemon(rest_of_command words) {
@@ -290,7 +295,8 @@ private:
 
     // Of a path with a variable or a pattern only the directory before that is known.
     void add_path(std::string path, std::string* own_place = nullptr) {
-        if (!path.starts_with('/') || (path.starts_with("/dev/") && !path.starts_with("/dev/shm/"))) return;
+        bool is_device = path.starts_with("/dev/") && path.find("/shm/") == nowhere && path.find("/../") == nowhere;
+        if (!path.starts_with('/') || is_device) return;
         auto unknown = path.find_first_of("$*?[%");
         if (unknown == nowhere && own_place != nullptr) return void(*own_place = path);
         // A % is a placeholder only for some plugins. Elsewhere it is part of the name.

@@ -106,8 +106,6 @@ json check_without_daemon(const context& c, const std::vector<named_text>& files
 
 std::vector<named_text> read_files(const context& c, const std::vector<std::string>& names) {
     auto out = names.empty() ? runtime::read_own_files(c.around.config_dir) : std::vector<named_text>();
-    for (auto& file : out)
-        if (file.unreadable.empty()) file.unreadable = runtime::against_own_file(file.name);
     std::transform(names.begin(), names.end(), std::back_inserter(out), runtime::read_text);
     return out;
 }

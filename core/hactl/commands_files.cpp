@@ -134,6 +134,8 @@ exit_code write_all_files(const context& c) {
     auto changes = follow_change(files, {}, now->before, c.around.config_dir, here);
     for (const auto& item : changes)
         if (auto written = runtime::change_file(item); !written) return refuse(c, written.error().message);
+    for (const auto& file : runtime::read_own_files(c.around.config_dir))
+        if (!file.unreadable.empty()) return refuse(c, file.name + ' ' + file.unreadable);
     return say_done(c,
                     c.around.config_dir + " has what is in force" +
                         (changes.empty() ? "" : "; a file that differed is kept as NAME.conf.unapplied"),

@@ -29,7 +29,9 @@ std::vector<happened> history_for_snapshot(const std::deque<happened>& history, 
     std::vector<happened> kept;
     std::size_t commands = 0;
     for (auto item = history.rbegin(); item != history.rend(); ++item) {
-        bool is_command = item->actor.find('@') != std::string::npos && ++commands <= snapshot_commands;
+        // Any user with a role can be refused again and again.
+        bool is_command = item->actor.find('@') != std::string::npos && item->event != "access_refused" &&
+                          ++commands <= snapshot_commands;
         if (is_command || item->index.value + snapshot_history > applied.value) kept.push_back(*item);
     }
     std::reverse(kept.begin(), kept.end());

@@ -31,6 +31,9 @@ result<unique_fd> open_directory(int from, const std::filesystem::path& path, in
         if (S_ISLNK(info.st_mode)) {
             if (info.st_uid != 0 && info.st_uid != ::geteuid())
                 return fail(name.string() + " is a symbolic link of another user");
+            // The owner of the directory may have given that name to another link.
+            if (::fstat(at.get(), &info) != 0 || (info.st_uid != 0 && info.st_uid != ::geteuid()))
+                return fail(name.string() + " is a symbolic link in a directory of another user");
             std::array<char, PATH_MAX + 1> target{};
             if (links_left == 0 || ::readlinkat(next.get(), "", target.data(), PATH_MAX) < 0)
                 return fail(std::strerror(ELOOP));
@@ -41,6 +44,11 @@ result<unique_fd> open_directory(int from, const std::filesystem::path& path, in
         at = std::move(next);
     }
     return at;
+}
+
+named_text read_if_roots(const std::string& path) {
+    auto wrong = against_own_file(path);
+    return wrong.empty() ? read_text(path) : named_text{path, {}, std::move(wrong)};
 }
 
 }  // namespace
@@ -66,8 +74,8 @@ std::vector<named_text> read_own_files(const std::string& config_dir) {
          at.increment(problem))
         if (at->path().extension() == ".conf") packages.push_back(at->path().string());
     std::sort(packages.begin(), packages.end());
-    std::vector<named_text> out{read_text(config_dir + "/cluster.conf")};
-    for (const auto& path : packages) out.push_back(read_text(path));
+    std::vector<named_text> out{read_if_roots(config_dir + "/cluster.conf")};
+    for (const auto& path : packages) out.push_back(read_if_roots(path));
     return out;
 }
 
@@ -108,8 +116,10 @@ result<void> replace_file(const std::string& path, std::string_view text, unsign
 result<void> change_file(const file_change& change) {
     struct stat info {};
     if (::lstat(change.file.c_str(), &info) == 0) {
-        auto kept = change.file + (change.unapplied ? ".unapplied" : ".former");
-        for (int number = 2; change.unapplied && ::lstat(kept.c_str(), &info) == 0; ++number)
+        // A user's file was not read, so it may hold an edit.
+        bool unapplied = change.unapplied || !against_own_file(change.file).empty();
+        auto kept = change.file + (unapplied ? ".unapplied" : ".former");
+        for (int number = 2; unapplied && ::lstat(kept.c_str(), &info) == 0; ++number)
             kept = change.file + ".unapplied." + std::to_string(number);
         (void)::unlink(kept.c_str());
         if (::link(change.file.c_str(), kept.c_str()) != 0)

@@ -16,7 +16,8 @@ using guard::unique_fd;
 
 // A file that can't be read says so in `unreadable`.
 [[nodiscard]] named_text read_text(const std::string& path);
-// cluster.conf, then packages/*.conf in the order of their names.
+// cluster.conf, then packages/*.conf in the order of their names. A file that a user may change counts as unreadable,
+// so no word of it gets into a request or into a file of root's.
 [[nodiscard]] std::vector<named_text> read_own_files(const std::string& config_dir);
 // For a file that no command has named: returns an error text if a user other than root may change it; else empty.
 [[nodiscard]] std::string against_own_file(const std::string& path);

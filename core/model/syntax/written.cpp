@@ -17,12 +17,14 @@ std::string canonical_chapter(const configuration& config, const std::string& na
     return package == nullptr ? "" : print_package(*package);
 }
 
-// A package is read together with the cluster, which completes its subnets. Empty if the text has errors.
+// A package is read together with the cluster, which completes its subnets. Empty if the text has errors,
+// or another chapter too.
 std::string meaning_in(const configuration& config, const std::string& name, const std::string& text) {
     std::vector<named_text> files{{"chapter", text}};
     if (!name.empty()) files.push_back({"cluster", print_cluster(config.cluster)});
     auto parsed = parse_files(files, networks_of(config));
-    return parsed.ok() ? canonical_chapter(parsed.config, name) : "";
+    bool is_alone = parsed.config.packages.size() == (name.empty() ? 0 : 1);
+    return parsed.ok() && is_alone ? canonical_chapter(parsed.config, name) : "";
 }
 
 bool means_the_same(const configuration& config, const std::string& name, const std::string& text) {

@@ -81,3 +81,12 @@ TEST_CASE("a node comes and goes with its lines") {
     two.cluster.notifiers.emplace_back().nodes = {"n2"};
     CHECK_THAT(without_node(two, "n2").error().message, Contains("runs on n2 only"));
 }
+
+TEST_CASE("a package that is hidden in the text of another one is not passed on") {
+    auto files = commented_files();
+    const auto in_force = parse_files(files).config;
+    files[1].text.insert(0, "# configuration x: cluster apply refuses\n\xef\xbb\xbfpackage_name evil\nrun_script /e\n");
+    std::vector<named_text> sent;
+    for (const auto& item : as_written(in_force, files, "/e")) sent.push_back({item.file, item.text});
+    CHECK(print_configuration(parse_files(sent).config) == print_configuration(in_force));
+}

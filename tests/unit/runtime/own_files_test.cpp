@@ -32,3 +32,15 @@ TEST_CASE("a file is written through a link of root, and not through one of anot
     REQUIRE_FALSE(written);
     CHECK_THAT(written.error().message, Catch::Contains("link is a symbolic link of another user"));
 }
+
+TEST_CASE("a configuration file that anybody may write is not read, and is kept when it is replaced") {
+    mainstay::temp_dir dir;
+    auto path = dir.path + "/cluster.conf";
+    REQUIRE(mainstay::runtime::replace_file(path, "evil", 0666));
+    auto file = mainstay::runtime::read_own_files(dir.path).at(0);
+    CHECK(file.text.empty());
+    CHECK_THAT(file.unreadable, Catch::Contains("anybody may change it"));
+    REQUIRE(mainstay::runtime::change_file({path, "good", false}));
+    CHECK(mainstay::runtime::read_own_files(dir.path).at(0).text == "good");
+    CHECK(mainstay::runtime::read_text(path + ".unapplied").text == "evil");
+}
