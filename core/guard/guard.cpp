@@ -414,7 +414,8 @@ void guard::handle(const set_lease& message) {
 
 void guard::handle(const arm_watchdog& message) {
     watchdog_.want(message.path, message.timeout);
-    tell(watchdog_is{watchdog_.timeout(), watchdog_.trouble()});
+    // Else step_watchdog() tries it first, and tells the result.
+    if (watchdog_.is_open()) tell(watchdog_is{watchdog_.timeout(), watchdog_.trouble()});
 }
 
 void guard::handle(const end_call& message) {
@@ -586,7 +587,7 @@ void guard::step_watchdog() {
 
 // Where something of a package may be left, the node has to end as its lease has.
 void guard::let_go_of_watchdog() {
-    if (watchdog_.timeout().count() == 0) return;
+    if (!watchdog_.is_open()) return;
     if (lease_packages_ || !ending_.empty()) return log("the watchdog stays armed: packages may be left here");
     auto trouble = watchdog_.disarm();
     log(trouble.empty() ? "watchdog disarmed" : "watchdog: " + trouble);

@@ -1,6 +1,7 @@
 #include "guard/watchdog.hpp"
 
 #include <fcntl.h>
+#include <linux/sockios.h>
 #include <linux/watchdog.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -14,6 +15,7 @@
 #include <cstring>
 #include <limits>
 #include <string_view>
+#include <utility>
 
 #include "guard/times.hpp"
 #include "guard/unique_fd.hpp"
@@ -98,12 +100,21 @@ public:
         constexpr std::string_view word = "timeout ";
         bool told = size > 0 && std::string_view(answer).starts_with(word);
         made->timeout_ = duration{told ? std::atoll(answer + word.size()) : 0};
-        if (made->timeout_.count() <= 0) return fail(path + ": does not say how long it waits");
+        if (made->timeout_.count() <= 0) {
+            (void)made->disarm();  // a slow program would else begin to count later, and nobody would feed it
+            return fail(path + ": does not say how long it waits");
+        }
         return std::unique_ptr<watchdog>(std::move(made));
     }
     result<void> feed() override {
-        if (!say("keepalive")) return trouble_with(path_, "can't be fed", errno);
-        return {};
+        // A program that hangs would not reset the node. The socket takes hundreds of packets all the same.
+        int unread = 0;
+        (void)::ioctl(fd_.get(), SIOCOUTQ, &unread);
+        bool hangs = std::exchange(was_behind_, unread > 0) && unread > 0;
+        if (hangs) return fail(path_ + ": its program does not read the socket any more");
+        if (say("keepalive")) return {};
+        gone_ = errno == EPIPE || errno == ECONNRESET;
+        return trouble_with(path_, "can't be fed", errno);
     }
     result<void> disarm() override {
         if (!say("V")) return trouble_with(path_, "can't be stopped", errno);
@@ -113,8 +124,10 @@ public:
 private:
     remote() = default;
     bool say(const std::string& text) {
-        return ::send(fd_.get(), text.data(), text.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(text.size());
+        return ::send(fd_.get(), text.data(), text.size(), MSG_NOSIGNAL | MSG_DONTWAIT) ==
+               static_cast<ssize_t>(text.size());
     }
+    bool was_behind_ = false;  // at the last feed
     std::string path_;
     unique_fd fd_;
 };
@@ -132,7 +145,7 @@ result<std::unique_ptr<watchdog>> open_watchdog(const std::string& path, duratio
 void watchdog_keeper::want(const std::string& path, duration timeout) {
     path_ = path;
     wanted_ = timeout;
-    due_us_ = 0;
+    if (!armed_) due_us_ = 0;
     if (armed_ && (path_ != armed_path_ || wanted_ != armed_for_))
         trouble_ = armed_path_ + " stays armed as it is until mainstay is stopped on this node";
     else if (!failing_)
@@ -148,6 +161,7 @@ bool watchdog_keeper::arm(std::int64_t now_us) {
     trouble_ = made ? std::string() : made.error().message;
     if (!made) return news;
     armed_ = std::move(*made);
+    failing_ = false;
     armed_path_ = path_;
     armed_for_ = wanted_;
     due_us_ = now_us + armed_->timeout().count() / feeds_per_timeout;
@@ -159,6 +173,7 @@ bool watchdog_keeper::step(std::int64_t now_us, bool (*may_feed)(void*), void* w
     if (!armed_) return !path_.empty() && arm(now_us);
     // Asked at the last moment: what was true when the turn began may be over.
     if (!may_feed(who)) return false;
+    if (armed_->is_gone()) return arm(now_us);
     due_us_ = now_us + armed_->timeout().count() / feeds_per_timeout;
     auto fed = armed_->feed();
     if (fed.has_value() != failing_) return false;

@@ -22,10 +22,13 @@ public:
     [[nodiscard]] duration timeout() const { return timeout_; }
     [[nodiscard]] virtual result<void> feed() = 0;
     [[nodiscard]] virtual result<void> disarm() = 0;
+    // Its program has closed the socket. A new one has to be armed anew.
+    [[nodiscard]] bool is_gone() const { return gone_; }
 
 protected:
     watchdog() = default;
     duration timeout_{0};
+    bool gone_ = false;
 };
 
 // Arms and feeds the watchdog. The device may round `timeout`. A device that can't report its timeout proves nothing,
@@ -45,7 +48,8 @@ public:
     // Call this when nothing runs here any more. Returns what went wrong, or an empty string.
     [[nodiscard]] std::string disarm();
 
-    [[nodiscard]] duration timeout() const;  // zero when none is armed
+    [[nodiscard]] duration timeout() const;  // zero when none is armed, or while it can't be fed
+    [[nodiscard]] bool is_open() const { return armed_ != nullptr; }
     [[nodiscard]] const std::string& trouble() const { return trouble_; }
 
 private:

@@ -76,6 +76,7 @@ table::cell stonith_cell(const json& node, std::int64_t now) {
         if (!out.empty()) out.push_back({"  "});
         out.push_back({timeout > 0 ? fmt::format("watchdog {}s", timeout / 1'000'000) : "watchdog NOT ARMED",
                        timeout > 0 ? tone::plain : tone::bad});
+        if (text_of(watchdog, "device").empty()) out.push_back({" (removed, but armed until a stop)", tone::warn});
     }
     if (out.empty()) out.push_back({"-"});
     return out;

@@ -264,7 +264,7 @@ private:
         if (!state_.config.cluster.sites.empty()) out["site"] = or_null(state_.site_of(id));
         out["on_battery"] = item.power_away;
         for (const auto& config : state_.config.cluster.nodes)
-            if (config.name == name && !config.watchdog_device.empty())
+            if (config.name == name && (!config.watchdog_device.empty() || item.watchdog.count() > 0))
                 out["watchdog"] = {{"device", config.watchdog_device}, {"timeout_us", item.watchdog.count()}};
         out["links"] = json::array();
         for (const auto& link : links_) add_link(out["links"], link, name);

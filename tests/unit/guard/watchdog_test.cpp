@@ -79,9 +79,8 @@ TEST_CASE("it is armed, read back, fed, and stopped at an orderly end") {
     g.connect();
     played_watchdog dog(g.path("watchdog"));
     g.send(arm_watchdog{dog.path(), wanted});
-    CHECK(g.expect<watchdog_is>().timeout == duration{0});
-    dog.accept(duration{400'000});
-    CHECK(g.expect<watchdog_is>().timeout == duration{400'000});
+    dog.accept(duration{2'000'000});
+    CHECK(g.expect<watchdog_is>().timeout == duration{2'000'000});
     CHECK(dog.next() == "keepalive");
     // With a package: as long as the lease holds.
     g.send(set_lease{boot_now() + std::chrono::hours(1), true});
@@ -90,12 +89,12 @@ TEST_CASE("it is armed, read back, fed, and stopped at an orderly end") {
     // Armed once: another wish is told, and changes nothing.
     g.send(arm_watchdog{dog.path(), wanted * 2});
     auto told = g.expect<watchdog_is>();
-    CHECK(told.timeout == duration{400'000});
+    CHECK(told.timeout == duration{2'000'000});
     CHECK(told.trouble.find("stays armed as it is") != std::string::npos);
     SECTION("a new daemon is told what it is") {
         g.crash_daemon();
         g.connect();
-        CHECK(g.expect<watchdog_is>().timeout == duration{400'000});
+        CHECK(g.expect<watchdog_is>().timeout == duration{2'000'000});
     }
     SECTION("nothing is left") {
         g.send(set_lease{boot_now(), false});
@@ -123,7 +122,6 @@ TEST_CASE("past the lease it is not fed any more, even where the reset does not 
         g.connect();
         played_watchdog dog(g.path("watchdog"));
         g.send(arm_watchdog{dog.path(), wanted});
-        CHECK(g.expect<watchdog_is>().timeout == duration{0});
         dog.accept(duration{400'000});
         CHECK(g.expect<watchdog_is>().timeout == duration{400'000});
         g.send(set_lease{boot_now() + std::chrono::milliseconds(200), true});
@@ -140,17 +138,22 @@ TEST_CASE("what can't be armed, or fails later, is told") {
     real_guard g;
     g.connect();
     g.send(arm_watchdog{g.path("nothing"), wanted});
-    CHECK(g.expect<watchdog_is>().timeout == duration{0});
     CHECK(g.expect<watchdog_is>().trouble.find("no watchdog") != std::string::npos);
     played_watchdog dog(g.path("watchdog"));
     g.send(arm_watchdog{dog.path(), wanted});
-    CHECK(g.expect<watchdog_is>().timeout == duration{0});
-    dog.accept(duration{400'000});
-    CHECK(g.expect<watchdog_is>().timeout == duration{400'000});
+    dog.accept(duration{2'000'000});
+    CHECK(g.expect<watchdog_is>().timeout == duration{2'000'000});
     dog.go_away();
     auto told = g.expect<watchdog_is>();
     CHECK(told.timeout == duration{0});
     CHECK(told.trouble.find("can't be fed") != std::string::npos);
+    dog.accept(duration{400'000});
+    CHECK(g.expect<watchdog_is>().timeout == duration{400'000});
+    told = g.expect<watchdog_is>();
+    CHECK(told.timeout == duration{0});
+    CHECK_THAT(told.trouble, Catch::Contains("does not read"));
+    CHECK(dog.drain() == 2);
+    CHECK(g.expect<watchdog_is>().timeout == duration{400'000});
 }
 
 TEST_CASE("a plain file is no watchdog") {
