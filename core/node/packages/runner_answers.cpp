@@ -193,7 +193,9 @@ void runner::added(held_part& held, const outcome& end, effects& out) {
                       name + ' ' + end.how + "; the package runs on without it, and its next start would fail", name);
         now_.parts.forget(held.what);
     } else if (!address) {
-        if (is_news) now_.tell("storage_not_added", name + ": " + end.said, name);
+        if (is_news)
+            now_.tell("storage_not_added",
+                      name + ": " + end.said + "; changes of its addresses and services wait for it", name);
     } else if (held.check_first = true; !now_.maintained) {
         fail(report::service_failed, name + ": " + end.said, false, out);  // its clients count on the address
     } else if (is_news) {

@@ -119,8 +119,11 @@ time_point service_watch::deadline() const { return std::min({due_, late_at_, te
 // ---- until it is ready ---------------------------------------------------------------------------
 
 service_watch::verdict service_watch::await(const terms& now, time_point at) {
-    if (awaited_since_ == never || !now.judged) awaited_since_ = at;
-    late_at_ = now.ready_within && now.judged ? awaited_since_ + *now.ready_within : never;
+    bool begins = awaited_since_ == never || !now.judged;
+    if (begins) awaited_since_ = at;
+    // A change of the configuration can make this wait longer, but not shorter.
+    if (begins || !now.ready_within || (limit_ && *limit_ < *now.ready_within)) limit_ = now.ready_within;
+    late_at_ = limit_ && now.judged ? awaited_since_ + *limit_ : never;
     if (at >= late_at_) {
         failure_ = "was not ready within run_script_timeout: service_ready_cmd " + said_;
         return verdict::late;

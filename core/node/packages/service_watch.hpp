@@ -56,8 +56,8 @@ public:
     [[nodiscard]] time_point deadline() const;
     [[nodiscard]] std::optional<word> take_word();
 
-    MAINSTAY_FIELDS(stage_, was_ready_, command_, asked_at_, due_, awaited_since_, late_at_, tell_at_, failed_, said_,
-                    failure_, standing_, untold_, unproven_, ready_unproven_, last_check_, alike_, changes_)
+    MAINSTAY_FIELDS(stage_, was_ready_, command_, asked_at_, due_, awaited_since_, limit_, late_at_, tell_at_, failed_,
+                    said_, failure_, standing_, untold_, unproven_, ready_unproven_, last_check_, alike_, changes_)
 
 private:
     enum class stage : std::uint8_t { idle, awaited, ready, ending, count_ };
@@ -81,6 +81,7 @@ private:
     time_point asked_at_ = never;
     time_point due_ = never;  // the next command starts, or a process that got SIGKILL has to be gone
     time_point awaited_since_ = never;
+    std::optional<duration> limit_;  // of this wait
     time_point late_at_ = never;
     time_point tell_at_ = never;  // the status learns what the ready command says
     std::uint32_t failed_ = 0;    // commands in a row

@@ -219,7 +219,7 @@ void services::fail_trial(situation& now, const held_part& held, const std::stri
 void services::time_trial(situation& now, const held_part& held, time_point at) {
     constexpr duration trial_time{5'000'000};
     auto& own = all_[held.what.name];
-    if (!own.on_trial || !own.process) return;
+    if (!own.on_trial || !own.process || !own.watch.was_ready()) return;
     own.trial_ends = std::min(own.trial_ends, at + trial_time);
     if (at < own.trial_ends) return;
     own.on_trial = false;

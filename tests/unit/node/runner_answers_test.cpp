@@ -299,3 +299,29 @@ TEST_CASE("the wrong check of a service that is added online does not end the pa
     lab.ends("run check:s", 1);
     for (int i = 0; i < 5; ++i) CHECK(lab.check(1).empty());
 }
+
+TEST_CASE("a shorter run_script_timeout does not end a service that is recovering") {
+    auto config = db_package(1);
+    answers_lab lab(config);
+    lab.serve();
+    lab.ends("run service:s", 1);
+    lab.pass(20);
+    config.run_script_timeout = 5'000 * ms;
+    lab.item.take_config(config, {}, lab.out);
+    CHECK_THAT(lab.pass(1), !Catch::VectorContains<std::string>("kill service:s"));
+    CHECK_THAT(lab.pass(600), Catch::VectorContains<std::string>("kill service:s"));
+}
+
+TEST_CASE("a service that is added and never gets ready does not fail its package") {
+    auto config = db_package();
+    config.services[0].probes.check_command.clear();
+    answers_lab lab(config);
+    lab.serve();
+    config.services.push_back({.name = "late", .command = "/late", .probes = {"/typo"}});
+    lab.item.take_config(config, {}, lab.out);
+    lab.pass(0);
+    lab.pass(10);
+    CHECK_THAT(lab.pass(600), Catch::VectorContains<std::string>("kill service:late"));
+    CHECK_THAT(lab.ends("run service:late", -15), !Catch::VectorContains<std::string>("kill service:s"));
+    CHECK_THAT(lab.told(), Contains("service_not_started"));
+}

@@ -123,7 +123,8 @@ TEST_CASE("one that can't be added leaves the package as it is, is told once and
     lab.takes(config);
     CHECK(lab.recorded() == words{"start filesystem /b"});
     CHECK(lab.answers(call_outcome::failed, "no such device").empty());
-    CHECK(lab.told() == "storage_not_added: filesystem /b: no such device");
+    CHECK(lab.told() ==
+          "storage_not_added: filesystem /b: no such device; changes of its addresses and services wait for it");
     CHECK(lab.item.phase() == runner_phase::running);
     auto before = lab.now;
     CHECK(lab.waits_for_retry() == words{"start filesystem /b"});
