@@ -364,7 +364,9 @@ private:
         bool broken = (now_.tie == cluster_config::tie::proof && fenceable) ||
                       (now_.tie == cluster_config::tie::arbitrator && named_arbitrator_works(left));
         if (2 * here == all && here > 0 && broken) return {};
-        return std::to_string(here) + " of " + std::to_string(all) + " voters would be left";
+        bool needs_fence = 2 * here == all && now_.tie == cluster_config::tie::proof;
+        return std::to_string(here) + " of " + std::to_string(all) + " voters would be left" +
+               (needs_fence ? ", and no fence would break the tie" : "");
     }
 
     // The package leaves a halted node, and has a node to go to. The fault may take that node away.

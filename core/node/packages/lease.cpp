@@ -1,6 +1,7 @@
 #include "node/packages/lease.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/mutation.hpp"
 #include "node/peers/hearing.hpp"
@@ -114,7 +115,9 @@ bool node_lease::is_detached(const view& now) const {
 // The others have gone on without this node, and start elsewhere what runs here.
 void node_lease::give_way(turn& now) {
     if (!dates_.valid(now.at)) return;
-    now.out.say("error", "the others have gone on without this node: what runs here ends now");
+    // A node that leads its own history renews its lease with each beat.
+    if (now.at > std::exchange(gave_way_, now.at) + now.times.member_timeout)
+        now.out.say("error", "the others have gone on without this node: what runs here ends now");
     dates_.revoked(now.at);
 }
 

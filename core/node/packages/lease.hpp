@@ -44,8 +44,8 @@ public:
     // True if the caller must stop watching the packages. It calls have_let_go() afterwards.
     bool tend_detachment(turn& now);
 
-    MAINSTAY_FIELDS(dates_, lapsed_, lost_, dead_since_, guard_known_, told_end_, told_packages_, told_detached_,
-                    guard_detached_, holds_for_, holds_told_, said_of_detachment_)
+    MAINSTAY_FIELDS(dates_, lapsed_, lost_, dead_since_, gave_way_, guard_known_, told_end_, told_packages_,
+                    told_detached_, guard_detached_, holds_for_, holds_told_, said_of_detachment_)
 
 private:
     void tell_guard(turn& now, bool has_packages);
@@ -55,6 +55,7 @@ private:
     bool lapsed_ = false;  // it has ended since it was last valid
     bool lost_ = false;    // the same, with packages here
     std::optional<time_point> dead_since_;
+    time_point gave_way_ = time_point::min();
     bool guard_known_ = false;
     time_point told_end_ = time_point::min();  // to the guard
     bool told_packages_ = false;

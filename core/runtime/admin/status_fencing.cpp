@@ -81,7 +81,7 @@ public:
         if (unfenced_in_tie().contains(id) || cluster::has_failed_its_test(state_, device.name, id)) {
             out["state"] = "failed";
         } else if (cluster::fences_in_vain(state_, device) || fails_about(device, name)) {
-            if (auto from = fails_only_from(device, name); !from.empty() && out["state"] != "failed")
+            if (auto from = fails_only_from(device, name); !from.empty() && (newer || out["state"] != "failed"))
                 out["only_from"] = from;
             out["state"] = "failed";
         } else if (newer) {

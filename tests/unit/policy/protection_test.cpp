@@ -291,7 +291,7 @@ TEST_CASE("an armed watchdog is a proof for packages, and breaks no tie") {
     for (auto& [id, node] : s.lab.state.nodes) node.watchdog = duration{2'000'000};
     CHECK(s.told().find("n1 ok\n") == 0);
     s.fence_came_to(n1, cluster::fence_outcome::unknown);
-    CHECK(s.told().find("n1: 1 of 2 voters would be left\n") == 0);
+    CHECK(s.told().find("n1: 1 of 2 voters would be left, and no fence would break the tie\n") == 0);
 }
 
 namespace {
