@@ -415,7 +415,7 @@ void guard::handle(const set_lease& message) {
 void guard::handle(const arm_watchdog& message) {
     watchdog_.want(message.path, message.timeout);
     // Else step_watchdog() tries it first, and tells the result.
-    if (watchdog_.is_open()) tell(watchdog_is{watchdog_.timeout(), watchdog_.trouble()});
+    if (watchdog_.is_open() || message.path.empty()) tell(watchdog_is{watchdog_.timeout(), watchdog_.trouble()});
 }
 
 void guard::handle(const end_call& message) {
