@@ -165,8 +165,10 @@ def run_all(level):
         return done + [report(*suite) for suite in suites(level)]
     done.append(report("Debian packages", lambda: succeeds(["./dev", "package"], 600)))
     with spare_time.workers() as workers:
-        beside = workers.map_async(report, list(IN_SPARE_TIME), chunksize=1)
-        done += [report(*suite) for suite in suites(level)] + beside.get()
+        beside = workers.imap(report, IN_SPARE_TIME)
+        first, *later = suites(level)
+        done += [report(*first), next(beside)]  # the machines need the package of the last build
+        done += [report(*suite) for suite in later] + list(beside)
     # Not in spare time: libFuzzer takes a slow input for a hang.
     return done + [report("the fuzzers' corpus", lambda: counted(["tests/fuzz/run.py", "--replay"], 1200))]
 
