@@ -127,6 +127,7 @@ exit_code write_all_files(const context& c) {
     if (!now) return report(c, now.error());
     auto lock = runtime::lock_own_files(run_dir(c), true);
     auto files = runtime::read_own_files(c.around.config_dir);
+    if (auto wrong = runtime::against_following(files); !wrong.empty()) return refuse(c, wrong);
     // Every chapter is looked at, also one that is only here.
     std::vector<chapter> here;
     for (const auto& file : files)
@@ -134,8 +135,6 @@ exit_code write_all_files(const context& c) {
     auto changes = follow_change(files, {}, now->before, c.around.config_dir, here);
     for (const auto& item : changes)
         if (auto written = runtime::change_file(item); !written) return refuse(c, written.error().message);
-    for (const auto& file : runtime::read_own_files(c.around.config_dir))
-        if (!file.unreadable.empty()) return refuse(c, file.name + ' ' + file.unreadable);
     return say_done(c,
                     c.around.config_dir + " has what is in force" +
                         (changes.empty() ? "" : "; a file that differed is kept as NAME.conf.unapplied"),

@@ -31,6 +31,10 @@ public:
         auto in_force =
             add_answer("cluster.get", json::object(), [](const json& told) { return text_of(told, "text"); });
         configuration_ = text_of(in_force, "text");
+        // A file that a user may change is not read, but its passwords have to be hidden too.
+        if (configuration_.empty())
+            configuration_ = runtime::read_text(runtime::followed_file(c_.given.state_dir)).text +
+                             runtime::read_text(runtime::following_file(c_.given.state_dir)).text;
         add_answer("timing", json::object(), [](const json& told) { return text_of(told, "text"); });
         plugins_ =
             add_answer("plugins.list", json::object(), [](const json& told) { return render_plugins(told, {}); });

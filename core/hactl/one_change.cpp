@@ -47,6 +47,9 @@ void write_own_files(const context& c, const one_change& change, bool changed) {
     auto before = followed.text.empty() ? change.before : parse_configuration(std::vector{followed}).config;
     auto after = runtime::parse_here(texts_to_apply(c, change), change.wanted).config;
     const auto& dir = c.around.config_dir;
+    auto files = runtime::read_own_files(dir);
+    if (auto wrong = runtime::against_following(files); !wrong.empty())
+        return c.to.err("hactl: the change is in force, but this node's files are not updated: " + wrong + '\n');
     bool records = changed && !followed.text.empty();
     if (auto begun = records ? runtime::write_private_file(runtime::following_file(c.given.state_dir),
                                                            print_configuration(after))
@@ -54,7 +57,7 @@ void write_own_files(const context& c, const one_change& change, bool changed) {
         !begun)
         return c.to.err("hactl: the change is in force, but " + begun.error().message + '\n');
     bool whole = true;
-    for (const auto& item : follow_change(runtime::read_own_files(dir), before, after, dir, change.given)) {
+    for (const auto& item : follow_change(files, before, after, dir, change.given)) {
         auto written = runtime::change_file(item);
         whole = whole && written;
         if (!written) c.to.err("hactl: the change is in force, but " + written.error().message + '\n');

@@ -50,10 +50,12 @@ std::vector<chapter> removed_chapters(const std::vector<named_text>& files, cons
 
 // The text that the files followed last is kept, so a node that was off knows which chapters have changed meanwhile.
 void follow_to(const named_text& next, const options& places, std::int64_t changed_ns, followed& out) {
+    auto files = read_own_files(places.config_dir);
+    out.trouble = against_following(files);
+    if (!out.trouble.empty()) return;
     auto last = read_text(followed_file(places.state_dir));
     auto before = parse_configuration(std::vector{last}).config;
     auto after = parse_configuration(std::vector{next}).config;
-    auto files = read_own_files(places.config_dir);
     auto removed = last.text.empty() ? removed_chapters(files, after) : std::vector<chapter>();
     for (auto& change : follow_change(files, before, after, places.config_dir, removed)) {
         if (was_written_since(change.file, changed_ns)) continue;

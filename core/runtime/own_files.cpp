@@ -87,6 +87,12 @@ std::string against_own_file(const std::string& path) {
            "write (namei -l shows them)";
 }
 
+std::string against_following(std::span<const named_text> files) {
+    for (const auto& file : files)
+        if (!file.unreadable.empty() && !against_own_file(file.name).empty()) return file.name + ' ' + file.unreadable;
+    return {};
+}
+
 result<void> write_private_file(const std::string& path, std::string_view text) {
     (void)::mkdir(std::filesystem::path(path).parent_path().c_str(), 0755);
     return replace_file(path, text, 0600);
@@ -116,10 +122,8 @@ result<void> replace_file(const std::string& path, std::string_view text, unsign
 result<void> change_file(const file_change& change) {
     struct stat info {};
     if (::lstat(change.file.c_str(), &info) == 0) {
-        // A user's file was not read, so it may hold an edit.
-        bool unapplied = change.unapplied || !against_own_file(change.file).empty();
-        auto kept = change.file + (unapplied ? ".unapplied" : ".former");
-        for (int number = 2; unapplied && ::lstat(kept.c_str(), &info) == 0; ++number)
+        auto kept = change.file + (change.unapplied ? ".unapplied" : ".former");
+        for (int number = 2; change.unapplied && ::lstat(kept.c_str(), &info) == 0; ++number)
             kept = change.file + ".unapplied." + std::to_string(number);
         (void)::unlink(kept.c_str());
         if (::link(change.file.c_str(), kept.c_str()) != 0)

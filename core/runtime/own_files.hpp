@@ -21,6 +21,8 @@ using guard::unique_fd;
 [[nodiscard]] std::vector<named_text> read_own_files(const std::string& config_dir);
 // For a file that no command has named: returns an error text if a user other than root may change it; else empty.
 [[nodiscard]] std::string against_own_file(const std::string& path);
+// Nobody knows which chapters such a file holds. So no file is updated while there is one. Returns why, or empty.
+[[nodiscard]] std::string against_following(std::span<const named_text> files);
 
 // Makes a new file and gives it the name, so that nobody who has the former one open reads it. It follows no link of
 // another user. The file is on the disk when this returns.

@@ -65,6 +65,18 @@ class OneChange(MainstayCase):
         self.lab.run("node3", "sh", "-c", f"umount {PACKAGES}; echo '# A note.' >>{PACKAGES}/mail.conf")
         self.hactl("node3", "cluster", "apply", "--exit-code")
 
+    def a_file_of_a_user_does_not_become_roots(self):
+        self.files_follow()
+        file = f"{PACKAGES}/mail.conf"
+        self.lab.run("node3", "sh", "-c", f"chmod 666 {file}; cat >>{file}", text=MAIL.replace("mail", "evil"))
+        said = self.hactl("node3", "edit", "mail", "--yes", variables=["EDITOR=sed -i /log_level/s/2/3/"])
+        self.assertIn("files are not updated", said)
+        self.lab.wait("its status says so", lambda: "anybody may change" in str(self.lab.status("node3")["hints"]))
+        self.assertEqual(os.stat(self.lab.path("node3", file)).st_mode & 0o777, 0o666)
+        self.lab.run("node3", "rm", file)
+        self.files_follow()
+        self.assertNotIn("evil", self.hactl("node3", "cluster", "get"))
+
     def an_add_is_finished_by_the_next(self):
         needs = "dependency_name d\n  dependency_condition zdb = UP\n"
         text = MAIL.replace("mail", "zapp") + needs + MAIL.replace("mail", "zdb")
@@ -229,6 +241,7 @@ class OneChange(MainstayCase):
         self.no_node_is_added_with_new_links()
         self.a_typo_in_a_new_service_leaves_its_package_running()
         self.apply_takes_nothing_back()
+        self.a_file_of_a_user_does_not_become_roots()
         self.an_add_is_finished_by_the_next()
         self.report()
         self.output()

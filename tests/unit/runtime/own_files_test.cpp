@@ -33,14 +33,14 @@ TEST_CASE("a file is written through a link of root, and not through one of anot
     CHECK_THAT(written.error().message, Catch::Contains("link is a symbolic link of another user"));
 }
 
-TEST_CASE("a configuration file that anybody may write is not read, and is kept when it is replaced") {
+TEST_CASE("a configuration file that anybody may write is not read, and keeps the files from being updated") {
     mainstay::temp_dir dir;
     auto path = dir.path + "/cluster.conf";
     REQUIRE(mainstay::runtime::replace_file(path, "evil", 0666));
     auto file = mainstay::runtime::read_own_files(dir.path).at(0);
     CHECK(file.text.empty());
     CHECK_THAT(file.unreadable, Catch::Contains("anybody may change it"));
-    REQUIRE(mainstay::runtime::change_file({path, "good", false}));
-    CHECK(mainstay::runtime::read_own_files(dir.path).at(0).text == "good");
-    CHECK(mainstay::runtime::read_text(path + ".unapplied").text == "evil");
+    CHECK(mainstay::runtime::against_following(std::vector{file}).starts_with(path));
+    std::filesystem::remove(path);
+    CHECK(mainstay::runtime::against_following(mainstay::runtime::read_own_files(dir.path)).empty());
 }
