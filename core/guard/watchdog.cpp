@@ -173,6 +173,7 @@ bool watchdog_keeper::step(std::int64_t now_us, bool (*may_feed)(void*), void* w
     if (!armed_) return !path_.empty() && arm(now_us);
     // Asked at the last moment: what was true when the turn began may be over.
     if (!may_feed(who)) return false;
+    if (armed_->is_gone() && path_.empty()) return *this = {}, false;
     if (armed_->is_gone()) return arm(now_us);
     due_us_ = now_us + armed_->timeout().count() / feeds_per_timeout;
     auto fed = armed_->feed();

@@ -645,8 +645,7 @@ private:
         units_.configuration_changed(*node_);
         keep_files_in_force();
         for (const auto& item : node_->state().config.cluster.nodes)
-            if (item.name == options_.node && !item.watchdog_device.empty())
-                guard_->arm_watchdog(item.watchdog_device, item.watchdog_timeout);
+            if (item.name == options_.node) guard_->arm_watchdog(item.watchdog_device, item.watchdog_timeout);
         subnets_->watch(node_->state().monitored_subnets());
     }
     void act(const node::left& item) {

@@ -116,7 +116,9 @@ void processes::lease(const node::set_lease& item) {
     client_.send(guard::set_lease{item.end, item.packages, item.detached});
 }
 void processes::arm_watchdog(const std::string& path, duration timeout) {
-    client_.send(guard::arm_watchdog{path, timeout});
+    // The guard is told of a removal too, so that it does not arm that watchdog later.
+    if (std::exchange(wants_watchdog_, !path.empty()) || wants_watchdog_)
+        client_.send(guard::arm_watchdog{path, timeout});
 }
 void processes::reset(const std::string& reason) { client_.send(guard::reset_node{reason}); }
 void processes::shut_down() { client_.send(guard::shut_down{}); }

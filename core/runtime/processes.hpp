@@ -67,6 +67,7 @@ private:
     std::set<request_id> former_hosts_;
     std::optional<guard::guard_hello> hello_;
     std::vector<node::process_exited> after_hello_;
+    bool wants_watchdog_ = false;
 };
 
 }  // namespace mainstay::runtime
