@@ -115,8 +115,8 @@ std::string timing_json(const node::node& core) {
         sets.back().set.kind == consensus::tie_break::proof)
         text += "Only two nodes vote now. So no lease ends: each keeps its packages until it is switched off.\n";
     if (auto wait = tie_delay(core.look(), core.devices(), consensus::tie_break::proof);
-        core.times().tie_break == cluster_config::tie::proof && wait < core.times().tie_break_delay)
-        text += "The fencing devices were seen to be faster. So in a tie this node waits " +
+        core.times().tie_break == cluster_config::tie::proof && wait != core.times().tie_break_delay)
+        text += "The fencing devices have been timed. So in a tie this node waits " +
                 duration_text(std::chrono::ceil<std::chrono::milliseconds>(wait)) + ", if it is not preferred.\n";
     auto now = boot_now();
     json out{{"text", std::move(text)}};
