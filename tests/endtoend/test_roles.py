@@ -103,6 +103,8 @@ class Roles(MainstayCase):
         self.exits(0, "sys", "node", "run", "node3")
         for of_root in (["node", "fence", "node2", "--yes"], ["node", "detach", "node2"], ["report", "/tmp/r.txt"]):
             self.assertIn("root only", self.exits(6, "sys", *of_root))
+        self.exits(6, "sys", "cluster", "key", "new")
+        self.lab.wait("it is in the history", lambda: "not allowed cluster.key" in str(self.lab.history("node1")))
         self.assertTrue(self.kinds("node1", actor="bin@node1", package="web"))
         self.assertEqual(self.kinds("node1", actor="daemon@node1"), ["access_refused"])
         as_monitor = self.command("daemon")[:-1]

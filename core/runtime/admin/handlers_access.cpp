@@ -24,7 +24,7 @@ bool is_short_line(const json& value) {
 
 // The entry has no word of the user's own.
 void tell_refusal(const admin_request& r, const access_question& asked) {
-    if (!r.caller().users->may_tell_refusal()) return;
+    if (!r.caller().users->may_tell_refusal(r.caller().user)) return;
     auto said = asked.action + (asked.package.empty() ? "" : " of " + asked.package);
     r.backend().ask(
         cluster::command_body{cluster::cluster_event{
@@ -71,13 +71,16 @@ bool needs_root(const admin_request& r, const std::string& action) {
 }
 
 bool admit_user(admin_request& r, const admin_method* row) {
-    if (row == nullptr) return needs_root(r, "this method");
+    if (row == nullptr) {
+        tell_refusal(r, {.action = "a method for scripts, or an unknown one"});
+        return needs_root(r, "this method");
+    }
     access_question asked{r.caller().user, r.core().name(), std::string(row->name), row->needs};
     if (row->needs == access_role::package_admin && find_package(r.state().config, r.package_name()) != nullptr)
         asked.package = r.package_name();
     bool changes = row->changes && !r.is_true("plan");
     if (auto wrong = against_access(r.state().config, asked); !wrong.empty()) {
-        if (changes) tell_refusal(r, asked);
+        if (changes || row->handle == cluster_key) tell_refusal(r, asked);
         r.error(denied, wrong);
         return false;
     }

@@ -40,7 +40,7 @@ struct admin_users::body {
     beside thread;
     std::size_t beside_waiting = 0;
     allowance long_questions;
-    allowance refusals;
+    std::map<std::string, allowance> refusals;  // by user, so that none can hide the attempts of another
     std::map<std::string, allowance> changes;
     std::map<std::string, std::shared_ptr<bool>> waiting;  // by user; each waiting command has a copy
 };
@@ -73,7 +73,9 @@ std::shared_ptr<void> admin_users::place_to_wait(const std::string& user) {
     return static_cast<std::size_t>(own.use_count()) <= limits::user_commands_waiting ? own : nullptr;
 }
 
-bool admin_users::may_tell_refusal() { return body_->refusals.take(limits::refusals_told, boot_now()); }
+bool admin_users::may_tell_refusal(const std::string& user) {
+    return body_->refusals[user].take(limits::refusals_told, boot_now());
+}
 
 namespace {
 

@@ -22,7 +22,7 @@ public:
     [[nodiscard]] bool work_beside(std::function<void()> work, std::function<void()> then);
     // These two take from an allowance.
     [[nodiscard]] bool may_change(const std::string& user);
-    [[nodiscard]] bool may_tell_refusal();
+    [[nodiscard]] bool may_tell_refusal(const std::string& user);
     // One more command of that user waits, for as long as the result lives. Null if the user has too many.
     [[nodiscard]] std::shared_ptr<void> place_to_wait(const std::string& user);
 
