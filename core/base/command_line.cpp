@@ -100,6 +100,9 @@ struct wrapper {
 constexpr std::array wrappers{
     wrapper{" ! { if then elif else while until do command nohup setsid busybox prlimit ", ""},
     wrapper{" unshare ", " -w --wd ", 0, "", " -w --wd "},
+    wrapper{" eatmydata tini dumb-init catatonit linux chronic unbuffer authbind systemd-inhibit xvfb-run ", ""},
+    wrapper{" choom cgexec aa-exec strace ltrace ", " -n --adjust -g -p -o -e -s "},
+    wrapper{" daemonize ", " -c -e -E -o -p -l ", 0, " -u ", " -c "},
     wrapper{" nsenter ", " -t --target "},
     wrapper{" exec ", " -a "},
     wrapper{" env ", " -u --unset -C --chdir ", 0, "", " -C -iC --chdir "},
@@ -112,7 +115,7 @@ constexpr std::array wrappers{
             "--securebits --selinux-label --apparmor-profile ",
             0, " --reuid "},
     wrapper{" sudo ", " -g -D --chdir ", 0, " -u -iu -Eu -Hu -nu --user ", " -D --chdir "},
-    wrapper{" chrt taskset ", "", 1},
+    wrapper{" chrt taskset setarch ", "", 1},
     wrapper{" chroot ", "", 1, " --userspec "},
     wrapper{" systemd-run ", " -u -E --unit -p --property --working-directory ", 0, " --uid ", " --working-directory "},
     wrapper{" timeout ", " -s -k --signal --kill-after ", 1},
@@ -191,7 +194,7 @@ private:
                     if (is_among(open.changes_user, word)) words = words.subspan(1);
                     continue;
                 }
-                if (open.names == " systemd-run " && (word + words[1]).find("User=") != nowhere) return {};
+                if (open.names == " systemd-run " && sets_user_property(words)) return {};
                 if (open.names == " flock " && is_among(" -c --command ", word))
                     return line(words[1]), rest_of_command();
                 if (has_option(open.changes_directory, word)) change_directory(value_of(open.changes_directory, words));
@@ -213,7 +216,15 @@ private:
     // The first word is one of `options`: "-C DIR", "-CDIR", "--chdir DIR" or "--chdir=DIR".
     static std::string value_of(std::string_view options, rest_of_command words) {
         const auto& word = words.front();
-        return is_among(options, word) ? words[1] : word.substr(word.starts_with("--") ? word.find('=') + 1 : 2);
+        if (is_among(options, word)) return words.size() > 1 ? words[1] : "";
+        return word.substr(word.starts_with("--") ? word.find('=') + 1 : 2);
+    }
+
+    static bool sets_user_property(rest_of_command words) {
+        constexpr std::string_view options = " -p --property ";
+        auto value = has_option(options, words.front()) ? value_of(options, words) : "";
+        return (value.starts_with("User=") && !is_among(" User= User=root User=0 ", value)) ||
+               is_among(" DynamicUser=yes DynamicUser=true DynamicUser=on DynamicUser=1 ", value);
     }
 
     void started_daemon(rest_of_command words) {
@@ -221,18 +232,21 @@ private:
         words = words.first(static_cast<std::size_t>(std::find(words.begin(), words.end(), "--") - words.begin()));
         for (const auto& word : words)
             if (has_option(" -c --chuid -K --stop -T --status ", word)) return;
-        for (std::size_t i = 0; i < words.size(); ++i) {
-            if (!has_option(" -x --exec -a --startas ", words[i])) continue;
-            auto slash = words[i].find('/');
-            if (slash != nowhere || i + 1 < words.size()) add(slash != nowhere ? words[i].substr(slash) : words[i + 1]);
-        }
+        constexpr std::string_view directory = " -d --chdir ";
+        constexpr std::string_view program = " -x --exec -a --startas ";
+        for (auto rest = words; !rest.empty(); rest = rest.subspan(1))
+            if (has_option(directory, rest.front())) change_directory(value_of(directory, rest));
+        for (auto rest = words; !rest.empty(); rest = rest.subspan(1))
+            if (has_option(program, rest.front())) add(value_of(program, rest));
     }
 
     // su and runuser, when they name root or nobody at all.
     void switched_to_root(rest_of_command words) {
         std::string text;
+        std::string shell;
         for (; !words.empty() && words.front() != "--" && !words.front().starts_with('/'); words = words.subspan(1)) {
             const auto& word = words.front();
+            if (has_option(" -s --shell ", word)) shell = value_of(" -s --shell ", words);
             if (word.starts_with("--command=") || word.starts_with("--session-command=")) {
                 text = word.substr(word.find('=') + 1);
             } else if (is_among(" -c -lc --command --session-command -s --shell -g -G ", word) && words.size() > 1) {
@@ -243,6 +257,7 @@ private:
                 return;
             }
         }
+        if (!shell.empty() && words.empty()) add(shell);
         if (!text.empty()) return words.empty() ? line(text) : void();
         if (++depth_ <= depth_max) command(words);
         --depth_;
@@ -255,16 +270,19 @@ private:
     }
 
     void interpreted(rest_of_command words, bool by_shell, std::string* script) {
-        for (; !words.empty(); words = words.subspan(1)) {
+        bool has_line = false;
+        for (std::string_view before; !words.empty(); before = words.front(), words = words.subspan(1)) {
             const auto& word = words.front();
             if (!word.starts_with('-') && !word.starts_with('+')) {
-                // Without a slash or a dot it may be the value of an option.
-                if (word.find_first_of("/.") == nowhere && words.size() > 1) continue;
+                // Without a slash or a dot it may be the value of an option. Of a shell's options, only -o has one.
+                bool follows_option =
+                    before.find_first_of("-+") == 0 && (!by_shell || before.ends_with('o') || before.ends_with('O'));
+                if (follows_option && word.find_first_of("/.") == nowhere && words.size() > 1) continue;
+                if (has_line) return line(word);
                 return word.find('/') != nowhere || directory_ != "/" ? add(word, script) : void();
             }
             if (words.size() == 1) return;
-            if (by_shell && !word.starts_with("--") && word.find('c') != nowhere)
-                return line(words[words[1] == "--" && words.size() > 2 ? 2 : 1]);
+            has_line = has_line || (by_shell && !word.starts_with("--") && word.find('c') != nowhere);
             if (word.starts_with("-I/")) add_list(word.substr(2));
             if (!by_shell && (is_among(" -c -e -m ", word) || (word == "-E" && !words[1].starts_with('/')))) return;
             if (!is_among(" -I -cp -classpath --rcfile ", word) || !words[1].starts_with('/')) continue;

@@ -40,7 +40,7 @@ std::set<std::string> writers_on_the_way(const fs::path& path, bool sticky_prote
     std::set<std::string> out;
     std::deque<fs::path> rest(path.begin(), path.end());
     fs::path here;
-    for (int links_left = 40; !rest.empty() && links_left > 0;) {
+    for (int links_left = 40; !rest.empty() && links_left >= 0;) {  // as many as Linux follows
         auto next = here / rest.front();
         rest.pop_front();
         struct stat info {};

@@ -8,6 +8,7 @@
 #include <cctype>
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <set>
 #include <sstream>
 #include <string_view>
@@ -81,20 +82,76 @@ std::string expanded(std::string word, const std::string& unit) {
     return word;
 }
 
+// Without comments. A line that is continued counts as one.
+std::vector<std::string> lines_of_unit_file(const std::filesystem::path& file) {
+    std::vector<std::string> out;
+    std::error_code none;
+    if (!std::filesystem::is_regular_file(file, none)) return out;
+    std::ifstream in(file);
+    for (std::string line; std::getline(in >> std::ws, line);) {
+        if (line.starts_with('#') || line.starts_with(';')) continue;
+        if (out.empty() || !out.back().ends_with('\\')) {
+            out.push_back(line);
+        } else {
+            out.back().back() = ' ';
+            out.back() += line;
+        }
+    }
+    return out;
+}
+
 // The words that a file of `unit` has behind one of these keys.
 void read_units(const std::filesystem::path& file, const std::string& unit, const std::set<std::string>& keys,
                 std::vector<std::string>& out) {
-    std::error_code none;
-    if (!std::filesystem::is_regular_file(file, none)) return;
-    std::ifstream in(file);
-    for (std::string line, word; std::getline(in >> std::ws, line);) {
-        if (line.starts_with('#') || line.starts_with(';')) continue;
-        for (std::string more; line.ends_with('\\') && std::getline(in, more); line += more) line.back() = ' ';
+    for (auto& line : lines_of_unit_file(file)) {
         std::replace(line.begin(), line.end(), '=', ' ');
         std::istringstream words(line);
-        if (words >> word && keys.contains(word))
+        if (std::string word; words >> word && keys.contains(word))
             while (words >> word) out.push_back(expanded(word, unit));
     }
+}
+
+// The values by key, after the drop-ins. An empty value takes the former ones back.
+std::map<std::string, std::vector<std::string>> settings_of_unit(const std::string& unit) {
+    std::map<std::string, std::filesystem::path> files{{"", file_of_unit(unit)}};
+    for (const auto& file : entries_in(unit, ".d"))
+        if (file.extension() == ".conf") files.emplace(file.filename(), file);
+    std::map<std::string, std::vector<std::string>> out;
+    for (const auto& [name, file] : files)
+        for (const auto& line : lines_of_unit_file(file)) {
+            auto& values = out[line.substr(0, line.find_first_of("= \t"))];
+            auto begin = line.find_first_not_of(" \t\r", line.find('=') + 1);
+            if (begin == std::string::npos) values.clear();
+            if (begin != std::string::npos)
+                values.push_back(expanded(line.substr(begin, line.find_last_not_of(" \t\r") + 1 - begin), unit));
+        }
+    return out;
+}
+
+bool is_yes(const std::string& word) { return word == "yes" || word == "true" || word == "on" || word == "1"; }
+
+// The usual cause is a forgotten User=.
+bool runs_users_program_as_root(const std::string& unit) {
+    const auto settings = settings_of_unit(unit);
+    auto last = [&settings](const char* key) {
+        auto found = settings.find(key);
+        return found == settings.end() || found->second.empty() ? std::string() : found->second.back();
+    };
+    if (!last("RootDirectory").empty() || !last("RootImage").empty()) return false;
+    auto user = last("User");
+    bool of_root = user == "root" || user == "0" || (user.empty() && !is_yes(last("DynamicUser")));
+    auto directory = last("WorkingDirectory");
+    auto goes_there = directory.starts_with('/') ? "cd '" + directory + "'; " : "";
+    for (const auto& [key, commands] : settings) {
+        if (!key.starts_with("ExecSt") && key != "ExecReload" && key != "ExecCondition") continue;
+        bool keeps_root = of_root || (key != "ExecStart" && is_yes(last("PermissionsStartOnly")));
+        for (const auto& command : commands) {
+            auto begin = std::min(command.find_first_not_of("-@:+!"), command.size());
+            if (!keeps_root && command.find_first_of("+!") >= begin) continue;
+            if (!guard::against_running({"/bin/sh", "-c", goes_there + command.substr(begin)}).empty()) return true;
+        }
+    }
+    return false;
 }
 
 // From the unit's file and its drop-ins.
@@ -313,11 +370,10 @@ program_seen look_at_unit(const std::string& unit) {
     for (const char* key : {"PartOf", "Conflicts"})
         for (const auto& other : named_by(own, {key}))
             if (out.digest.size() < unit_names_max) out.digest.append(key).append("=").append(real_name(other)) += ' ';
-    auto is_yes = [](const auto& word) { return word == "yes" || word == "true" || word == "on" || word == "1"; };
     for (const char* key : {"RefuseManualStart", "RefuseManualStop", "Persistent"})
         if (auto words = named_by(own, {key}); !words.empty() && is_yes(words.back()))
             out.digest.append(key).append("=yes ");
-    if (has_other_writer(unit))
+    if (has_other_writer(unit) || std::any_of(family.begin(), family.end(), runs_users_program_as_root))
         out.digest.append(unit_has_other_writer) += ' ';
     else if (auto other = any_unit_of_a_user(); !other.empty())
         out.digest += "Elsewhere=" + other + ' ';
