@@ -99,7 +99,7 @@ def with_sanitizers():
     if wrong:
         return Tally(failed=1), wrong
     result, texts = programs.suite(directory, lambda name: PURE_PROGRAMS.search(name))
-    one, text = simulator(directory, *SANITIZED_SEEDS, 900)
+    one, text = simulator(directory, *SANITIZED_SEEDS, 1800)
     return result + one + Tally(passed=1), "\n".join([texts, text])
 
 

@@ -8,7 +8,7 @@ import subprocess
 from . import tally
 from .tally import Tally
 
-LIMIT_S = 900  # with sanitizers, a program shares two cores with real daemons and comes last
+LIMIT_S = 1800  # with sanitizers, a program shares two cores with real daemons and comes last
 ALL_PASSED = re.compile(r"All tests passed \(\d+ assertions? in (\d+) test cases?\)")
 SOME = re.compile(r"test cases:\s+(\d+) \|(.*)")
 
