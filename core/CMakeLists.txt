@@ -1,7 +1,7 @@
 # Arrows point one way: mainstayd, hactl -> runtime -> node, policy, cluster, consensus, model -> base.
 # A folder joins the build when it has a CMakeLists.txt.
-foreach(folder sdk base model consensus cluster policy node sim guard secret arbitrator runtime mainstayd hactl
-    serviceguard)
+foreach(folder sdk base model consensus cluster policy node sim guard units secret arbitrator runtime mainstayd
+    hactl serviceguard)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

@@ -8,11 +8,12 @@
 #include <string_view>
 #include <utility>
 
+#include "base/shell_words.hpp"
+
 namespace mainstay {
 
 namespace {
 
-using shell_words = std::vector<std::string>;
 using rest_of_command = std::span<const std::string>;
 constexpr auto nowhere = std::string::npos;
 
@@ -30,64 +31,6 @@ bool takes_next_word(std::string_view list, const std::string& word) {
                    std::all_of(word.begin() + 1, word.end(), [](unsigned char c) { return std::isalpha(c) != 0; });
     return is_among(list, word) || (letters && !has_option(list, word) && is_among(list, {'-', word.back()}));
 }
-
-// Cuts a line into its simple commands, and those into words without quotes.
-class line_cutter {
-public:
-    std::vector<shell_words> cut(std::string_view line) && {
-        for (std::size_t at = 0; at < line.size(); ++at) {
-            char here = line[at];
-            char next = at + 1 < line.size() ? line[at + 1] : ' ';
-            if (quote_ != '\'' && here == '\\') {
-                word_ += next;
-                ++at;
-            } else if (quote_ != '\'' && (here == '`' || (here == '$' && next == '('))) {
-                // A command inside of a word counts as one of its own, and the word is not known.
-                auto begin = at + (here == '`' ? 1 : 2);
-                at = std::min(line.find(here == '`' ? '`' : ')', begin), line.size());
-                commands_.push_back({"eval", std::string(line.substr(begin, at - begin))});
-                word_ += '$';
-            } else if (quote_ == 0 ? here == '"' || here == '\'' : here == quote_) {
-                quote_ = quote_ == 0 ? here : '\0';
-            } else if (quote_ != 0) {
-                word_ += here;
-            } else {
-                take_unquoted(here);
-            }
-        }
-        take_unquoted(';');
-        return std::move(commands_);
-    }
-
-private:
-    void take_unquoted(char here) {
-        if (std::string_view(" \t<>;&|()\n").find(here) == nowhere) return void(word_ += here);
-        bool redirects = here == '<' || here == '>';
-        if (redirects && word_.find_first_not_of("0123456789") == nowhere) word_.clear();
-        if (!word_.empty()) take_word();
-        if (here == '(') redirection_ = 0;  // <(COMMAND)
-        if (redirects && redirection_ != '>') redirection_ = here;
-        if (redirects || here == ' ' || here == '\t' || redirection_ != 0) return;
-        // What a command reads becomes its last argument, because a shell would run it.
-        if (!words_.empty()) words_.insert(words_.end(), inputs_.begin(), inputs_.end());
-        inputs_.clear();
-        if (!words_.empty()) commands_.push_back(std::exchange(words_, {}));
-    }
-
-    void take_word() {
-        if (redirection_ == 0) words_.push_back(word_);
-        if (redirection_ == '<') inputs_.push_back(word_);
-        redirection_ = 0;
-        word_.clear();
-    }
-
-    std::vector<shell_words> commands_;
-    shell_words words_;
-    shell_words inputs_;
-    std::string word_;
-    char quote_ = 0;
-    char redirection_ = 0;  // the next word stands behind this < or >
-};
 
 // A program that runs the rest of its arguments as a command, with the same rights.
 struct wrapper {
@@ -139,14 +82,25 @@ std::optional<std::string> split_string_of(const std::string& word) {
     return word.substr(letter + 1);
 }
 
+// Takes "app", "1001" or "app:staff".
+bool is_other_than_root(const std::string& user) {
+    auto name = user.substr(0, user.find(':'));
+    return name != "root" && name.find_first_not_of("#+0") != nowhere;
+}
+
 class file_finder {
 public:
     void line(const std::string& text) {
         if (++depth_ <= depth_max)
-            for (const auto& words : line_cutter().cut(text)) command(words);
+            for (const auto& each : simple_commands_of(text)) command(each.words);
         --depth_;
     }
     void begin_in(const std::string& directory) { change_directory(directory.substr(0, directory.size() - 1)); }
+    std::optional<std::size_t> change_of_user(rest_of_command words) {
+        depth_ = depth_max;  // a line inside of this command has commands of its own
+        command(words);
+        return changes_user_ == nullptr ? std::nullopt : std::optional<std::size_t>(changes_user_ - words.data());
+    }
     files_run found;
 
 private:
@@ -157,8 +111,8 @@ private:
         auto name = plain_name(words.front());
         auto arguments = words.subspan(1);
         add_program(words.front(), first ? &found.program : nullptr);
-        if (name == "start-stop-daemon") started_daemon(arguments);
-        if (name == "su" || name == "runuser") switched_to_root(arguments);
+        if (name == "start-stop-daemon" && !started_as_root(arguments)) changes_user_ = words.data();
+        if ((name == "su" || name == "runuser") && !switched_to_root(arguments)) changes_user_ = words.data();
         auto operand = std::find_if(arguments.begin(), arguments.end(), [](auto& word) { return word[0] != '-'; });
         if ((name == "cd" || name == "pushd") && operand != arguments.end()) change_directory(*operand);
         if (name == "trap" && operand != arguments.end()) line(*operand);
@@ -182,6 +136,7 @@ private:
 
     rest_of_command unwrapped(rest_of_command words) {
         wrapper open;
+        const std::string* opener = nullptr;
         for (; !words.empty(); words = words.subspan(1)) {
             const auto& word = words.front();
             auto known = std::find_if(wrappers.begin(), wrappers.end(),
@@ -190,11 +145,13 @@ private:
                 return evaluated(words.subspan(1), "env " + *first + ' '), rest_of_command();
             if (word.starts_with('-') && words.size() > 1) {
                 if (has_option(open.changes_user, word)) {
-                    if (!is_among(" root 0 ", value_of(open.changes_user, words))) return {};
+                    if (is_other_than_root(value_of(open.changes_user, words)))
+                        return changes_user_ = opener, rest_of_command();
                     if (is_among(open.changes_user, word)) words = words.subspan(1);
                     continue;
                 }
-                if (open.names == " systemd-run " && sets_user_property(words)) return {};
+                if (open.names == " systemd-run " && sets_user_property(words))
+                    return changes_user_ = opener, rest_of_command();
                 if (open.names == " flock " && is_among(" -c --command ", word))
                     return line(words[1]), rest_of_command();
                 if (has_option(open.changes_directory, word)) change_directory(value_of(open.changes_directory, words));
@@ -205,6 +162,7 @@ private:
                 assignment(word);
             } else if (known != wrappers.end()) {
                 open = *known;
+                opener = &word;
                 add_program(word);
             } else if (word != "export") {
                 break;
@@ -223,49 +181,64 @@ private:
     static bool sets_user_property(rest_of_command words) {
         constexpr std::string_view options = " -p --property ";
         auto value = has_option(options, words.front()) ? value_of(options, words) : "";
-        return (value.starts_with("User=") && !is_among(" User= User=root User=0 ", value)) ||
+        return (value.starts_with("User=") && is_other_than_root(value.substr(5))) ||
                is_among(" DynamicUser=yes DynamicUser=true DynamicUser=on DynamicUser=1 ", value);
     }
 
-    void started_daemon(rest_of_command words) {
+    // start-stop-daemon
+    bool started_as_root(rest_of_command words) {
         // What follows belongs to the daemon.
         words = words.first(static_cast<std::size_t>(std::find(words.begin(), words.end(), "--") - words.begin()));
-        for (const auto& word : words)
-            if (has_option(" -c --chuid -K --stop -T --status ", word)) return;
+        constexpr std::string_view user = " -c --chuid ";
+        for (auto rest = words; !rest.empty(); rest = rest.subspan(1)) {
+            if (has_option(" -K --stop -T --status ", rest.front())) return false;
+            if (has_option(user, rest.front()) && is_other_than_root(value_of(user, rest))) return false;
+        }
         constexpr std::string_view directory = " -d --chdir ";
         constexpr std::string_view program = " -x --exec -a --startas ";
         for (auto rest = words; !rest.empty(); rest = rest.subspan(1))
             if (has_option(directory, rest.front())) change_directory(value_of(directory, rest));
         for (auto rest = words; !rest.empty(); rest = rest.subspan(1))
             if (has_option(program, rest.front())) add(value_of(program, rest));
+        return true;
     }
 
-    // su and runuser, when they name root or nobody at all.
-    void switched_to_root(rest_of_command words) {
+    // su and runuser stay root if they name root, or nobody at all.
+    bool switched_to_root(rest_of_command words) {
+        constexpr std::string_view with_value =
+            " -c --command --session-command -s --shell -g --group -G --supp-group -w --whitelist-environment ";
         std::string text;
         std::string shell;
-        for (; !words.empty() && words.front() != "--" && !words.front().starts_with('/'); words = words.subspan(1)) {
+        bool has_user = false;
+        for (; !words.empty(); words = words.subspan(1)) {
             const auto& word = words.front();
-            if (has_option(" -s --shell ", word)) shell = value_of(" -s --shell ", words);
-            if (word.starts_with("--command=") || word.starts_with("--session-command=")) {
-                text = word.substr(word.find('=') + 1);
-            } else if (is_among(" -c -lc --command --session-command -s --shell -g -G ", word) && words.size() > 1) {
-                if (word.find('c') != nowhere) text = words[1];
-                words = words.subspan(1);
-            } else if (!is_among(" root - -l -m -p -P -u -uroot --login --pty --user --user=root ", word) &&
-                       !word.starts_with("--shell=")) {
-                return;
+            if (!word.starts_with('-')) {
+                if (has_user || word.starts_with('/')) break;
+                if (is_other_than_root(word)) return false;
+                has_user = true;
+                continue;
             }
+            if (has_option(" -u --user ", word) && !is_among(" -u --user ", word)) {
+                if (is_other_than_root(value_of(" -u --user ", words))) return false;
+                has_user = true;
+            }
+            if (has_option(" -s --shell ", word)) shell = value_of(" -s --shell ", words);
+            if (word.starts_with("--command=") || word.starts_with("--session-command="))
+                text = word.substr(word.find('=') + 1);
+            if (!takes_next_word(with_value, word) || words.size() == 1) continue;
+            if (word.ends_with('c') || word.ends_with("command")) text = words[1];
+            words = words.subspan(1);
         }
-        if (!shell.empty() && words.empty()) add(shell);
-        if (!text.empty()) return words.empty() ? line(text) : void();
-        if (++depth_ <= depth_max) command(words);
+        if (!shell.empty()) add(shell);
+        line(text);
+        if (++depth_ <= depth_max && text.empty()) command(words);
         --depth_;
+        return true;
     }
 
     void assignment(const std::string& word) {
         constexpr std::string_view load_code =
-            " PATH LD_PRELOAD LD_LIBRARY_PATH BASH_ENV PYTHONPATH PERL5LIB RUBYLIB NODE_PATH CLASSPATH ";
+            " PATH LD_PRELOAD LD_AUDIT LD_LIBRARY_PATH BASH_ENV PYTHONPATH PERL5LIB RUBYLIB NODE_PATH CLASSPATH ";
         if (is_among(load_code, word.substr(0, word.find('=')))) add_list(word.substr(word.find('=') + 1));
     }
 
@@ -326,6 +299,7 @@ private:
     static constexpr int depth_max = 8;
     std::string directory_ = "/";
     std::vector<std::string> former_directories_;
+    const std::string* changes_user_ = nullptr;  // only change_of_user() may read it
     bool begun_ = false;
     int depth_ = 0;
 };
@@ -337,6 +311,10 @@ files_run files_run_by(const std::string& command, const std::vector<std::string
     for (const auto& directory : directories) finder.begin_in(directory);
     finder.line(command);
     return std::move(finder.found);
+}
+
+std::optional<std::size_t> change_of_user(std::span<const std::string> words) {
+    return file_finder().change_of_user(words);
 }
 
 }  // namespace mainstay

@@ -1,6 +1,8 @@
 // Finds the files that a /bin/sh command line runs with the caller's rights, as far as the line itself shows them.
 #pragma once
 
+#include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -19,5 +21,9 @@ struct files_run {
 // The arguments of other programs are not examined. So a program that `runuser` starts is not listed.
 // The line begins in one of `directories`, or in /.
 [[nodiscard]] files_run files_run_by(const std::string& command, const std::vector<std::string>& directories = {});
+
+// Returns the place of the program that gives up root's rights in these words of one command: 1 for `nice su app`.
+// Only wrappers that we know may stand before it.
+[[nodiscard]] std::optional<std::size_t> change_of_user(std::span<const std::string> words);
 
 }  // namespace mainstay

@@ -90,8 +90,8 @@ void join_group(const std::string& group) {
 }
 
 // Asked in the child, because the files may lie on a disk that hangs. The reason goes to the child's log.
-bool may_run_as_root(const std::vector<std::string>& argv) {
-    auto why = against_running(argv);
+bool may_run_as_root(const launch_request& request) {
+    auto why = against_running(request.argv, request.environment);
     if (why.empty()) return true;
     ::dprintf(STDERR_FILENO, "%s\n", why.c_str());
     errno = others_may_change;
@@ -140,7 +140,7 @@ void keep_log_variable_safe(char** environment) {
     join_group(request.group);
     take_brand(request.brand);
     if (request.open_files != 0) (void)limit_open_files(request.open_files);
-    if (::chdir(request.directory.c_str()) != 0 || !may_run_as_root(request.argv)) give_up(report_fd);
+    if (::chdir(request.directory.c_str()) != 0 || !may_run_as_root(request)) give_up(report_fd);
     keep_log_variable_safe(environment);
     auto command = with_fitting_shell(request.argv);
     ::execvpe(command.front().c_str(), pointers(command).data(), environment);

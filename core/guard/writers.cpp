@@ -129,17 +129,46 @@ std::string other_writer_in(surroundings around, const std::string& path) {
     return {};
 }
 
+// Files of users lie somewhere below these on every machine.
+bool is_of_the_whole_system(const fs::path& directory) {
+    constexpr std::string_view known =
+        " / /dev/ /etc/ /home/ /proc/ /run/ /sys/ /usr/ /var/ /var/lib/ /var/log/ /var/run/ ";
+    return known.find(' ' + (directory / "").lexically_normal().string() + ' ') != std::string_view::npos;
+}
+
 }  // namespace
 
 std::string other_writer(const std::string& path) { return other_writer_in({}, path); }
 
+std::string against_trusting(const std::string& path) {
+    constexpr std::size_t files_max = 500;
+    if (path.starts_with('~')) return "its user may change " + path;
+    std::vector<std::string> files{path};
+    for (std::size_t i = 0; i < files.size(); ++i) {
+        const auto file = files[i];
+        struct stat info {};
+        bool is_roots = ::lstat(file.c_str(), &info) == 0 && info.st_uid == 0 && (info.st_mode & 022U) == 0;
+        // Anybody may write to /dev/null and to many sockets, and changes nothing by that.
+        bool is_channel = ::stat(file.c_str(), &info) == 0 && (S_ISCHR(info.st_mode) || S_ISSOCK(info.st_mode));
+        if (i == 0 || !is_roots)
+            if (auto who = other_writer(is_channel ? fs::path(file).parent_path().string() : file); !who.empty())
+                return who.append(" may change ").append(file);
+        if (!S_ISDIR(info.st_mode) || (i > 0 && !is_roots) || is_of_the_whole_system(file)) continue;
+        std::error_code wrong;
+        for (fs::directory_iterator at(file, wrong), end; !wrong && at != end && files.size() < files_max;
+             at.increment(wrong))
+            files.push_back(at->path());
+    }
+    return {};
+}
+
 bool anybody_may_create(const std::string& path) { return writers_on_the_way(path, false).contains("anybody"); }
 
-std::string against_running(const std::vector<std::string>& argv) {
+std::string against_running(const std::vector<std::string>& argv, const shell_variables& variables) {
     bool by_shell = argv.size() > 2 && argv[0] == "/bin/sh" && argv[1] == "-c";
     bool by_env = argv.size() > 1 && argv[0] == "/usr/bin/env";
     surroundings around;
-    auto files = files_of_line(by_shell ? argv[2] : by_env ? argv[1] : "", around);
+    auto files = files_of_line(by_shell ? with_variables(argv[2], variables) : by_env ? argv[1] : "", around);
     if (!argv.empty()) files.push_back(argv[0]);
     for (auto& file : files)
         if (auto who = other_writer_in(around, file); !who.empty())

@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "base/shell_words.hpp"
+
 namespace mainstay::guard {
 
 // Returns "uid 1001", "gid 104", "anybody", or empty. It checks every directory and link on the way, the file, and the
@@ -11,10 +13,14 @@ namespace mainstay::guard {
 // root.
 [[nodiscard]] std::string other_writer(const std::string& path);
 
+// For a path of paths_named_by(). Returns "uid 1001 may change /opt/app/lib/x.py", or empty. In a directory it also
+// looks at the first few hundred files.
+[[nodiscard]] std::string against_trusting(const std::string& path);
+
 // True if the way to `path` leads through a directory such as /tmp, where any user could have made the next name.
 [[nodiscard]] bool anybody_may_create(const std::string& path);
 
 // Returns why root must not run this command, or empty. For `/bin/sh -c LINE` it also checks the files that LINE runs.
-[[nodiscard]] std::string against_running(const std::vector<std::string>& argv);
+[[nodiscard]] std::string against_running(const std::vector<std::string>& argv, const shell_variables& variables = {});
 
 }  // namespace mainstay::guard

@@ -11,6 +11,7 @@
 #include "hactl/fields.hpp"
 #include "hactl/render.hpp"
 #include "model/rules/check.hpp"
+#include "model/rules/root_commands.hpp"
 #include "model/syntax/parse.hpp"
 #include "model/timing.hpp"
 #include "runtime/admin/problem.hpp"
@@ -53,11 +54,13 @@ exit_code show_checked(const context& c, const json& checked, std::size_t files)
 // Of the programs of packages, those that this machine may have to run.
 void look_here(const context& c, const std::vector<named_text>& files, runtime::checked_files& checked) {
     auto programs = programs_of(checked.config);
+    add_root_commands(checked.config, programs);
     auto where = where_to_look(programs);
     auto here = where.find(c.around.node);
     if (here != where.end()) {
         program_looks looks;
-        for (const auto& path : here->second) looks[here->first].seen[path] = runtime::look_at_program(path);
+        auto seen = runtime::look_at_programs(here->second);
+        for (std::size_t i = 0; i < seen.size(); ++i) looks[here->first].seen[here->second[i]] = seen[i];
         runtime::add_programs(checked, files, programs, looks);
     }
     if (where.size() > (here == where.end() ? 0 : 1) && !c.to.json)

@@ -29,6 +29,7 @@ mainstay_library(model
   rules/examine.cpp
   rules/program_problems.cpp
   rules/programs.cpp
+  rules/root_commands.cpp
   rules/shared_units.cpp
   rules/unit_problems.cpp
   rules/validations.cpp

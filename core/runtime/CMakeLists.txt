@@ -64,7 +64,7 @@ mainstay_library(runtime
   admin/status_fencing.cpp
   admin/status_hints.cpp
   admin/users.cpp
-  LINK mainstay_node mainstay_plugin mainstay_guard mainstay_secret Boost::headers nlohmann_json::nlohmann_json PkgConfig::SODIUM
-       PkgConfig::SQLITE Threads::Threads)
+  LINK mainstay_node mainstay_plugin mainstay_guard mainstay_units mainstay_secret Boost::headers nlohmann_json::nlohmann_json
+       PkgConfig::SODIUM PkgConfig::SQLITE Threads::Threads)
 set_source_files_properties(admin/status.cpp node_reports.cpp PROPERTIES COMPILE_DEFINITIONS MAINSTAY_VERSION="${PROJECT_VERSION}")
 mainstay_small(mainstay_runtime)

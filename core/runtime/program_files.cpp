@@ -16,10 +16,12 @@
 #include "guard/own_path.hpp"
 #include "guard/script_start.hpp"
 #include "guard/writers.hpp"
+#include "model/rules/root_commands.hpp"
 #include "runtime/host_addresses.hpp"
 #include "runtime/options.hpp"
 #include "runtime/subnet_watch.hpp"
 #include "runtime/unit_files.hpp"
+#include "units/rights.hpp"
 
 namespace mainstay::runtime {
 
@@ -92,6 +94,7 @@ program_seen as_script(const std::string& text, program_seen seen) {
 program_seen look_at_file(const std::string& path) {
     struct stat info {};
     if (::stat(path.c_str(), &info) != 0) return unreadable(errno);
+    if (S_ISDIR(info.st_mode)) return {program_seen::kind::no_file, EISDIR, false, {}};
     if (!S_ISREG(info.st_mode))
         return {program_seen::kind::no_file, 0, false, S_ISBLK(info.st_mode) ? std::to_string(info.st_rdev) : ""};
     // Refused for root as well where nobody may execute it, or where the mount is noexec.
@@ -122,11 +125,26 @@ std::string own_directory_at(const std::string& path) {
     return {};
 }
 
+// The answers for several paths have to fit into one message.
+program_seen as_answer(const units::objections& found) {
+    constexpr std::size_t bytes_max = 600;
+    return {.what = program_seen::kind::good,
+            .digest = found.doubt.substr(0, bytes_max),
+            .writer = found.refusal.substr(0, bytes_max)};
+}
+
+program_seen look_at_commands(const std::string& unit, units::timely_systemd& systemd) {
+    auto found = units::against_starting(unit, [&systemd](const auto& name) { return systemd.settings_of(name); });
+    return systemd.is_silent() ? unreadable(ETIMEDOUT) : as_answer(found);
+}
+
 }  // namespace
 
 program_seen look_at_program(const std::string& path) {
     if (path.starts_with(place_prefix))
         return {program_seen::kind::good, 0, false, own_directory_at(path.substr(place_prefix.size()))};
+    if (path.starts_with(named_prefix))
+        return as_answer({.doubt = guard::against_trusting(path.substr(named_prefix.size()))});
     if (path.starts_with(unit_prefix)) return look_at_unit(path.substr(unit_prefix.size()));
     if (path.starts_with(subnet_prefix)) {
         auto seen = look_at_subnets({path.substr(subnet_prefix.size())});
@@ -145,13 +163,21 @@ program_seen look_at_program(const std::string& path) {
     return seen;
 }
 
+std::vector<program_seen> look_at_programs(const std::vector<std::string>& paths) {
+    units::timely_systemd systemd;
+    std::vector<program_seen> seen;
+    seen.reserve(paths.size());
+    for (const auto& path : paths)
+        seen.push_back(path.starts_with(commands_prefix)
+                           ? look_at_commands(path.substr(commands_prefix.size()), systemd)
+                           : look_at_program(path));
+    return seen;
+}
+
 bool program_files::look(std::vector<std::string> paths, handler done) {
     auto seen = std::make_shared<std::vector<program_seen>>();
-    return beside_.run(
-        [seen, paths = std::move(paths)] {
-            for (const auto& path : paths) seen->push_back(look_at_program(path));
-        },
-        [seen, done = std::move(done)] { done(std::move(*seen)); });
+    return beside_.run([seen, paths = std::move(paths)] { *seen = look_at_programs(paths); },
+                       [seen, done = std::move(done)] { done(std::move(*seen)); });
 }
 
 }  // namespace mainstay::runtime

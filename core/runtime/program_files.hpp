@@ -16,6 +16,8 @@ inline constexpr std::size_t program_digest_max = 4U << 20;
 // Waits for the disk, however long that takes. Given an address instead of a path, it checks whether an interface has
 // it.
 [[nodiscard]] program_seen look_at_program(const std::string& path);
+// This also asks systemd for the commands of units. If systemd is silent, it waits only once.
+[[nodiscard]] std::vector<program_seen> look_at_programs(const std::vector<std::string>& paths);
 
 // Does the same in a separate thread, one request after the other. So a file server that hangs blocks only these
 // requests, and not even the daemon's end.

@@ -8,7 +8,6 @@
 #include <cctype>
 #include <filesystem>
 #include <fstream>
-#include <map>
 #include <set>
 #include <sstream>
 #include <string_view>
@@ -88,7 +87,8 @@ std::vector<std::string> lines_of_unit_file(const std::filesystem::path& file) {
     std::error_code none;
     if (!std::filesystem::is_regular_file(file, none)) return out;
     std::ifstream in(file);
-    for (std::string line; std::getline(in >> std::ws, line);) {
+    for (std::string line; std::getline(in, line);) {
+        line.erase(0, line.find_first_not_of(" \t"));
         if (line.starts_with('#') || line.starts_with(';')) continue;
         if (out.empty() || !out.back().ends_with('\\')) {
             out.push_back(line);
@@ -111,48 +111,7 @@ void read_units(const std::filesystem::path& file, const std::string& unit, cons
     }
 }
 
-// The values by key, after the drop-ins. An empty value takes the former ones back.
-std::map<std::string, std::vector<std::string>> settings_of_unit(const std::string& unit) {
-    std::map<std::string, std::filesystem::path> files{{"", file_of_unit(unit)}};
-    for (const auto& file : entries_in(unit, ".d"))
-        if (file.extension() == ".conf") files.emplace(file.filename(), file);
-    std::map<std::string, std::vector<std::string>> out;
-    for (const auto& [name, file] : files)
-        for (const auto& line : lines_of_unit_file(file)) {
-            auto& values = out[line.substr(0, line.find_first_of("= \t"))];
-            auto begin = line.find_first_not_of(" \t\r", line.find('=') + 1);
-            if (begin == std::string::npos) values.clear();
-            if (begin != std::string::npos)
-                values.push_back(expanded(line.substr(begin, line.find_last_not_of(" \t\r") + 1 - begin), unit));
-        }
-    return out;
-}
-
 bool is_yes(const std::string& word) { return word == "yes" || word == "true" || word == "on" || word == "1"; }
-
-// The usual cause is a forgotten User=.
-bool runs_users_program_as_root(const std::string& unit) {
-    const auto settings = settings_of_unit(unit);
-    auto last = [&settings](const char* key) {
-        auto found = settings.find(key);
-        return found == settings.end() || found->second.empty() ? std::string() : found->second.back();
-    };
-    if (!last("RootDirectory").empty() || !last("RootImage").empty()) return false;
-    auto user = last("User");
-    bool of_root = user == "root" || user == "0" || (user.empty() && !is_yes(last("DynamicUser")));
-    auto directory = last("WorkingDirectory");
-    auto goes_there = directory.starts_with('/') ? "cd '" + directory + "'; " : "";
-    for (const auto& [key, commands] : settings) {
-        if (!key.starts_with("ExecSt") && key != "ExecReload" && key != "ExecCondition") continue;
-        bool keeps_root = of_root || (key != "ExecStart" && is_yes(last("PermissionsStartOnly")));
-        for (const auto& command : commands) {
-            auto begin = std::min(command.find_first_not_of("-@:+!"), command.size());
-            if (!keeps_root && command.find_first_of("+!") >= begin) continue;
-            if (!guard::against_running({"/bin/sh", "-c", goes_there + command.substr(begin)}).empty()) return true;
-        }
-    }
-    return false;
-}
 
 // From the unit's file and its drop-ins.
 std::vector<std::string> named_by(const std::string& unit, const std::set<std::string>& keys) {
@@ -373,7 +332,7 @@ program_seen look_at_unit(const std::string& unit) {
     for (const char* key : {"RefuseManualStart", "RefuseManualStop", "Persistent"})
         if (auto words = named_by(own, {key}); !words.empty() && is_yes(words.back()))
             out.digest.append(key).append("=yes ");
-    if (has_other_writer(unit) || std::any_of(family.begin(), family.end(), runs_users_program_as_root))
+    if (has_other_writer(unit))
         out.digest.append(unit_has_other_writer) += ' ';
     else if (auto other = any_unit_of_a_user(); !other.empty())
         out.digest += "Elsewhere=" + other + ' ';

@@ -86,6 +86,8 @@ public:
             mark_unit(systemd, part);
             protect_from_clients(systemd, part);
         }
+        if (auto wrong = systemd.is_down_for_good(unit_) ? systemd.against_starting(unit_) : ""; !wrong.empty())
+            return {sdk::outcome::not_running, wrong};
         if (before.active != "active") (void)std::remove(had_server_file().c_str());
         note_stop_command(systemd);
         restarts_ = restarts_when_well_ = 0;
@@ -262,7 +264,9 @@ private:
         for (std::string unit; stopped >> unit;) {
             try {
                 auto idle = idle_unit_behind(systemd, unit);
-                if (idle.empty()) (void)systemd.start(unit, 0ms);
+                auto wrong = idle.empty() ? systemd.against_starting(unit) : "";
+                if (!wrong.empty()) host_.log(sdk::severity::warning, wrong);
+                if (idle.empty() && wrong.empty()) (void)systemd.start(unit, 0ms);
                 if (!idle.empty() && idle != unit) start_later(unit, idle);
             } catch (const std::runtime_error& error) {
                 host_.log(sdk::severity::warning, error.what());

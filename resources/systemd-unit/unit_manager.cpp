@@ -19,6 +19,7 @@
 #include <utility>
 
 #include "base/unit_name.hpp"
+#include "units/rights.hpp"
 
 namespace mainstay::systemd_unit {
 
@@ -185,6 +186,16 @@ bool unit_manager::comes_after_cluster(const std::string& unit) {
             if (seen.insert(name).second) left.push_back(std::move(name));
     }
     return seen.contains(cluster_unit);
+}
+
+std::string unit_manager::against_starting(const std::string& unit) {
+    if (std::exchange(must_reload_, false)) over_upgrades([&] { reload(); });
+    auto settings_of = [this](const std::string& name) {
+        auto found = units::ask_for_settings(bus_.get(), name);
+        if (!found) throw std::runtime_error("systemd did not tell the settings of " + name);
+        return *found;
+    };
+    return over_upgrades([&] { return units::against_starting(unit, settings_of).refusal; });
 }
 
 std::string unit_manager::start(const std::string& unit, std::chrono::milliseconds limit) {

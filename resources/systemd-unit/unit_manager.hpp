@@ -51,6 +51,8 @@ public:
     [[nodiscard]] static bool is_of_cluster(const std::string& unit);  // let_cluster_stop() was called for it
     // Adds settings to a unit until the next boot. They count from its next start().
     void add_drop_in(const std::string& unit, const std::string& name, const std::string& text);
+    // Returns why the start would let a user become root, or empty.
+    [[nodiscard]] std::string against_starting(const std::string& unit);
     // These wait for systemd's job, and return "done" or its other result. Empty if it takes longer than `limit`.
     [[nodiscard]] std::string start(const std::string& unit, std::chrono::milliseconds limit);
     [[nodiscard]] std::string stop(const std::string& unit, std::chrono::milliseconds limit);

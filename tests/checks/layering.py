@@ -21,7 +21,8 @@ ALLOWED = {
     "arbitrator": ("base", "consensus", "secret", "machine"),
     "sim": PURE,
     "guard": ("base", "machine"),
-    "runtime": PURE + ("guard", "sdk", "secret", "machine"),
+    "units": ("base", "guard"),
+    "runtime": PURE + ("guard", "units", "sdk", "secret", "machine"),
     "mainstayd": PURE + ("runtime", "guard", "sdk", "machine"),
     "hactl": ("base", "model", "runtime", "sdk", "secret", "arbitrator", "machine"),
 }
@@ -66,7 +67,7 @@ def check_plugin(name, number, line):
     # What an arbitrator may say has to be written once: its plugins do nothing but its I/O.
     also = ("arbitrator/",) if name.startswith("plugins/arbitrator-") else ()
     # So have the rules for the paths and ports that root may trust, and for the names of units.
-    also += ("guard/writers.hpp", "guard/own_path.hpp", "machine/", "base/unit_name.hpp")
+    also += ("guard/writers.hpp", "guard/own_path.hpp", "machine/", "base/unit_name.hpp", "units/")
     if hit and "/" in hit.group(1) and not hit.group(1).startswith(("mainstay/", "common/", *also)):
         yield f"{name}:{number}: a plugin includes the SDK, plugins/common and its own folder alone, not {hit.group(1)}"
 

@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "model/rules/check.hpp"
+#include "model/rules/root_commands.hpp"
 #include "model/syntax/parse.hpp"
 #include "model/syntax/print.hpp"
 
@@ -12,6 +13,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     std::vector<named_text> files{{"fuzz.conf", std::string(reinterpret_cast<const char*>(data), size)}};
     auto parsed = parse_translated(files, std::vector{parse_subnet("10.77.0.1/24").value_or(ip_subnet{})});
     if (!parsed.ok()) return 0;
+    auto programs = programs_of(parsed.config);
+    add_root_commands(parsed.config, programs);
     auto wrong = check_configuration(parsed.config);
     if (has_errors(wrong)) return 0;
     auto printed = print_configuration(parsed.config);

@@ -262,12 +262,8 @@ class Doors(MachinesCase):
         self.on("node1", "chown postgres /opt/deep.service; systemctl link /opt/deep.service; "
                          "sed s/app/deep/ app.conf >deep.conf")
         self.assertIn("a user may change deep.service", self.refused("node1", "hactl package add deep.conf"))
-        self.on("node1", "chown root /opt/deep.service; chown postgres /opt/dig; "
-                         "mkdir /etc/systemd/system/deep.service.d")
-        for line in ("User=", "ExecStopPost=-+/usr/bin/perl /opt/dig"):
-            self.machines.write("node1", "/etc/systemd/system/deep.service.d/a.conf", f"[Service]\n{line}\n")
-            self.assertIn("a program that it runs as root", self.refused("node1", "hactl package add deep.conf"))
-        self.on("node1", "rm -r /etc/systemd/system/deep.service.d; cd /etc/systemd/system; mkdir deep.service.wants; "
+        self.on("node1", "chown root /opt/deep.service; chown postgres /opt/dig")
+        self.on("node1", "cd /etc/systemd/system; mkdir deep.service.wants; "
                          "ln -s ../a-b.socket deep.service.wants; touch a-b.socket; ln -s a-b.socket nick.socket")
         for place in ("service.d", "a-.socket.d", "nick.socket.d", "a-b@.service.d", "a-b.socket.requires"):
             self.on("node1", f"install -d -o postgres /etc/systemd/system/{place}")

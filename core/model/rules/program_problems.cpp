@@ -6,6 +6,7 @@
 #include "model/mount_path.hpp"
 #include "model/parts.hpp"
 #include "model/rules/findings.hpp"
+#include "model/rules/root_commands.hpp"
 #include "model/rules/shared_units.hpp"
 #include "model/serviceguard/translate.hpp"
 
@@ -115,6 +116,9 @@ void judge_log(const named_program& item, const program_looks& looks, problems& 
             return checking::add_error(found, item.where, item.keyword,
                                        std::string(folder) + " has this node's own files",
                                        "a file elsewhere, such as in /var/log");
+    for (const auto& node : item.nodes)
+        if (const auto* seen = seen_on(looks, node, item); seen != nullptr && seen->error == EISDIR)
+            report(found, item, !item.in_force, item.path + " is a directory on " + node + "; name a file in it");
     judge_writers_of_data(item, looks, found);
 }
 
@@ -159,6 +163,7 @@ sorted_nodes sort_nodes(const named_program& program, const program_looks& looks
 
 void judge(const named_program& program, const program_looks& looks, problems& found) {
     if (program.path.starts_with(unit_prefix)) return judge_unit(program, looks, found);
+    if (is_about_root_commands(program.path)) return judge_root_commands(program, looks, found);
     if (program.path.starts_with(place_prefix)) return judge_place(program, looks, found);
     if (program.path.starts_with(subnet_prefix)) return judge_subnet(program, looks, found);
     if (program.keyword == heartbeat_address) return judge_address(program, looks, found);

@@ -4,12 +4,14 @@
 #include <set>
 
 #include "base/command_line.hpp"
+#include "base/named_paths.hpp"
 #include "base/unit_name.hpp"
 #include "model/mount_path.hpp"
 #include "model/node_changes.hpp"
 #include "model/parts.hpp"
 #include "model/rules/check.hpp"
 #include "model/rules/findings.hpp"
+#include "model/rules/root_commands.hpp"
 #include "model/serviceguard/translate.hpp"
 #include "model/syntax/lexer.hpp"
 #include "model/syntax/print.hpp"
@@ -82,6 +84,8 @@ private:
             auto files = files_run_by(text);
             file(files.program, true, true);
             file(files.script, false, true);
+            files = files_run_by(as_it_runs(package, text));
+            files.more.insert(files.more.end(), {files.program, files.script});
             for (const auto& path : files.more) file(path, false, false);
         };
         command(item.command, "service_cmd");
@@ -218,8 +222,11 @@ std::vector<named_program> files_of_plugins(const cluster_config& cluster, std::
                 auto value = value_of(from, node.name, param);
                 auto files = runs ? files_run_by(value) : files_run{.more = {value}};
                 files.more.insert(files.more.end(), {files.program, files.script});
-                for (const auto& path : std::set(files.more.begin(), files.more.end()))
+                const std::set known(files.more.begin(), files.more.end());
+                for (const auto& path : known)
                     if (path.starts_with("/")) nodes[{path, path != files.program}].push_back(node.name);
+                for (const auto& path : paths_named_by(runs ? value : ""))
+                    if (!known.contains(path)) nodes[{std::string(named_prefix) + path, true}].push_back(node.name);
             }
             for (auto& [file, names] : nodes) {
                 out.push_back({file.first, "", keyword, from.where, std::move(names), required, false, file.second});

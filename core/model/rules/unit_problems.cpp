@@ -53,10 +53,9 @@ void judge_writers_of_unit(const named_program& item, const program_looks& looks
     auto nodes = nodes_that_say(unit_has_other_writer, item, looks);
     if (nodes.empty()) return;
     report(found, item, item.required,
-           "a user may change " + item.path.substr(unit_prefix.size()) +
-               ", a program that it runs as root, or a unit that starts with it on " + listed(nodes) +
-               ", and so become root; give its files and their directories to root (systemctl cat names them), or set "
-               "User= for such a program");
+           "a user may change " + item.path.substr(unit_prefix.size()) + " or a unit that starts with it on " +
+               listed(nodes) +
+               ", and so become root; give its files and their directories to root (systemctl cat names them)");
 }
 
 void judge_refusals_of_unit(const named_program& item, const program_looks& looks, problems& found) {

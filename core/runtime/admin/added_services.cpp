@@ -15,7 +15,7 @@ void require_added_services(const cluster::state& now, std::vector<named_program
     std::vector<named_program> needed;
     // Scripts stand before the services of their package.
     for (auto& item : programs) {
-        if (known.contains({item.package, item.path})) continue;
+        if (!item.path.starts_with('/') || known.contains({item.package, item.path})) continue;
         if (item.keyword.starts_with("external_")) with_new_script.insert(item.package);
         if (!item.keyword.starts_with("service_") || with_new_script.contains(item.package)) continue;
         auto at_once = item;

@@ -10,6 +10,7 @@
 #include "cluster/plan_id.hpp"
 #include "model/links_in_use.hpp"
 #include "model/rules/check.hpp"
+#include "model/rules/root_commands.hpp"
 #include "model/syntax/difference.hpp"
 #include "model/syntax/written.hpp"
 #include "model/timing.hpp"
@@ -298,6 +299,7 @@ void parse_candidate(const shared_candidate& c, const result<plugin_list>& insta
         out.programs = programs_of(out.checked.config);
         if (out.checked.ok())
             for (auto& item : places_of(out.programs)) out.programs.push_back(std::move(item));
+        add_root_commands(out.checked.config, out.programs);
         for (auto& item : out.checked.plugin_files) out.programs.push_back(item);
         for (auto& item : addresses_of(out.checked.config.cluster)) out.programs.push_back(std::move(item));
         if (out.checked.ok())

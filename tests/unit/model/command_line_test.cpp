@@ -4,6 +4,9 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 
+#include "base/named_paths.hpp"
+#include "base/shell_words.hpp"
+
 namespace {
 
 bool line_runs(const std::string& line, const std::string& path) {
@@ -63,6 +66,12 @@ TEST_CASE("a program is found wherever it stands in the line") {
                              "setpriv --reuid=0 /srv/p",
                              "setpriv --euid a /srv/p",
                              "su -lc /srv/p",
+                             "su -f --preserve-environment -c /srv/p",
+                             "su root -c /srv/p argument",
+                             "runuser -u root -- env /srv/p",
+                             "start-stop-daemon -S -c root:root -x /srv/p",
+                             "sudo -u '#0' /srv/p",
+                             "tini -- chronic strace -o x /srv/p",
                              "start-stop-daemon -S --exec /srv/p",
                              "start-stop-daemon -S --exec /srv/p -- -c /etc/app.conf",
                              "/srv/p>/dev/null",
@@ -98,12 +107,75 @@ TEST_CASE("a program is found wherever it stands in the line") {
 }
 
 TEST_CASE("arguments, and what another user runs, are no programs of root") {
-    for (const char* line :
-         {"runuser -u app -- /srv/p", "su app -c '/bin/x; /srv/p'", "nice x -D /srv/p", "su -c /srv/p app",
-          "setpriv --regid a --reuid=a /srv/p", "sudo -u a /srv/p", "systemd-run -p User=a /srv/p",
-          "start-stop-daemon -S -x /srv/p -c a", "/bin/sh /opt/x /srv/p", "flock /srv/p /bin/x", "HOME=/srv/p /bin/x",
-          "/bin/x >>/srv/p", "python3 -m http.server -d /srv/p", "/bin/x '$(/srv/p)'", "", "$(", "`", "'", "\\"}) {
+    for (const char* line : {"runuser -u app -- /srv/p",
+                             "su app -c '/bin/x; /srv/p'",
+                             "nice x -D /srv/p",
+                             "su -c /srv/p app",
+                             "su -s /bin/sh - app -c /srv/p",
+                             "runuser --user=app /srv/p",
+                             "runuser -uapp /srv/p",
+                             "setpriv --regid a --reuid=a /srv/p",
+                             "sudo -u a /srv/p",
+                             "systemd-run -p User=a /srv/p",
+                             "start-stop-daemon -S -x /srv/p -c a",
+                             "/bin/sh /opt/x /srv/p",
+                             "flock /srv/p /bin/x",
+                             "HOME=/srv/p /bin/x",
+                             "/bin/x >>/srv/p",
+                             "python3 -m http.server -d /srv/p",
+                             "/bin/x '$(/srv/p)'",
+                             "",
+                             "$(",
+                             "`",
+                             "'",
+                             "\\"}) {
         CAPTURE(line);
         CHECK_FALSE(line_runs(line, "/srv/p"));
     }
+}
+
+TEST_CASE("a path that root is given is found, also behind programs and options that nobody knows") {
+    for (const char* line : {"unknown --with what /srv/p",
+                             "node inspect /srv/p",
+                             "x --load=/srv/p",
+                             "x -L/srv/p",
+                             "x a,b:/srv/p:c",
+                             "java @/srv/p",
+                             "NODE_OPTIONS='--require /srv/p' x",
+                             "cd /srv/p && python3 -m server",
+                             "cd /srv; cd p; perl -I. -Mx",
+                             "x srv/p",
+                             "x /srv/p/*.conf",
+                             "perl -e 'do \"/srv/p\"'",
+                             "cat /srv/p | sh",
+                             "P=/srv/p; $P",
+                             "setpriv --reuid app x >>/srv/p",
+                             "cd /srv; setpriv --reuid app x >p",
+                             "flock /srv/p setpriv --reuid app x",
+                             "setpriv --reuid app x $(cat /srv/p)",
+                             "su app -c x; y /srv/p",
+                             "sh -c 'su app -c x; y /srv/p'",
+                             "setpriv --reuid 0 x /srv/p",
+                             "x /srv/p su app",
+                             "sudo -g app x /srv/p"}) {
+        CAPTURE(line);
+        CHECK(mainstay::paths_named_by(line).contains("/srv/p"));
+    }
+    CHECK(mainstay::paths_named_by("x ~app/y ~root/y ~/y") == std::set<std::string>{"~app/y"});
+}
+
+TEST_CASE("a path that only another user is given is not root's concern") {
+    for (const char* line :
+         {"setpriv --reuid app /srv/p", "cd /srv/p && HOME=/srv/p exec setpriv --reuid app ./x 2>&1",
+          "su - app -c 'x >/srv/p'", "unknown runuser -u app -- /srv/p", "sh -c 'exec sudo -u app /srv/p'",
+          "x >/dev/stderr", "", "$(", "`", "'", "\\", "cd", "'' ''"}) {
+        CAPTURE(line);
+        CHECK(mainstay::paths_named_by(line).empty());
+    }
+}
+
+TEST_CASE("a variable is replaced only where its value is sure") {
+    const mainstay::shell_variables known{{"A", "/former"}, {"A", "/srv"}, {"B", "x; y"}, {"E", ""}};
+    CHECK(mainstay::with_variables("$A/p ${A}x $AB $B ${A:-y} $E$A $", known) == "/srv/p /srvx $AB $B ${A:-y} /srv $");
+    CHECK(mainstay::with_variables("A=/opt; $A/p ${", known) == "A=/opt; $A/p ${");
 }

@@ -1,0 +1,99 @@
+#include "base/named_paths.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <span>
+
+#include "base/command_line.hpp"
+#include "base/shell_words.hpp"
+
+namespace mainstay {
+
+namespace {
+
+class path_collector {
+public:
+    void line(const std::string& text) {
+        ++depth_;
+        for (const auto& each : simple_commands_of(text)) {
+            for (const auto& file : each.redirected)
+                if (file.find_first_not_of("0123456789-") != std::string::npos) path(file);
+            command(each.words);
+        }
+        --depth_;
+    }
+    std::set<std::string> found;
+
+private:
+    void command(std::span<const std::string> words) {
+        if (words.empty() || words.front() == "exit" || words.front() == "umask" || words.front() == "ulimit") return;
+        if (words.front() == "cd" && words.size() == 2 && directories_.size() < depth_max) {
+            auto base = is_absolute(words[1]) ? "" : (directories_.empty() ? "" : directories_.back()) + '/';
+            return directories_.push_back(base + words[1]);
+        }
+        // In `cd /home/app && HOME=/home/app setpriv ...` root uses neither the directory nor the variable.
+        if (auto change = change_of_user(words)) {
+            for (const auto& each : words.first(*change))
+                if (each.find('/') < each.find('=') || each.starts_with('-')) word(each);
+            return;
+        }
+        for (const auto& directory : directories_) add(directory);
+        constexpr std::size_t options_max = 64;
+        for (; !words.empty(); words = words.subspan(1)) {
+            word(words.front());
+            if (change_of_user(words.first(std::min(words.size(), options_max))) == 0) return;
+        }
+    }
+
+    // A word may be a path, a list of paths, an option with its value, or a whole line for a shell.
+    void word(const std::string& text) {
+        if (depth_ < depth_max && text.find_first_of(" \t\n;&|<>()`'\"") != std::string::npos) {
+            if (text.starts_with('/')) add(text);
+            return line(text);
+        }
+        for (std::size_t at = 0, end = 0; at < text.size(); at = end + 1) {
+            end = std::min(text.find_first_of("=:,", at), text.size());
+            auto piece = text.substr(at, end - at);
+            auto slash = piece.find('/');
+            if (slash == std::string::npos && !piece.starts_with('~')) continue;
+            // -I/opt/lib, @/opt/arguments
+            path(piece.find_first_of("-@+![{") == 0 ? piece.substr(slash) : piece);
+        }
+    }
+
+    static bool is_absolute(const std::string& text) { return text.find_first_of("/~$") == 0; }
+
+    void path(const std::string& text) {
+        if (is_absolute(text)) return add(text);
+        if (directories_.empty()) add('/' + text);
+        for (const auto& directory : directories_) add(std::string(directory).append("/").append(text));
+    }
+
+    void add(std::string text) {
+        if (auto unknown = text.find_first_of("$*?[]{}"); unknown != std::string::npos)
+            text.erase(text.rfind('/', unknown) + 1);
+        while (text.ends_with('/')) text.pop_back();
+        bool is_home = text.starts_with('~') && std::isalpha(static_cast<unsigned char>(text[1])) != 0 &&
+                       text.substr(0, text.find('/')) != "~root";
+        // These mean something else to each process.
+        bool is_own =
+            text.starts_with("/dev/std") || text.starts_with("/dev/fd/") || text.starts_with("/proc/self/fd/");
+        if ((text.starts_with('/') || is_home) && !is_own && text.size() < path_bytes_max)
+            found.insert(std::move(text));
+    }
+
+    static constexpr std::size_t depth_max = 8;
+    static constexpr std::size_t path_bytes_max = 1024;
+    std::vector<std::string> directories_;  // a command may run in any of them, because a `cd` can fail
+    std::size_t depth_ = 0;
+};
+
+}  // namespace
+
+std::set<std::string> paths_named_by(const std::string& line) {
+    path_collector all;
+    all.line(line);
+    return std::move(all.found);
+}
+
+}  // namespace mainstay

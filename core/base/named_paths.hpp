@@ -1,0 +1,16 @@
+// Finds every path that a command line hands to a program of root's, whatever that program does with it.
+//
+// files_run_by() lists only what it knows to be run, and no list of wrappers and options is ever complete. Here the
+// rule is the opposite: a path is left out only behind a change of the user that we know.
+#pragma once
+
+#include <set>
+#include <string>
+
+namespace mainstay {
+
+// The paths are absolute, or begin with ~USER. Of a path with a variable or a pattern, it has the directory before
+// that.
+[[nodiscard]] std::set<std::string> paths_named_by(const std::string& line);
+
+}  // namespace mainstay

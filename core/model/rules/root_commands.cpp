@@ -1,0 +1,82 @@
+#include "model/rules/root_commands.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "base/named_paths.hpp"
+#include "base/shell_words.hpp"
+#include "model/rules/findings.hpp"
+#include "model/rules/validations.hpp"
+
+namespace mainstay {
+
+std::string as_it_runs(const package_config& package, const std::string& command) {
+    shell_variables variables;
+    for (const auto& [name, value] : package.variables) variables.emplace_back(environment_name(name), value);
+    return with_variables(command, variables);
+}
+
+named_program commands_of_unit(named_program unit) {
+    unit.path.replace(0, unit_prefix.size(), commands_prefix);
+    return unit;
+}
+
+void add_root_commands(const configuration& config, std::vector<named_program>& programs) {
+    std::set<std::pair<std::string, std::string>> asked;  // package and path
+    for (std::size_t i = 0, count = programs.size(); i < count; ++i) {
+        // Those two kinds may be directories, and nobody has looked into them yet.
+        if (programs[i].keyword != "fs_directory" && !programs[i].code)
+            asked.emplace(programs[i].package, programs[i].path);
+        if (programs[i].path.starts_with(unit_prefix)) programs.push_back(commands_of_unit(programs[i]));
+    }
+    for (const auto& package : config.packages) {
+        std::vector<std::string> nodes;
+        for (const auto& node : config.cluster.nodes)
+            if (package.may_run_on(node.name)) nodes.push_back(node.name);
+        for (const auto& service : package.services) {
+            auto add = [&](const char* keyword, const std::string& command) {
+                for (const auto& path : paths_named_by(as_it_runs(package, command)))
+                    if (asked.emplace(package.name, path).second)
+                        programs.push_back({std::string(named_prefix) + path, package.name, keyword,
+                                            checking::position(service.lines, keyword, service.where), nodes, false});
+            };
+            add("service_cmd", service.command);
+            add("service_ready_cmd", service.probes.ready_command);
+            add("service_check_cmd", service.probes.check_command);
+        }
+    }
+}
+
+void judge_root_commands(const named_program& item, const program_looks& looks, problems& found) {
+    using namespace findings;
+    nodes_by_text refusals;
+    nodes_by_text doubts;
+    std::vector<std::string> silent;
+    for (const auto& node : item.nodes) {
+        const auto* seen = seen_on(looks, node, item);
+        if (seen == nullptr) continue;
+        if (seen->error == ETIMEDOUT) silent.push_back(node);
+        if (!seen->writer.empty()) refusals[seen->writer].push_back(node);
+        if (seen->writer.empty() && !seen->digest.empty()) doubts[seen->digest].push_back(node);
+    }
+    auto says_more = [&item](const problem& known) {
+        return known.message.starts_with(item.path.substr(named_prefix.size()) + " runs as root");
+    };
+    if (!doubts.empty() && std::any_of(found.begin(), found.end(), says_more)) return;
+    const char* remedy =
+        item.path.starts_with(commands_prefix)
+            ? "give it to root, or let the command that uses it run with User= (then systemctl daemon-reload)"
+            : "give it to root, or begin the line with /usr/bin/setpriv --reuid USER --regid GROUP --init-groups";
+    for (const auto& [text, nodes] : refusals)
+        report(found, item, !item.in_force, text + " on " + listed(nodes) + "; " + remedy);
+    for (const auto& [text, nodes] : doubts)
+        report(found, item, false,
+               text + " on " + listed(nodes) +
+                   ", and root is told to use it or its directory. That user could become root; " + remedy);
+    if (!silent.empty())
+        report(found, item, false,
+               "systemd did not answer on " + listed(silent) + ", so nobody has seen what " +
+                   item.path.substr(commands_prefix.size()) + " runs as root; check again");
+}
+
+}  // namespace mainstay

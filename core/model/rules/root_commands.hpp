@@ -1,0 +1,30 @@
+// Can a user become root through a path that a command names, or through the commands of a unit?
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "model/rules/programs.hpp"
+
+namespace mainstay {
+
+// In the answer to these questions, `writer` says why a start would be refused, and `digest` says what is only in
+// doubt. A node of an earlier version leaves both empty.
+inline constexpr std::string_view named_prefix = "named:";        // before a path
+inline constexpr std::string_view commands_prefix = "commands:";  // before a unit
+
+[[nodiscard]] inline bool is_about_root_commands(std::string_view path) {
+    return path.starts_with(named_prefix) || path.starts_with(commands_prefix);
+}
+
+// Returns a command of a service with the package's variables in their places.
+[[nodiscard]] std::string as_it_runs(const package_config& package, const std::string& command);
+
+[[nodiscard]] named_program commands_of_unit(named_program unit);
+
+// Adds these questions to the result of programs_of().
+void add_root_commands(const configuration& config, std::vector<named_program>& programs);
+
+void judge_root_commands(const named_program& item, const program_looks& looks, problems& found);
+
+}  // namespace mainstay

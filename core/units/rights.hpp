@@ -1,0 +1,21 @@
+// Would the start of a unit let a user become root? The usual cause is a forgotten User=.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "units/settings.hpp"
+
+namespace mainstay::units {
+
+// Each is the first one that was found, or empty. It begins with the name of a unit.
+struct objections {
+    std::string refusal{};  // root would run a file that a user may change
+    std::string doubt{};    // a command of root's gets such a file, and we can't know what it does with it
+};
+
+// It also looks at the units that systemd starts with this one, or because of it.
+[[nodiscard]] objections against_starting(const std::string& unit,
+                                          const std::function<settings(const std::string&)>& settings_of);
+
+}  // namespace mainstay::units

@@ -1,0 +1,142 @@
+#include "units/settings.hpp"
+
+#include <systemd/sd-bus.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdint>
+#include <cstdlib>
+#include <string_view>
+
+namespace mainstay::units {
+
+namespace {
+
+constexpr const char* systemd_name = "org.freedesktop.systemd1";
+constexpr std::uint64_t patience_us = 2'000'000;
+
+// Reads the next value, and adds all texts and all set flags in it. Returns false at the end of a container.
+bool read_words(sd_bus_message* from, word_list& out) {
+    char type = 0;
+    const char* contents = nullptr;
+    if (sd_bus_message_peek_type(from, &type, &contents) <= 0) return false;
+    if (contents != nullptr) {
+        if (sd_bus_message_enter_container(from, type, contents) <= 0) return false;
+        while (read_words(from, out)) {
+        }
+        return sd_bus_message_exit_container(from) >= 0;
+    }
+    const char* text = nullptr;
+    int flag = 0;
+    void* place = type == 's' ? static_cast<void*>(&text) : type == 'b' ? &flag : nullptr;
+    if (sd_bus_message_read_basic(from, type, place) <= 0) return false;
+    if (text != nullptr || flag != 0) out.emplace_back(text != nullptr ? text : "yes");
+    return true;
+}
+
+// Each command begins with its program and its words. Then come its flags, if the type has a second list.
+std::vector<command> read_commands(sd_bus_message* from, bool has_flags) {
+    std::vector<command> out;
+    (void)sd_bus_message_enter_container(from, 'v', nullptr);
+    (void)sd_bus_message_enter_container(from, 'a', nullptr);
+    while (sd_bus_message_enter_container(from, 'r', nullptr) > 0) {
+        word_list words;
+        word_list flags;
+        for (int field = 0; read_words(from, field < 2 ? words : flags); ++field) {
+        }
+        if (words.size() >= 2)
+            out.push_back(
+                {words[0], {words.begin() + 2, words.end()}, has_flags ? std::optional(flags) : std::nullopt});
+        (void)sd_bus_message_exit_container(from);
+    }
+    (void)sd_bus_message_exit_container(from);
+    (void)sd_bus_message_exit_container(from);
+    return out;
+}
+
+std::optional<settings> read_settings(sd_bus_message* from) {
+    settings out;
+    if (sd_bus_message_enter_container(from, 'a', "{sv}") < 0) return {};
+    while (sd_bus_message_enter_container(from, 'e', "sv") > 0) {
+        const char* key = nullptr;
+        const char* type = nullptr;
+        if (sd_bus_message_read(from, "s", &key) <= 0 || sd_bus_message_peek_type(from, nullptr, &type) <= 0) return {};
+        const std::string name(key);
+        if (name.starts_with("Exec") && std::string_view(type).starts_with("a(sas")) {
+            // ExecStartEx has the commands of ExecStart, with their flags.
+            if (name.ends_with("Ex")) {
+                out.commands[name.substr(0, name.size() - 2)] = read_commands(from, true);
+            } else {
+                out.commands.emplace(name, read_commands(from, false));
+            }
+        } else if (word_list words; read_words(from, words) && !words.empty()) {
+            out.values[name] = std::move(words);
+        }
+        if (sd_bus_message_exit_container(from) < 0) return {};
+    }
+    return out;
+}
+
+}  // namespace
+
+word_list settings::all(const std::string& name) const {
+    auto found = values.find(name);
+    return found == values.end() ? word_list() : found->second;
+}
+
+std::string settings::one(const std::string& name) const {
+    auto words = all(name);
+    return words.empty() ? std::string() : words.front();
+}
+
+std::optional<settings> ask_for_settings(sd_bus* bus, const std::string& unit) {
+    while (sd_bus_process(bus, nullptr) > 0) {  // else systemd's signals would pile up
+    }
+    char* path = nullptr;
+    if (sd_bus_path_encode("/org/freedesktop/systemd1/unit", unit.c_str(), &path) < 0) return {};
+    const std::unique_ptr<char, void (*)(void*)> path_owner(path, std::free);
+    auto is_lost = [bus](int code) { return code == -ETIMEDOUT || sd_bus_is_open(bus) <= 0; };
+    sd_bus_message* answer = nullptr;
+    int code = sd_bus_call_method(bus, systemd_name, path, "org.freedesktop.DBus.Properties", "GetAll", nullptr,
+                                  &answer, "s", "");
+    const std::unique_ptr<sd_bus_message, sd_bus_message* (*)(sd_bus_message*)> answer_owner(answer,
+                                                                                             sd_bus_message_unref);
+    if (code < 0) return is_lost(code) ? std::nullopt : std::optional(settings());
+    auto out = read_settings(answer);
+    if (!out || !unit.ends_with(".service")) return out;
+    // This setting is deprecated, so systemd tells it only when asked by name.
+    int is_set = 0;
+    code = sd_bus_get_property_trivial(bus, systemd_name, path, "org.freedesktop.systemd1.Service",
+                                       "PermissionsStartOnly", nullptr, 'b', &is_set);
+    if (is_set != 0) out->values["PermissionsStartOnly"] = {"yes"};
+    return is_lost(code) ? std::nullopt : out;
+}
+
+timely_systemd::timely_systemd() : bus_(nullptr, sd_bus_close_unref) {}
+
+// Only root can use the private socket. A user who checks files by hand asks over the system bus.
+bool timely_systemd::connect() {
+    sd_bus* bus = nullptr;
+    bool is_root = ::geteuid() == 0;
+    int code = is_root ? sd_bus_new(&bus) : sd_bus_open_system(&bus);
+    bus_.reset(bus);
+    if (code < 0 || sd_bus_set_method_call_timeout(bus, patience_us) < 0) return false;
+    if (is_root && (sd_bus_set_address(bus, "unix:path=/run/systemd/private") < 0 || sd_bus_start(bus) < 0))
+        return false;
+    // The first call would wait 90 s for this, whatever its own time limit.
+    while (sd_bus_is_ready(bus) <= 0) {
+        code = sd_bus_process(bus, nullptr);
+        if (code < 0 || (code == 0 && sd_bus_wait(bus, patience_us) <= 0)) return false;
+    }
+    return true;
+}
+
+settings timely_systemd::settings_of(const std::string& unit) {
+    if (auto found = known_.find(unit); found != known_.end()) return found->second;
+    if (silent_ || ::access("/run/systemd/system", F_OK) != 0) return {};
+    auto found = bus_ || connect() ? ask_for_settings(bus_.get(), unit) : std::nullopt;
+    silent_ = !found;
+    return known_[unit] = found.value_or(settings());
+}
+
+}  // namespace mainstay::units

@@ -1,0 +1,100 @@
+"""Root writes a unit or a command line by which the owner of a file would become root."""
+from case import MachinesCase
+
+UNITS = "/etc/systemd/system"
+HIS = "/var/lib/app/server"
+SERVER = "#!/bin/sh\ntouch /etc/made\nexec sleep 9000\n"
+AS_USER = f"[Service]\nUser=postgres\nExecStart={HIS}\n"
+HARMLESS = "[Service]\nExecStart=/bin/sleep 9001\n"
+
+# By the unit that the package names: its files.
+REFUSED = {
+    "forgot": {"forgot.service": f"[Service]\nExecStart={HIS}\n"},
+    "section": {"section.service": f"[Service]\nExecStart={HIS}\n[Install]\nUser=postgres\n"},
+    "same@1": {"same@.service": AS_USER, "same@.service.d/a.conf": "[Service]\n",
+               "same@1.service.d/a.conf": "[Service]\nUser=\n"},
+    "pre-fix": {"pre-fix.service": AS_USER, "pre-.service.d/a.conf": "[Service]\nUser=root\n"},
+    "place": {"place.service": "[Service]\nWorkingDirectory=-/var/lib/app\nExecStart=/bin/sh server\n"},
+    "only": {"only.service": AS_USER + f"PermissionsStartOnly=True\nExecStartPre={HIS}\n"},
+    "plus": {"plus.service": AS_USER + f"ExecStopPost=-+{HIS}\n"},
+    "mark": {"mark.service": AS_USER + f"ExecReload=!{HIS}\n"},
+    "path": {"path.service": "[Service]\nEnvironment=PATH=/var/lib/app:/bin\nExecStart=/usr/bin/env server\n"},
+    "search": {"search.service": "[Service]\nExecSearchPath=/var/lib/app\nExecStart=server\n"},
+    "state": {"state.service": "[Service]\nExecStart=%S/app/server\n"},
+    "jail": {"jail.service": "[Service]\nRootDirectory=/var\nExecStart=/lib/app/server\n"},
+    "file": {"file.service": HARMLESS + "EnvironmentFile=-/var/lib/app/settings\n"},
+    "value": {"value.service": f"[Service]\nEnvironmentFile={UNITS}/*.env\nExecStart=/bin/sh $WHAT\n",
+              "value.env": f'WHAT="-e {HIS}"\n'},
+    "wants": {"wants.service": "[Unit]\nWants=forgot.service\n" + HARMLESS},
+    "fails": {"fails.service": "[Unit]\nOnFailure=forgot.service\n" + HARMLESS},
+    "each.socket": {"each.socket": "[Socket]\nListenStream=9000\nAccept=yes\n",
+                    "each@.service": f"[Service]\nExecStart={HIS}\n"},
+}
+WARNED_OF = {
+    "unknown": {"unknown.service": f"[Service]\nExecStart=/usr/bin/xargs {HIS}\n"},
+    "output": {"output.service": AS_USER + "StandardOutput=append:/var/lib/app/log\n"},
+    "home": {"home.service": AS_USER + "WorkingDirectory=~\nExecStartPre=+/bin/sh prepare\n"},
+}
+GOOD = {
+    "good-one": {"good-one.service": f"[Service]\nExecStart={HIS}\n",
+                 "good-.service.d/a.conf": "[Service]\nUser=postgres\n"},
+    "slash": {"slash.service": f"[Service]\nExecStart={HIS} \\\n\nUser=postgres\n"},
+    "drops": {"drops.service": f"[Service]\nExecStart=/bin/su postgres -c 'cd /; {HIS}'\n"},
+    "dynamic": {"dynamic.service": f"[Service]\nDynamicUser=yes\nExecStart={HIS}\n"},
+}
+
+
+class RootCommands(MachinesCase):
+    def test_a_file_of_a_user_does_not_reach_root_unnoticed(self):
+        self.form_as_the_readme_says()
+        self.on("node1", "install -d -o postgres /var/lib/app")
+        self.machines.write("node1", HIS, SERVER, 0o755)
+        self.units_are_judged_as_systemd_reads_them()
+        self.lines_are_judged_whatever_program_they_begin_with()
+        self.a_unit_that_changes_after_the_check_is_not_started()
+
+    def check(self, lines):
+        self.machines.write("node1", "/root/app.conf", "package_name app\nnode_name node1\n" + lines)
+        return self.on("node1", "hactl cluster check /etc/mainstay/cluster.conf /etc/mainstay/packages/web.conf "
+                                "app.conf 2>&1 && echo accepted", check=False)
+
+    def check_unit(self, unit):
+        return self.check(f"resource_name r\nresource_plugin systemd-unit\nresource_param unit {unit}\n")
+
+    def units_are_judged_as_systemd_reads_them(self):
+        all_units = REFUSED | WARNED_OF | GOOD
+        for files in all_units.values():
+            for name, text in files.items():
+                self.on("node1", f"mkdir -p $(dirname {UNITS}/{name})")
+                self.machines.write("node1", f"{UNITS}/{name}", text)
+        self.on("node1", "systemctl daemon-reload")
+        for unit in all_units:
+            with self.subTest(unit):
+                said = self.machines.wait("systemd has answered the check", lambda unit=unit: self.answered(unit))
+                self.assertEqual("may change" in said, unit not in GOOD, said)
+                self.assertEqual("accepted" in said, unit not in REFUSED, said)
+
+    def answered(self, unit):
+        said = self.check_unit(unit)
+        return "" if "did not answer" in said else said
+
+    def lines_are_judged_whatever_program_they_begin_with(self):
+        self.on("node1", "mkdir -p /opt/parts/below; install -o postgres /bin/true /opt/parts/below/his")
+        drop = "/usr/bin/setpriv --reuid postgres --regid postgres --init-groups"
+        for line, wanted in ((f"/usr/bin/xargs {HIS}", "could become root"),
+                             ("/bin/sh -c 'cd /var/lib/app && perl -Mlib=. -Mserver'", "could become root"),
+                             ("/bin/run-parts /opt/parts", "may change /opt/parts/below/his"),
+                             (f"{drop} {HIS} >>/var/lib/app/log", "could become root"),
+                             ("/bin/sh $PEV_HOME/server", "runs as root, and"),
+                             (f"{drop} {HIS} >/dev/null", "good\naccepted")):
+            with self.subTest(line):
+                self.assertIn(wanted, self.check(f"pev_home /var/lib/app\nservice_name s\nservice_cmd {line}\n"))
+        with self.subTest("a log"):
+            self.assertIn("is a directory", self.check("script_log_file /opt/parts\n"))
+
+    def a_unit_that_changes_after_the_check_is_not_started(self):
+        self.check_unit("slash")
+        self.on("node1", "hactl package add app.conf; hactl package halt app")
+        self.on("node1", f"sed -i /User=/d {UNITS}/slash.service; systemctl daemon-reload")
+        self.assertIn("is not run as root", self.refused("node1", "hactl package start app"))
+        self.on("node1", "test ! -e /etc/made")
