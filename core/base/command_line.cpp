@@ -82,11 +82,7 @@ std::optional<std::string> split_string_of(const std::string& word) {
     return word.substr(letter + 1);
 }
 
-// Takes "app", "1001" or "app:staff".
-bool is_other_than_root(const std::string& user) {
-    auto name = user.substr(0, user.find(':'));
-    return name != "root" && name.find_first_not_of("#+0") != nowhere;
-}
+bool is_assignment(const std::string& word) { return word.find('=') < word.find('/'); }
 
 class file_finder {
 public:
@@ -96,10 +92,11 @@ public:
         --depth_;
     }
     void begin_in(const std::string& directory) { change_directory(directory.substr(0, directory.size() - 1)); }
-    std::optional<std::size_t> change_of_user(rest_of_command words) {
+    bool first_changes_user(rest_of_command words) {
         depth_ = depth_max;  // a line inside of this command has commands of its own
+        must_be_sure_ = true;
         command(words);
-        return changes_user_ == nullptr ? std::nullopt : std::optional<std::size_t>(changes_user_ - words.data());
+        return changes_user_ == words.data();
     }
     files_run found;
 
@@ -111,7 +108,7 @@ private:
         auto name = plain_name(words.front());
         auto arguments = words.subspan(1);
         add_program(words.front(), first ? &found.program : nullptr);
-        if (name == "start-stop-daemon" && !started_as_root(arguments)) changes_user_ = words.data();
+        if (name == "start-stop-daemon") started_daemon(arguments);
         if ((name == "su" || name == "runuser") && !switched_to_root(arguments)) changes_user_ = words.data();
         auto operand = std::find_if(arguments.begin(), arguments.end(), [](auto& word) { return word[0] != '-'; });
         if ((name == "cd" || name == "pushd") && operand != arguments.end()) change_directory(*operand);
@@ -150,16 +147,15 @@ private:
                     if (is_among(open.changes_user, word)) words = words.subspan(1);
                     continue;
                 }
-                if (open.names == " systemd-run " && sets_user_property(words))
-                    return changes_user_ = opener, rest_of_command();
+                if (open.names == " systemd-run " && sets_user_property(words)) return {};
                 if (open.names == " flock " && is_among(" -c --command ", word))
                     return line(words[1]), rest_of_command();
                 if (has_option(open.changes_directory, word)) change_directory(value_of(open.changes_directory, words));
                 if (takes_next_word(open.options_with_value, word)) words = words.subspan(1);
             } else if (open.operands > 0) {
                 --open.operands;
-            } else if (word.find('=') < word.find('/')) {
-                assignment(word);
+            } else if (is_assignment(word)) {
+                if (!must_be_sure_ && !is_for_another_user(words)) assignment(word);
             } else if (known != wrappers.end()) {
                 open = *known;
                 opener = &word;
@@ -178,21 +174,27 @@ private:
         return word.substr(word.starts_with("--") ? word.find('=') + 1 : 2);
     }
 
-    static bool sets_user_property(rest_of_command words) {
+    // Takes "app", "1001" or "app:staff". With a variable that is not set, `su $NAME` stays root.
+    [[nodiscard]] bool is_other_than_root(const std::string& user) const {
+        auto name = user.substr(0, user.find(':'));
+        return name != "root" && name.find_first_not_of("#+0") != nowhere &&
+               !(must_be_sure_ && name.find('$') != nowhere);
+    }
+
+    [[nodiscard]] bool sets_user_property(rest_of_command words) const {
         constexpr std::string_view options = " -p --property ";
         auto value = has_option(options, words.front()) ? value_of(options, words) : "";
         return (value.starts_with("User=") && is_other_than_root(value.substr(5))) ||
                is_among(" DynamicUser=yes DynamicUser=true DynamicUser=on DynamicUser=1 ", value);
     }
 
-    // start-stop-daemon
-    bool started_as_root(rest_of_command words) {
+    void started_daemon(rest_of_command words) {
         // What follows belongs to the daemon.
         words = words.first(static_cast<std::size_t>(std::find(words.begin(), words.end(), "--") - words.begin()));
         constexpr std::string_view user = " -c --chuid ";
         for (auto rest = words; !rest.empty(); rest = rest.subspan(1)) {
-            if (has_option(" -K --stop -T --status ", rest.front())) return false;
-            if (has_option(user, rest.front()) && is_other_than_root(value_of(user, rest))) return false;
+            if (has_option(" -K --stop -T --status ", rest.front())) return;
+            if (has_option(user, rest.front()) && is_other_than_root(value_of(user, rest))) return;
         }
         constexpr std::string_view directory = " -d --chdir ";
         constexpr std::string_view program = " -x --exec -a --startas ";
@@ -200,7 +202,6 @@ private:
             if (has_option(directory, rest.front())) change_directory(value_of(directory, rest));
         for (auto rest = words; !rest.empty(); rest = rest.subspan(1))
             if (has_option(program, rest.front())) add(value_of(program, rest));
-        return true;
     }
 
     // su and runuser stay root if they name root, or nobody at all.
@@ -234,6 +235,13 @@ private:
         if (++depth_ <= depth_max && text.empty()) command(words);
         --depth_;
         return true;
+    }
+
+    // In `PYTHONPATH=/home/app setpriv ...` no program of root's reads the variable.
+    static bool is_for_another_user(rest_of_command words) {
+        const rest_of_command rest(std::find_if_not(words.begin(), words.end(), is_assignment), words.end());
+        return !words.front().starts_with("LD_") && gives_up_root(rest) &&
+               (!words.front().starts_with("PATH=") || rest.front().starts_with('/'));
     }
 
     void assignment(const std::string& word) {
@@ -299,7 +307,8 @@ private:
     static constexpr int depth_max = 8;
     std::string directory_ = "/";
     std::vector<std::string> former_directories_;
-    const std::string* changes_user_ = nullptr;  // only change_of_user() may read it
+    const std::string* changes_user_ = nullptr;  // only first_changes_user() may read it
+    bool must_be_sure_ = false;
     bool begun_ = false;
     int depth_ = 0;
 };
@@ -313,8 +322,10 @@ files_run files_run_by(const std::string& command, const std::vector<std::string
     return std::move(finder.found);
 }
 
-std::optional<std::size_t> change_of_user(std::span<const std::string> words) {
-    return file_finder().change_of_user(words);
+bool gives_up_root(std::span<const std::string> words) {
+    constexpr std::size_t words_max = 64;
+    return !words.empty() && is_among(" setpriv su runuser sudo ", plain_name(words.front())) &&
+           file_finder().first_changes_user(words.first(std::min(words.size(), words_max)));
 }
 
 }  // namespace mainstay

@@ -1,7 +1,6 @@
 // Finds the files that a /bin/sh command line runs with the caller's rights, as far as the line itself shows them.
 #pragma once
 
-#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -22,8 +21,8 @@ struct files_run {
 // The line begins in one of `directories`, or in /.
 [[nodiscard]] files_run files_run_by(const std::string& command, const std::vector<std::string>& directories = {});
 
-// Returns the place of the program that gives up root's rights in these words of one command: 1 for `nice su app`.
-// Only wrappers that we know may stand before it.
-[[nodiscard]] std::optional<std::size_t> change_of_user(std::span<const std::string> words);
+// True if these words begin with setpriv, su, runuser or sudo, and surely name a user other than root. These programs
+// do nothing with their other arguments while they are root.
+[[nodiscard]] bool gives_up_root(std::span<const std::string> words);
 
 }  // namespace mainstay

@@ -26,22 +26,22 @@ public:
 
 private:
     void command(std::span<const std::string> words) {
-        if (words.empty() || words.front() == "exit" || words.front() == "umask" || words.front() == "ulimit") return;
+        constexpr std::string_view open_no_file = " exit umask ulimit [ test /bin/test /usr/bin/test ";
+        if (words.empty() || open_no_file.find(' ' + words.front() + ' ') != std::string_view::npos) return;
         if (words.front() == "cd" && words.size() == 2 && directories_.size() < depth_max) {
             auto base = is_absolute(words[1]) ? "" : (directories_.empty() ? "" : directories_.back()) + '/';
             return directories_.push_back(base + words[1]);
         }
         // In `cd /home/app && HOME=/home/app setpriv ...` root uses neither the directory nor the variable.
-        if (auto change = change_of_user(words)) {
-            for (const auto& each : words.first(*change))
-                if (each.find('/') < each.find('=') || each.starts_with('-')) word(each);
-            return;
-        }
+        auto is_harmless = [](const std::string& each) {
+            bool assigns = each.find('=') < each.find_first_of("/- ") && !each.starts_with("LD_");
+            return assigns || each == "exec" || each == "env" || each == "/usr/bin/env" || each == "/bin/env";
+        };
+        if (gives_up_root({std::find_if_not(words.begin(), words.end(), is_harmless), words.end()})) return;
         for (const auto& directory : directories_) add(directory);
-        constexpr std::size_t options_max = 64;
         for (; !words.empty(); words = words.subspan(1)) {
             word(words.front());
-            if (change_of_user(words.first(std::min(words.size(), options_max))) == 0) return;
+            if (gives_up_root(words)) return;
         }
     }
 
@@ -56,6 +56,8 @@ private:
             auto piece = text.substr(at, end - at);
             auto slash = piece.find('/');
             if (slash == std::string::npos && !piece.starts_with('~')) continue;
+            if (at > 0 && text.compare(at - 1, 3, "://") == 0 && !piece.starts_with("///"))
+                continue;  // on another machine
             // -I/opt/lib, @/opt/arguments
             path(piece.find_first_of("-@+![{") == 0 ? piece.substr(slash) : piece);
         }
@@ -70,15 +72,15 @@ private:
     }
 
     void add(std::string text) {
-        if (auto unknown = text.find_first_of("$*?[]{}"); unknown != std::string::npos)
-            text.erase(text.rfind('/', unknown) + 1);
         while (text.ends_with('/')) text.pop_back();
         bool is_home = text.starts_with('~') && std::isalpha(static_cast<unsigned char>(text[1])) != 0 &&
                        text.substr(0, text.find('/')) != "~root";
+        // Mainstay sets the variables $SGSBIN and the like to its own directories.
+        bool is_unknown = text.starts_with('$') && text.find("SG") > 2;
         // These mean something else to each process.
         bool is_own =
             text.starts_with("/dev/std") || text.starts_with("/dev/fd/") || text.starts_with("/proc/self/fd/");
-        if ((text.starts_with('/') || is_home) && !is_own && text.size() < path_bytes_max)
+        if ((text.starts_with('/') || is_home || is_unknown) && !is_own && text.size() < path_bytes_max)
             found.insert(std::move(text));
     }
 

@@ -9,8 +9,7 @@
 
 namespace mainstay {
 
-// The paths are absolute, or begin with ~USER. Of a path with a variable or a pattern, it has the directory before
-// that.
+// The paths begin with /, with ~USER or with a variable. They may have patterns in them.
 [[nodiscard]] std::set<std::string> paths_named_by(const std::string& line);
 
 }  // namespace mainstay

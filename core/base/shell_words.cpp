@@ -87,6 +87,10 @@ std::string with_variables(std::string line, const shell_variables& variables) {
         auto name = line.substr(begin, end - begin);
         auto known =
             std::find_if(variables.rbegin(), variables.rend(), [&name](auto& item) { return item.first == name; });
+        // ${NAME:?} and ${NAME:-DEFAULT} are the value too, if there is one.
+        bool has_fallback = braces && known != variables.rend() && !known->second.empty() &&
+                            line.find_first_of("?-=", end) == end + (line[end] == ':' ? 1 : 0);
+        if (has_fallback) end = std::min(line.find_first_of("{}$`", end), line.size());
         if (known == variables.rend() || (braces && line[end] != '}') || sets_variable(line, name) ||
             known->second.find_first_of("$`'\"\\;&|<>()\n") != std::string::npos) {
             ++at;

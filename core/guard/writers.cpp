@@ -143,7 +143,11 @@ std::string other_writer(const std::string& path) { return other_writer_in({}, p
 std::string against_trusting(const std::string& path) {
     constexpr std::size_t files_max = 500;
     if (path.starts_with('~')) return "its user may change " + path;
-    std::vector<std::string> files{path};
+    // Of a path with a variable or a pattern, only the directory before that is known.
+    auto unknown = path.find_first_of("$*?[]{}");
+    std::vector<std::string> files{unknown == std::string::npos ? path : path.substr(0, path.rfind('/', unknown) + 1)};
+    if (files[0].empty() || (is_of_the_whole_system(files[0]) && path.find('/', unknown) != std::string::npos))
+        return "the check can't tell which user may change " + path;
     for (std::size_t i = 0; i < files.size(); ++i) {
         const auto file = files[i];
         struct stat info {};

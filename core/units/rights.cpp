@@ -4,8 +4,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
+#include <filesystem>
 #include <sstream>
 
+#include "base/command_line.hpp"
 #include "base/named_paths.hpp"
 #include "base/shell_words.hpp"
 #include "guard/own_path.hpp"
@@ -17,6 +20,7 @@ namespace {
 
 bool has_word(const word_list& list, const std::string& word) { return std::count(list.begin(), list.end(), word) > 0; }
 
+// Without comments. A line that is continued counts as one.
 word_list first_lines_of(const std::string& path) {
     std::string text(64U << 10U, '\0');
     const auto file = guard::open_regular(path);
@@ -24,8 +28,15 @@ word_list first_lines_of(const std::string& path) {
                      : 0);
     word_list out;
     std::istringstream in(text);
-    for (std::string line; std::getline(in >> std::ws, line);)
-        if (!line.starts_with('#') && !line.starts_with(';')) out.push_back(line);
+    for (std::string line; std::getline(in, line);) {
+        line.erase(0, line.find_first_not_of(" \t"));
+        if (line.starts_with('#') || line.starts_with(';')) continue;
+        if (out.empty() || !out.back().ends_with('\\')) {
+            out.push_back(line);
+        } else {
+            out.back().replace(out.back().size() - 1, 1, ' ' + line);
+        }
+    }
     return out;
 }
 
@@ -40,11 +51,46 @@ word_list files_that_match(const std::string& pattern) {
     return out;
 }
 
+// systemd makes these directories at each start, and gives them to the unit's user.
+struct directory_kind {
+    const char* key;
+    const char* place;
+    const char* variable;
+};
+constexpr std::array directory_kinds{directory_kind{"RuntimeDirectory", "/run/", "RUNTIME_DIRECTORY"},
+                                     directory_kind{"StateDirectory", "/var/lib/", "STATE_DIRECTORY"},
+                                     directory_kind{"CacheDirectory", "/var/cache/", "CACHE_DIRECTORY"},
+                                     directory_kind{"LogsDirectory", "/var/log/", "LOGS_DIRECTORY"}};
+
+// For the few lines that we read ourselves. A specifier that is not listed here becomes a variable of unknown value.
+std::string without_specifiers(std::string line, const std::string& unit) {
+    const auto stem = unit.substr(0, unit.rfind('.'));
+    const std::map<char, std::string> known{{'L', "/var/log"},
+                                            {'S', "/var/lib"},
+                                            {'C', "/var/cache"},
+                                            {'t', "/run"},
+                                            {'E', "/etc"},
+                                            {'n', unit},
+                                            {'N', stem},
+                                            {'p', stem.substr(0, stem.find('@'))},
+                                            {'i', stem.substr(stem.find('@') + 1)}};
+    for (auto at = line.find('%'); at != std::string::npos; at = line.find('%', at)) {
+        auto found = known.find(line[at + 1]);
+        found == known.end() ? line.replace(at, 1, "$") : line.replace(at, 2, found->second);
+    }
+    return line;
+}
+
 class unit_judge {
 public:
     explicit unit_judge(const settings& unit) : unit_(unit) {
         auto user = unit.one("User");
         is_of_root_ = user == "root" || user == "0" || (user.empty() && unit.one("DynamicUser").empty());
+        for (const auto& kind : directory_kinds)
+            for (const auto& name : unit.all(kind.key)) {
+                variables_.emplace_back(kind.variable, kind.place + name);
+                if (!is_of_root_) given_away_.push_back(kind.place + name + '/');
+            }
     }
 
     objections judge() && {
@@ -75,7 +121,8 @@ private:
             is_as_shipped_ = is_as_shipped_ && (is_ours || file.starts_with("/lib/") || file.starts_with("/usr/lib/"));
             // systemd opens these files as root, also with User=. It does not tell the paths of StandardOutput=.
             for (const auto& line : first_lines_of(file))
-                if (line.starts_with("Standard") || line.starts_with("LoadCredential")) doubt_paths_in(line);
+                if (line.starts_with("Standard") || line.starts_with("LoadCredential"))
+                    doubt_paths_in(without_specifiers(line, unit_.one("Id")));
         }
     }
 
@@ -84,7 +131,7 @@ private:
         for (const auto& pattern : unit_.all("EnvironmentFiles"))
             for (const auto& file : pattern.starts_with('/') ? files_that_match(pattern) : word_list()) {
                 environment_files_.push_back(file);
-                if (!guard::other_writer(file).empty()) {
+                if (!writer_of(file).empty()) {
                     // With a link in its place, the server could read any such file of root's.
                     doubt_paths_in(as_shell_word(file));
                     continue;
@@ -114,12 +161,16 @@ private:
             if (is_of_root_ || name.starts_with("LD_"))
                 loader += as_shell_word(std::string(name).append("=").append(value)) + ' ';
         if (found_.refusal.empty()) found_.refusal = guard::against_running({"/bin/sh", "-c", line_of(each, loader)});
+        auto files = files_run_by(line_of(each, loader));
+        files.more.insert(files.more.end(), {files.program, files.script});
+        for (const auto& file : files.more)
+            if (is_given_away(file)) require_of_root(file);
     }
 
     void look_at_what_is_named(const command& each) {
         std::string more;
         for (const auto& [name, value] : variables_)
-            more += as_shell_word(std::string(name).append("=").append(value)) + ' ';
+            if (!name.ends_with("_DIRECTORY")) more += as_shell_word(std::string(name).append("=").append(value)) + ' ';
         for (const char* key : {"ExecSearchPath", "BindPaths", "BindReadOnlyPaths", "MountImages", "ExtensionImages",
                                 "ExtensionDirectories"})
             for (const auto& path : unit_.all(key)) doubt_paths_in(as_shell_word(path));
@@ -144,20 +195,35 @@ private:
                with_variables(text, variables_);
     }
 
+    [[nodiscard]] bool is_given_away(const std::string& path) const {
+        std::error_code none;
+        auto real = std::filesystem::weakly_canonical(path, none).string() + '/';  // /var/run is /run
+        return std::any_of(given_away_.begin(), given_away_.end(),
+                           [&real](auto& own) { return real.starts_with(own); });
+    }
+
+    [[nodiscard]] std::string writer_of(const std::string& file) const {
+        auto who = guard::other_writer(file);
+        return who.empty() && is_given_away(file) ? "the unit's user" : who;
+    }
+
     void require_of_root(const std::string& file) {
-        if (auto who = found_.refusal.empty() ? guard::other_writer(file) : ""; !who.empty())
+        if (auto who = found_.refusal.empty() ? writer_of(file) : ""; !who.empty())
             found_.refusal = file + " decides what root runs, and " + who + " may change it";
     }
 
     void doubt_paths_in(const std::string& line, const std::string& root = {}) {
-        for (const auto& path : paths_named_by(line))
-            if (found_.doubt.empty() && seen_.insert(root + path).second)
-                found_.doubt = guard::against_trusting(root + path);
+        for (const auto& path : paths_named_by(line)) {
+            if (!found_.doubt.empty() || !seen_.insert(root + path).second) continue;
+            found_.doubt = guard::against_trusting(root + path);
+            if (found_.doubt.empty() && is_given_away(path)) found_.doubt = "the unit's user may change " + path;
+        }
     }
 
     const settings& unit_;
     bool is_of_root_ = true;
     bool is_as_shipped_ = true;
+    word_list given_away_;
     word_list environment_files_;
     shell_variables variables_;
     std::set<std::string> seen_;

@@ -25,6 +25,8 @@ REFUSED = {
     "file": {"file.service": HARMLESS + "EnvironmentFile=-/var/lib/app/settings\n"},
     "value": {"value.service": f"[Service]\nEnvironmentFile={UNITS}/*.env\nExecStart=/bin/sh $WHAT\n",
               "value.env": f'WHAT="-e {HIS}"\n'},
+    "later": {"later.service": AS_USER + "RuntimeDirectory=later\nEnvironmentFile=-/var/run/later/settings\n"
+                                         "ExecStopPost=+/bin/true\n"},
     "wants": {"wants.service": "[Unit]\nWants=forgot.service\n" + HARMLESS},
     "fails": {"fails.service": "[Unit]\nOnFailure=forgot.service\n" + HARMLESS},
     "each.socket": {"each.socket": "[Socket]\nListenStream=9000\nAccept=yes\n",
@@ -33,6 +35,8 @@ REFUSED = {
 WARNED_OF = {
     "unknown": {"unknown.service": f"[Service]\nExecStart=/usr/bin/xargs {HIS}\n"},
     "output": {"output.service": AS_USER + "StandardOutput=append:/var/lib/app/log\n"},
+    "logs": {"logs.service": AS_USER + "LogsDirectory=logs\nStandardOutput=append:%L/%N/out\n"},
+    "unset": {"unset.service": f"[Service]\nExecStart=/bin/su $WHO -c {HIS}\n"},
     "home": {"home.service": AS_USER + "WorkingDirectory=~\nExecStartPre=+/bin/sh prepare\n"},
 }
 GOOD = {
@@ -85,7 +89,8 @@ class RootCommands(MachinesCase):
                              ("/bin/sh -c 'cd /var/lib/app && perl -Mlib=. -Mserver'", "could become root"),
                              ("/bin/run-parts /opt/parts", "may change /opt/parts/below/his"),
                              (f"{drop} {HIS} >>/var/lib/app/log", "could become root"),
-                             ("/bin/sh $PEV_HOME/server", "runs as root, and"),
+                             ("/bin/sh ${PEV_HOME:?}/server", "runs as root, and"),
+                             ("/bin/sh /var/lib/ap*/server", "can't tell"),
                              (f"{drop} {HIS} >/dev/null", "good\naccepted")):
             with self.subTest(line):
                 self.assertIn(wanted, self.check(f"pev_home /var/lib/app\nservice_name s\nservice_cmd {line}\n"))

@@ -7,11 +7,12 @@
 #include "base/shell_words.hpp"
 #include "model/rules/findings.hpp"
 #include "model/rules/validations.hpp"
+#include "model/serviceguard/translate.hpp"
 
 namespace mainstay {
 
 std::string as_it_runs(const package_config& package, const std::string& command) {
-    shell_variables variables;
+    shell_variables variables{{"SGCONF", std::string(serviceguard::conf_directory)}};
     for (const auto& [name, value] : package.variables) variables.emplace_back(environment_name(name), value);
     return with_variables(command, variables);
 }
@@ -65,8 +66,9 @@ void judge_root_commands(const named_program& item, const program_looks& looks, 
     if (!doubts.empty() && std::any_of(found.begin(), found.end(), says_more)) return;
     const char* remedy =
         item.path.starts_with(commands_prefix)
-            ? "give it to root, or let the command that uses it run with User= (then systemctl daemon-reload)"
-            : "give it to root, or begin the line with /usr/bin/setpriv --reuid USER --regid GROUP --init-groups";
+            ? "give it to root, or leave it to a program that runs with User= (then systemctl daemon-reload)"
+            : "give it to root, or leave it to a program behind /usr/bin/setpriv --reuid USER --regid GROUP "
+              "--init-groups";
     for (const auto& [text, nodes] : refusals)
         report(found, item, !item.in_force, text + " on " + listed(nodes) + "; " + remedy);
     for (const auto& [text, nodes] : doubts)

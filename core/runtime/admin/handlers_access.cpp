@@ -80,7 +80,7 @@ bool admit_user(admin_request& r, const admin_method* row) {
         asked.package = r.package_name();
     bool changes = row->changes && !r.is_true("plan");
     if (auto wrong = against_access(r.state().config, asked); !wrong.empty()) {
-        if (changes || row->handle == cluster_key) tell_refusal(r, asked);
+        if (changes || row->needs == access_role::root) tell_refusal(r, asked);
         r.error(denied, wrong);
         return false;
     }

@@ -23,23 +23,23 @@ std::vector<std::string> link_hints(const std::vector<link_status>& links, const
             out.push_back("heartbeat link " + link.name + " does not work on this node: " + link.text);
     for (const auto& name : expected) {
         bool known = false;
-        bool heard = false;
-        bool unreadable = false;
+        auto heard = time_point::min();
+        auto unreadable = time_point::min();
         for (const auto& link : links) {
             for (const auto& peer : link.peers) {
                 if (peer.name != name) continue;
                 known = known || !link.local_fault;
-                heard = heard || peer.heard != time_point::min();
-                unreadable = unreadable || (peer.unreadable != time_point::min() && now - peer.unreadable < lately &&
-                                            peer.heard < peer.unreadable - lately);
+                heard = std::max(heard, peer.heard);
+                unreadable = std::max(unreadable, peer.unreadable);
             }
         }
-        if (unreadable) {
+        // A node that is heard on any link has the right key.
+        if (unreadable != time_point::min() && now - unreadable < lately && heard < unreadable - lately) {
             out.push_back(
                 "datagrams come from " + name +
                 " that the key of this node does not fit: copy /etc/mainstay/key from a node where the cluster "
                 "runs to the node that is left out, and restart the service of that one");
-        } else if (known && !heard) {
+        } else if (known && heard == time_point::min()) {
             out.push_back("nothing has come from " + name +
                           " over the heartbeat links as they are now: does mainstay run there, and is " +
                           heartbeat_port_text(links) + " open on both?");

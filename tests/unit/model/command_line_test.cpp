@@ -66,6 +66,8 @@ TEST_CASE("a program is found wherever it stands in the line") {
                              "setpriv --reuid=0 /srv/p",
                              "setpriv --euid a /srv/p",
                              "su -lc /srv/p",
+                             "PATH=/srv/p su a",
+                             "LD_PRELOAD=/srv/p /bin/su a",
                              "su -f --preserve-environment -c /srv/p",
                              "su root -c /srv/p argument",
                              "runuser -u root -- env /srv/p",
@@ -114,6 +116,8 @@ TEST_CASE("arguments, and what another user runs, are no programs of root") {
                              "su -s /bin/sh - app -c /srv/p",
                              "runuser --user=app /srv/p",
                              "runuser -uapp /srv/p",
+                             "env PYTHONPATH=/srv/p A=1 setpriv --reuid a x",
+                             "PATH=/srv/p /bin/su a",
                              "setpriv --regid a --reuid=a /srv/p",
                              "sudo -u a /srv/p",
                              "systemd-run -p User=a /srv/p",
@@ -145,7 +149,9 @@ TEST_CASE("a path that root is given is found, also behind programs and options 
                              "cd /srv/p && python3 -m server",
                              "cd /srv; cd p; perl -I. -Mx",
                              "x srv/p",
-                             "x /srv/p/*.conf",
+                             "su $UNSET -c /srv/p",
+                             "start-stop-daemon -S -c app --output /srv/p -x y",
+                             "cd /srv/p && flock lock su app",
                              "perl -e 'do \"/srv/p\"'",
                              "cat /srv/p | sh",
                              "P=/srv/p; $P",
@@ -168,7 +174,7 @@ TEST_CASE("a path that only another user is given is not root's concern") {
     for (const char* line :
          {"setpriv --reuid app /srv/p", "cd /srv/p && HOME=/srv/p exec setpriv --reuid app ./x 2>&1",
           "su - app -c 'x >/srv/p'", "unknown runuser -u app -- /srv/p", "sh -c 'exec sudo -u app /srv/p'",
-          "x >/dev/stderr", "", "$(", "`", "'", "\\", "cd", "'' ''"}) {
+          "x >/dev/stderr", "test -e /srv/p", "curl http://$HOST/p", "", "$(", "`", "'", "\\", "cd", "'' ''"}) {
         CAPTURE(line);
         CHECK(mainstay::paths_named_by(line).empty());
     }
@@ -176,6 +182,6 @@ TEST_CASE("a path that only another user is given is not root's concern") {
 
 TEST_CASE("a variable is replaced only where its value is sure") {
     const mainstay::shell_variables known{{"A", "/former"}, {"A", "/srv"}, {"B", "x; y"}, {"E", ""}};
-    CHECK(mainstay::with_variables("$A/p ${A}x $AB $B ${A:-y} $E$A $", known) == "/srv/p /srvx $AB $B ${A:-y} /srv $");
+    CHECK(mainstay::with_variables("$A/p ${A}x $AB $B ${A:-y} $E$A $", known) == "/srv/p /srvx $AB $B /srv /srv $");
     CHECK(mainstay::with_variables("A=/opt; $A/p ${", known) == "A=/opt; $A/p ${");
 }
