@@ -88,8 +88,9 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
         outcome.refusal = "an older life than the one known";
         return;
     }
-    // A node has never left if its new daemon finds packages to take over.
-    bool had_left = node.status == node_status::lost && body.boot > node.boot && !runs_something(current, body.node);
+    // A node has never left if its new daemon finds packages to take over, or if it is detached, as in an upgrade.
+    bool had_left = node.status == node_status::lost && body.boot > node.boot && !runs_something(current, body.node) &&
+                    !current.is_detached(body.node);
     bool new_machine = body.boot.machine > node.boot.machine || mutated(mutation::reboot_of_daemon_is_proof);
     outcome.watchdog_changed =
         body.boot == node.boot && node.status == node_status::up && body.watchdog != node.watchdog;
@@ -123,7 +124,7 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
     bool orderly = node.halted && node.halted_by.actor.starts_with("shutdown@");
     if (orderly) node.halted = false;
     // SG 5.3: node flags are enabled again when the node rejoins.
-    bool rejoins = new_machine || ((orderly || had_left));
+    bool rejoins = new_machine || orderly || had_left;
     for (auto& [name, item] : current.packages)
         if (rejoins) item.node_off.erase(body.node);
     if (!new_machine) return;

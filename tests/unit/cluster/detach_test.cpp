@@ -199,3 +199,12 @@ TEST_CASE("a detach of the cluster says that a node in an upgrade does not stay 
     CHECK(told.has_failed == upgrade);
     CHECK(has(told.text, "hactl node detach n1") == upgrade);
 }
+
+TEST_CASE("a package stays disabled on an idle node that is upgraded") {
+    detach_lab lab;
+    lab.state.packages.at("web").node_off[n2] = {};
+    REQUIRE(lab.detach("n2").accepted);
+    lab.lose(n2);
+    lab.boot(n2, {1, 3});
+    CHECK(lab.package("web").node_off.contains(n2));
+}
