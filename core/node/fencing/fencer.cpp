@@ -64,7 +64,7 @@ void fencer::begin(const cluster::state& state, const cluster::fence_request& re
     }
     if (item.levels.empty() && !wrong.empty())
         return finish(number, fence_outcome::failed, wrong,
-                      "it was wrong about a node, and has not been tried on that one since");
+                      wrong + " is not used: it was wrong about a node, and has not been tried on that one since");
     if (item.levels.empty()) return finish(number, fence_outcome::failed, "", "no stonith device covers this node");
     begin_level(state, number, out);
 }

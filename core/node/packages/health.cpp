@@ -97,6 +97,8 @@ bool health::restart(situation& now, held_part& held, const std::string& why, bo
     // It may have ended because a package that it needs was restarted. That is no failure of its own.
     bool counts = !looked_unsteady_ && !needed_repairs_;
     if (counts && now.config.resource_restart && seen.restarts >= *now.config.resource_restart) return false;
+    if (auto name = name_of(held.what); busy && std::exchange(seen_[name].doubt, "resource_in_doubt").empty())
+        now.tell("resource_in_doubt", why + "; its restart waits for another step of the package", name);
     if (needed_repairs_ || now.behind || busy) return look_soon(), true;
     seen.gone = false;
     seen.broken = 0;

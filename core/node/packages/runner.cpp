@@ -8,6 +8,29 @@ namespace mainstay::node {
 
 using cluster::report;
 
+namespace {
+
+// Returns the services that a change adds, unless it takes one away: then the new ones may stand in its place.
+std::vector<part> services_only_added(const package_config& from, const package_config& to) {
+    auto is_other = [](const part& item) { return item.kind != part_kind::service; };
+    auto going = parts_only_in(from, to);
+    if (!std::all_of(going.begin(), going.end(), is_other)) return {};
+    auto coming = parts_only_in(to, from);
+    std::erase_if(coming, is_other);
+    return coming;
+}
+
+// Returns a wanted service that a change has not started yet, and that no former command stands in for. Or empty.
+std::string service_that_waits(const situation& now) {
+    for (const auto& wanted : now.parts.wanted()) {
+        const auto* held = wanted.kind == part_kind::service ? now.parts.find(wanted.kind, wanted.name) : nullptr;
+        if (wanted.kind == part_kind::service && (held == nullptr || held->leaving)) return name_of(wanted);
+    }
+    return {};
+}
+
+}  // namespace
+
 runner::runner(package_config config, mainstay::generation generation, std::string own_node, string_pairs environment) {
     now_.config = std::move(config);
     now_.generation = generation;
@@ -218,6 +241,10 @@ void runner::halt(effects& out, const std::string& why, halt_reason reason) {
     services_.stop_asking(out);
     now_.log_frame("halting package " + now_.config.name + (why.empty() ? "" : " (" + why + ")"), out);
     break_off_starts(out);
+    // After a failure a service gets less time to end, also one that a change has told to end already.
+    for (const auto& each : under_way_)
+        if (now_.hurried && each.what.kind == part_kind::service)
+            (void)services_.stop(now_, *now_.parts.find(each.what.kind, each.what.name), out);
     if (now_.phase == runner_phase::running || now_.phase == runner_phase::over) now_.phase = runner_phase::halting;
     // A script that is on record and was never run must not get a stop, not even from the next daemon.
     auto never_run = std::find_if(now_.parts.begin(), now_.parts.end(), [](const auto& held) {
@@ -260,6 +287,9 @@ void runner::take_config(package_config config, string_pairs environment, effect
         }
     }
     bool other_parts = parts_of(config) != parts_of(now_.config);
+    // An earlier change may still be halting a service. That is no reason to count on these.
+    for (const auto& item : other_parts&& now_.runs() ? services_only_added(now_.config, config) : std::vector<part>())
+        if (now_.parts.find(item.kind, item.name) == nullptr) services_.put_on_trial(item.name);
     set_config(std::move(config));
     if (!begun && other_parts) now_.parts.hold_wanted(now_.config);
     now_.environment = std::move(environment);
@@ -348,12 +378,15 @@ time_point runner::deadline() const {
 // A step that hangs looks like any other. After a while the status says what it waits for.
 void runner::tell_if_slow(time_point at) {
     constexpr duration worth_a_word{30'000'000};
+    constexpr duration without_a_service{1'500'000};
     bool waits = now_.phase != runner_phase::over;
     const auto* first = waits && !under_way_.empty() ? &under_way_.front() : nullptr;
-    if (first != nullptr && about(first->what.kind).how == run_as::process) first = nullptr;  // it has a time limit
+    // The end of a service has a time limit. But the package must not pass for well while a wanted service is missing.
+    auto missing = first != nullptr && now_.runs() ? service_that_waits(now_) : "";
+    if (first != nullptr && about(first->what.kind).how == run_as::process && missing.empty()) first = nullptr;
     if (auto request = first != nullptr ? first->request : request_id{}; request != slow_step_) {
         slow_step_ = request;
-        slow_at_ = request ? at + worth_a_word : never;
+        slow_at_ = request ? at + (missing.empty() ? worth_a_word : without_a_service) : never;
         if (std::exchange(slow_told_, false) && waits) now_.tell("step_over", "it goes on", "step");
     }
     if (at < slow_at_ || first == nullptr) return;
@@ -362,6 +395,7 @@ void runner::tell_if_slow(time_point at) {
     auto what =
         is_script(first->what.kind) ? now_.path_of(first->what, first->to == verb::start) : name_of(first->what);
     const char* event = now_.is_ending() ? "halt_takes_long" : first->online ? "change_takes_long" : "start_takes_long";
+    if (!missing.empty()) what += "; " + missing + " does not run meanwhile";
     now_.tell(event, "it waits for " + what, "step");
 }
 

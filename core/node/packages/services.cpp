@@ -55,10 +55,12 @@ service_watch::terms terms_of(const situation& now, const held_part& held) {
 
 }  // namespace
 
+// A change may wait for hours before it halts a service that it replaces or removes. That service is restarted
+// meanwhile, because a failover would take the unfinished change along, and fail on each node.
 const service_config& settings_of(const situation& now, const held_part& held) {
-    static const service_config defaults;
+    static const service_config defaults{.restart_max = std::nullopt};
     for (const auto& service : now.config.services)
-        if (service.name == held.what.name && service.command == held.what.detail) return service;
+        if (service.name == held.what.name) return service;
     return defaults;
 }
 

@@ -363,3 +363,62 @@ TEST_CASE("the byte form holds a change under way") {
     REQUIRE(back->plugin_answered({lab.open.at("stop address"), call_outcome::ok, ""}, lab.out));
     CHECK(back->recorded().size() + 1 == lab.item.recorded().size());
 }
+
+namespace {
+
+package_config without_probe() {
+    auto config = web_package();
+    config.services.erase(config.services.begin());
+    return config;
+}
+
+}  // namespace
+
+TEST_CASE("an unfinished change: a service that waits for its halt is still restarted") {
+    change_lab lab;
+    lab.run();
+    auto config = GENERATE(with_command("/bin/other"), without_probe());
+    config.services[0].restart_max = 1;
+    config.filesystems.push_back({.name = "/dev/a", .directory = "/a"});
+    lab.takes(config);
+    REQUIRE(lab.recorded() == words{"start filesystem"});
+    REQUIRE(lab.answer("start filesystem", call_outcome::failed).empty());
+    CHECK(lab.ends("run service:probe", 1) == words{"run service:probe"});
+    CHECK(lab.processes["run service:probe"].argv.back() == "exec /bin/probe");
+}
+
+TEST_CASE("an unfinished change: a service is removed, and takes long to end") {
+    auto slow = web_package();
+    slow.services[0].halt_timeout = 300'000 * ms;
+    slow.resource_restart = 3;
+    change_lab lab(slow);
+    lab.run();
+    auto config = without_probe();
+    config.resource_restart = 3;
+    lab.takes(config);
+    REQUIRE(lab.recorded() == words{"kill service:probe"});
+    auto after = [&lab](duration time) { return lab.item.tick(lab.now += time, lab.out), lab.asked(); };
+
+    SECTION("a service of the next change does not stand in its place, and the status says that it waits") {
+        config.services.push_back({.name = "late", .command = "/bin/late"});
+        lab.takes(config);
+        after(0 * ms);
+        after(3'000 * ms);
+        CHECK(lab.told() == "change_takes_long: it waits for service probe; service late does not run meanwhile");
+        REQUIRE(lab.ends("run service:probe", -9) == words{"run service:late"});
+        CHECK(lab.ends("run service:late", 1).empty());
+        CHECK(lab.item.phase() == runner_phase::running);
+    }
+    SECTION("a failover does not wait for it") {
+        lab.ends("run service:feed", 1);
+        CHECK(lab.graces[lab.open["run service:probe"]] == 10'000 * ms);
+    }
+    SECTION("a resource that dies meanwhile is shown") {
+        after(0 * ms);
+        for (int look = 0; look < 2; ++look) {
+            after(30'000 * ms);
+            lab.answer("status nginx", call_outcome::not_running);
+        }
+        CHECK_THAT(lab.told(), Catch::Contains("resource_in_doubt: nginx is gone"));
+    }
+}
