@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <thread>
@@ -67,6 +68,13 @@ void write_own_files(const context& c, const one_change& change, bool changed) {
     if (records && whole) (void)runtime::finish_following(c.given.state_dir);
 }
 
+// These are the words of cluster::effects_on_packages().
+bool starts_a_part(const std::string& changes) {
+    constexpr std::array words{": starts service ", ": runs external", ": mounts file system ", ": activates "};
+    return std::any_of(words.begin(), words.end(),
+                       [&changes](auto word) { return changes.find(word) != std::string::npos; });
+}
+
 }  // namespace
 
 std::string failed_packages(const context& c, const one_change& change, bool starts_service) {
@@ -97,6 +105,9 @@ std::string failed_packages(const context& c, const one_change& change, bool sta
         } else if (ran != generations.end() && (state != "running" || ran->second != member(package, "generation"))) {
             out += fmt::format(". Package {} has not kept running: see hactl explain {}", instance, name);
         }
+        for (const auto& part : member(package, "not_added"))
+            out += fmt::format(". Package {} runs without {}: see hactl status", instance,
+                               part.is_string() ? part.get<std::string>() : "");
         for (const auto& service : member(package, "services"))
             if (starts_service && text_of(service, "state") == "failed")
                 out += fmt::format(". Service {} does not stay up, and {} runs without it: see hactl status",
@@ -133,7 +144,7 @@ exit_code finish_change(const context& c, const one_change& change, const std::s
     if (c.given.plan) return act(c, "cluster.apply", request_of(c, change));
     auto applied = apply_change(c, change);
     if (!applied || !is_set(*applied, "changed", true)) return show_result(c, applied);
-    bool starts = member(*applied, "changes").dump().find("starts service") != std::string::npos;
+    bool starts = starts_a_part(member(*applied, "changes").dump());
     auto failed = change.given.empty() ? std::string() : failed_packages(c, change, starts);
     if (starts && !failed.empty()) return refuse(c, done + failed);
     (*applied)["text"] = done + failed;

@@ -289,7 +289,12 @@ bool forecaster::break_tie(const std::vector<consensus::voter>& here) {
     std::vector<node_id> half;
     std::vector<node_id> silent;
     for (const auto& item : voters_.voters) (alive(item.node) ? half : silent).push_back(item.node);
-    if (!cluster::preferred_in_tie(state_, half, silent)) to(later(from_.tie_wait.value_or(times_.tie_break_delay)));
+    bool has_proof =
+        voters_.kind == consensus::tie_break::proof && std::any_of(silent.begin(), silent.end(), [this](node_id id) {
+            return state_.nodes.contains(id) && state_.nodes.at(id).status == cluster::node_status::fenced;
+        });
+    if (!has_proof && !cluster::preferred_in_tie(state_, half, silent))
+        to(later(from_.tie_wait.value_or(times_.tie_break_delay)));
     if (voters_.kind == consensus::tie_break::arbitrator) {
         to(later("tie-break by the arbitrator"));
         tell(state_.node_name(leader) + " is granted the decision by the arbitrator", "tie_broken", "alarm", leader);

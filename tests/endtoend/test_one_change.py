@@ -91,6 +91,15 @@ class OneChange(MainstayCase):
         self.assertIn("hactl package enable brief", self.hactl("node1", "package", "add", "/var/brief.conf", code=1))
         self.hactl("node1", "package", "remove", "brief")
 
+    def a_new_script_that_fails_fails_the_command(self):
+        self.lab.write("node1", "/var/lone.conf", "package_name lone\nnode_name node1\nexternal_script /bin/true\n")
+        self.hactl("node1", "package", "add", "/var/lone.conf")
+        self.lab.write("node1", "/var/fails", '#!/bin/sh\ntest $1 != start\n', 0o755)
+        editor = "EDITOR=echo external_script /var/fails >>"
+        self.assertIn("lone runs without", self.hactl("node1", "edit", "lone", "--yes", code=1, variables=[editor]))
+        self.hactl("node1", "package", "halt", "lone")
+        self.hactl("node1", "package", "remove", "lone")
+
     def a_typo_in_a_new_service_leaves_its_package_running(self):
         before = self.lab.package("web")["generation"]
         typo = "EDITOR=printf 'service_name typo\\nservice_cmd /bin/sleep typo\\nservice_restart 8\\n' >>"
@@ -239,6 +248,7 @@ class OneChange(MainstayCase):
         self.units_that_end_each_other()
         self.a_timer_that_catches_up()
         self.no_node_is_added_with_new_links()
+        self.a_new_script_that_fails_fails_the_command()
         self.a_typo_in_a_new_service_leaves_its_package_running()
         self.apply_takes_nothing_back()
         self.a_file_of_a_user_does_not_become_roots()

@@ -59,6 +59,7 @@ class Fencing(MachinesCase):
         self.assertIn("set-hostname node2", self.refused("node2", "hactl status --check"))
         self.assertIn("former version still runs", self.on("node2", INSTALL, check=False))
         self.on("node2", "hostname node2")
+        self.assertIn("former one still runs", self.refused("node2", "hactl status --check"))
         # A node that is halted takes an upgrade too.
         self.on("node2", "hactl node halt node2")
         self.assertNotIn("former version", self.on("node2", INSTALL))

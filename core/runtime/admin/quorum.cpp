@@ -116,8 +116,9 @@ std::string timing_json(const node::node& core) {
         text += "Only two nodes vote now. So no lease ends: each keeps its packages until it is switched off.\n";
     if (auto wait = tie_delay(core.look(), core.devices(), consensus::tie_break::proof);
         core.times().tie_break == cluster_config::tie::proof && wait != core.times().tie_break_delay)
-        text += "The fencing devices have been timed. So in a tie this node waits " +
-                duration_text(std::chrono::ceil<std::chrono::milliseconds>(wait)) + ", if it is not preferred.\n";
+        text += "With the present voters and fencing devices, this node waits " +
+                duration_text(std::chrono::ceil<std::chrono::milliseconds>(wait)) +
+                " in a tie, if it is not preferred.\n";
     auto now = boot_now();
     json out{{"text", std::move(text)}};
     out["nodes"] = json::array();

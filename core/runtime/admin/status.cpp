@@ -80,6 +80,8 @@ public:
         if (auto trouble = backend_.restart_trouble(); !trouble.empty())
             out["alarms"].push_back(
                 {{"severity", "warning"}, {"since", nullptr}, {"no_restart", true}, {"text", trouble}});
+        if (auto hint = upgrade_hint(); !hint.empty())
+            out["alarms"].push_back({{"severity", "warning"}, {"since", nullptr}, {"text", hint}});
         if (auto names = foreign_with_packages(); !names.empty())
             out["alarms"].push_back({{"severity", "critical"},
                                      {"since", nullptr},
@@ -107,6 +109,12 @@ public:
 private:
     [[nodiscard]] bool present(node_id id) const {
         return id == core_.self() || (seems_there(core_.look(now_), id) && !has_other_history(core_.look(now_), id));
+    }
+
+    // After a power failure of all nodes, the log calls a node up until the first leader has missed it.
+    [[nodiscard]] bool is_unheard(node_id id) const {
+        const auto* known = core_.heard().find(id);
+        return (known == nullptr || known->heard == time_point::min()) && !present(id);
     }
 
     // The alarm of a failed fence ends when its node boots, but that repairs no device.
@@ -241,7 +249,7 @@ private:
                 out["state"] = item.halted || state_.halted                            ? (works ? "halting" : "halted")
                                : is_fresh() && has_other_history(core_.look(now_), id) ? "waiting"
                                : is_joining(core_.look(), id)                          ? "joining"
-                               : is_fresh() || present(id)                             ? "running"
+                               : (is_fresh() && !is_unheard(id)) || present(id)        ? "running"
                                                                                        : "unknown";
                 break;
         }
@@ -451,12 +459,12 @@ private:
                 out["state"] = "failed";
                 break;
             default:
-                out["state"] = state_.is_detached(item.owner) && item.phase == package_phase::running ? "detached"
-                               : runs_here(item, instance)                                            ? "running"
-                               : !end.empty()                                                         ? end.c_str()
-                               : is_out_of_reach(item)                                                ? "lost"
-                               : !is_fresh() && item.owner != core_.self()                            ? "unknown"
-                               : item.failing                                                         ? "failing"
+                out["state"] = state_.is_detached(item.owner) && item.phase == package_phase::running  ? "detached"
+                               : runs_here(item, instance)                                             ? "running"
+                               : !end.empty()                                                          ? end.c_str()
+                               : is_out_of_reach(item)                                                 ? "lost"
+                               : item.owner != core_.self() && (!is_fresh() || is_unheard(item.owner)) ? "unknown"
+                               : item.failing                                                          ? "failing"
                                               : to_string(item.phase);
                 break;
         }
@@ -493,6 +501,9 @@ private:
         out["next"] = next ? json(state_.node_name(next)) : json(nullptr);
         out["addresses"] = json::array();
         for (const auto& address : config.addresses) out["addresses"].push_back(address.address);
+        for (const char* event : {"script_not_started", "storage_not_added", "address_not_added"})
+            for (auto& part : cluster::parts_warned_of(state_, instance, event))
+                out["not_added"].push_back(std::move(part));
         out["start_took_us"] = item.start_took ? json(item.start_took->count()) : json(nullptr);
         out["halt_took_us"] = item.halt_took ? json(item.halt_took->count()) : json(nullptr);
         out["generation"] = item.generation.value;

@@ -1,6 +1,7 @@
 #include "runtime/admin/status_hints.hpp"
 
 #include <algorithm>
+#include <filesystem>
 #include <set>
 
 #include "cluster/alarms.hpp"
@@ -194,6 +195,13 @@ private:
 std::vector<std::string> status_hints(const admin_backend& backend, const std::vector<link_status>& links,
                                       std::string_view waiting, time_point now) {
     return hint_finder(backend, links, now).run(waiting);
+}
+
+std::string upgrade_hint() {
+    std::error_code unknown;
+    if (!std::filesystem::read_symlink("/proc/self/exe", unknown).string().ends_with(" (deleted)")) return {};
+    return "mainstayd was replaced on this node, and the former one still runs. Install the package again, or see "
+           "\"Upgrading\" in the manual";
 }
 
 // A node that was left behind must not tell those who serve to begin anew.

@@ -16,4 +16,7 @@ namespace mainstay::runtime {
 // The nodes that are heard and belong to another cluster.
 [[nodiscard]] std::vector<std::string> foreign_nodes(const node::view& now);
 
+// Says that another mainstayd is installed than the one that runs, or is empty.
+[[nodiscard]] std::string upgrade_hint();
+
 }  // namespace mainstay::runtime

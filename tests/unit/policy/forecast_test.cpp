@@ -204,6 +204,10 @@ TEST_CASE("exactly half of the voters: the tie-break of the cluster decides") {
     CHECK(package(proven, "web").after == n2);
     CHECK(package(proven, "web").outage->known == 5 * second);
     CHECK(timeline(proven).find("voter set 6: n2, by a tie-break: n1 switched off by strip") != std::string::npos);
+    // An administrator's fence is the proof already, so nobody waits for a turn.
+    auto fenced = lab.see({command(cluster::fence_node{"n1"})});
+    REQUIRE(package(fenced, "web").after == n2);
+    CHECK(package(fenced, "web").outage->known < *lab.from.tie_wait);
 }
 
 TEST_CASE("without a device the lease and the watchdog are waited for, to the microsecond") {
