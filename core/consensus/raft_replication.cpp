@@ -20,6 +20,27 @@ std::size_t weight_of(const entry& item) {
     return 32 + (data != nullptr ? data->data.size() : 0);
 }
 
+// Each request brings an answer, a notice of the commit, and an answer to that. With hundreds of entries in one turn,
+// the beats would wait behind these for so long that the leader steps down. So a request is added to the one before it,
+// if that has not left yet and both fit into one datagram. Returns false if it has to go alone.
+bool add_to_unsent(std::vector<outgoing>& unsent, node_id to, const append_request& next) {
+    constexpr std::size_t burst = 16;  // fewer messages delay nothing
+    constexpr std::size_t datagram_bytes = 1024;
+    if (unsent.size() < burst) return false;
+    auto last = std::find_if(unsent.rbegin(), unsent.rend(), [to](const auto& item) { return item.to == to; });
+    auto* before = last == unsent.rend() ? nullptr : std::get_if<append_request>(&last->body);
+    if (before == nullptr || before->term != next.term ||
+        before->previous_index.value + before->entries.size() != next.previous_index.value)
+        return false;
+    std::size_t size = 0;
+    for (const auto& item : before->entries) size += weight_of(item);
+    for (const auto& item : next.entries) size += weight_of(item);
+    if (size > datagram_bytes) return false;
+    before->entries.insert(before->entries.end(), next.entries.begin(), next.entries.end());
+    before->commit = next.commit;
+    return true;
+}
+
 }  // namespace
 
 void raft::append(entry_body body, time_point now) {
@@ -109,7 +130,7 @@ void raft::replicate(node_id to, time_point now) {
         known.large_until = now + times_.resend + duration{static_cast<std::int64_t>(size)};
     }
     // Our own copy may still be on its way to the disk: the follower's answer counts on its own.
-    send_now(to, std::move(request));
+    if (narrow || !add_to_unsent(messages_out_, to, request)) send_now(to, std::move(request));
 }
 
 bool raft::stored_by_all_limited(log_index index) const {

@@ -27,6 +27,20 @@ TEST_CASE("an entry reaches everybody, and everybody learns that it is committed
     CHECK(texts(net.at(3)) == std::vector<std::string>{"founding", "took over", "x"});
 }
 
+TEST_CASE("many entries of one turn share their datagrams") {
+    network net({1, 2, 3});
+    net.elect();
+    net.run(50 * ms);
+    net.sent.clear();
+    for (int i = 0; i < 299; ++i)
+        REQUIRE(net.at(1).propose(payload{std::string(100, 'x') + std::to_string(i)}, net.now()));
+    auto last = net.propose(1, "last");
+    REQUIRE(net.run_until([&] { return net.at(2).commit() == last && net.at(3).commit() == last; }));
+    CHECK(net.at(3).log().entries() == net.at(1).log().entries());
+    CHECK(net.sent.size() < 600);  // one by one, they need 2,400
+    for (const auto& item : net.sent) CHECK(encode(item.body).size() < 1100);
+}
+
 TEST_CASE("a follower proposes nothing") {
     network net({1, 2, 3});
     net.elect();
