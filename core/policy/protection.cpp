@@ -389,9 +389,18 @@ private:
         return !by_tie && state_.nodes.at(lost).watchdog.count() == 0 && cluster::fencing_pause(state_, now_.at);
     }
 
+    // A fault changes only the nodes, the packages and the subnets. The configuration is large, and is copied once.
+    [[nodiscard]] cluster::state& state_to_change() const {
+        if (!changed_) return changed_.emplace(state_);
+        changed_->nodes = state_.nodes;
+        changed_->packages = state_.packages;
+        changed_->subnets = state_.subnets;
+        return *changed_;
+    }
+
     // Says which package that now runs on another node could not go on with only the nodes in `left`.
     [[nodiscard]] std::string why_packages_stay(const std::set<node_id>& left) const {
-        auto after = state_;
+        auto& after = state_to_change();
         std::set<std::string> moving;
         for (auto& [id, node] : after.nodes)
             if (!left.contains(id)) node.status = node_status::fenced;
@@ -603,6 +612,7 @@ private:
     const cluster::state& state_;
     const standing& now_;
     missing without_;
+    mutable std::optional<cluster::state> changed_;
     mutable std::optional<plan> as_it_is_;  // made on first use
     std::set<std::string> of_links_;        // the subnets that heartbeat links stand for
     std::vector<fault> out_;

@@ -47,7 +47,7 @@ void with_plugins(admin_request& r, Then then) {
 
 }  // namespace
 
-void status(admin_request& r) { r.answer(json::parse(status_json(r.backend()))); }
+void status(admin_request& r) { r.answer(status_json(r.backend())); }
 
 void timing(admin_request& r) { r.answer(json::parse(timing_json(r.core()))); }
 

@@ -15,7 +15,6 @@
 #include "policy/explain.hpp"
 #include "policy/next_nodes.hpp"
 #include "policy/protection.hpp"
-#include "runtime/admin/json_text.hpp"
 #include "runtime/admin/standing.hpp"
 #include "runtime/admin/status_fencing.hpp"
 #include "runtime/admin/status_hints.hpp"
@@ -29,6 +28,9 @@ using json = nlohmann::ordered_json;
 using cluster::node_status;
 using cluster::package_phase;
 
+// An ordered object copies all its members when it grows, and the daemon's loop waits for the status.
+constexpr std::size_t members_max = 32;
+
 json or_null(const std::string& text) { return text.empty() ? json(nullptr) : json(text); }
 
 class status {
@@ -37,7 +39,8 @@ public:
         : backend_(backend), core_(backend.core()), state_(core_.state()), links_(backend.links()), now_(boot_now()) {}
 
     json run() {
-        json out;
+        auto out = json::object();
+        out.get_ref<json::object_t&>().reserve(members_max);
         out["cluster"] = or_null(state_.config.cluster.name);
         out["formed"] = state_.formed();
         out["node"] = core_.name();
@@ -449,6 +452,7 @@ private:
                  policy::next_nodes& nodes) const {
         const auto& item = state_.packages.at(instance);
         json out{{"name", instance}};
+        out.get_ref<json::object_t&>().reserve(members_max);
         auto end = end_seen_here(item, instance);
         auto wanted = item.switching || item.wish.to_run();
         switch (item.phase) {
@@ -548,6 +552,6 @@ private:
 
 }  // namespace
 
-std::string status_json(const admin_backend& backend) { return dump(status(backend).run()); }
+nlohmann::ordered_json status_json(const admin_backend& backend) { return status(backend).run(); }
 
 }  // namespace mainstay::runtime

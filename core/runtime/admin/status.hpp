@@ -1,12 +1,12 @@
-// `status` of the administration API, made from what this node knows. JSON stays in the .cpp: this returns its text.
+// `status` of the administration API, made from what this node knows.
 #pragma once
 
-#include <string>
+#include <nlohmann/json_fwd.hpp>
 
 #include "runtime/admin/backend.hpp"
 
 namespace mainstay::runtime {
 
-[[nodiscard]] std::string status_json(const admin_backend& backend);
+[[nodiscard]] nlohmann::ordered_json status_json(const admin_backend& backend);
 
 }  // namespace mainstay::runtime
