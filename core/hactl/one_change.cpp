@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <thread>
@@ -69,10 +68,11 @@ void write_own_files(const context& c, const one_change& change, bool changed) {
 }
 
 // These are the words of cluster::effects_on_packages().
-bool starts_a_part(const std::string& changes) {
-    constexpr std::array words{": starts service ", ": runs external", ": mounts file system ", ": activates "};
-    return std::any_of(words.begin(), words.end(),
-                       [&changes](auto word) { return changes.find(word) != std::string::npos; });
+bool starts_a_part(const json& change) {
+    const auto line = change.is_string() ? change.get<std::string>() : "";
+    auto has = [&line](const char* words) { return line.find(words) != std::string::npos; };
+    return has(": starts service ") || has(": mounts file system ") || has(": activates ") ||
+           (has(": runs ") && line.ends_with(" start"));
 }
 
 }  // namespace
@@ -144,7 +144,8 @@ exit_code finish_change(const context& c, const one_change& change, const std::s
     if (c.given.plan) return act(c, "cluster.apply", request_of(c, change));
     auto applied = apply_change(c, change);
     if (!applied || !is_set(*applied, "changed", true)) return show_result(c, applied);
-    bool starts = starts_a_part(member(*applied, "changes").dump());
+    const auto& changes = member(*applied, "changes");
+    bool starts = std::any_of(changes.begin(), changes.end(), starts_a_part);
     auto failed = change.given.empty() ? std::string() : failed_packages(c, change, starts);
     if (starts && !failed.empty()) return refuse(c, done + failed);
     (*applied)["text"] = done + failed;

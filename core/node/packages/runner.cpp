@@ -290,6 +290,10 @@ void runner::take_config(package_config config, string_pairs environment, effect
     // An earlier change may still be halting a service. That is no reason to count on these.
     for (const auto& item : other_parts&& now_.runs() ? services_only_added(now_.config, config) : std::vector<part>())
         if (now_.parts.find(item.kind, item.name) == nullptr) services_.put_on_trial(item.name);
+    // A service that is taken out before it has started must not leave its trial to a later one of its name.
+    for (const auto& item : other_parts&& now_.runs() ? parts_only_in(now_.config, config) : std::vector<part>())
+        if (item.kind == part_kind::service && now_.parts.find(item.kind, item.name) == nullptr)
+            services_.forget(now_, item.name);
     set_config(std::move(config));
     if (!begun && other_parts) now_.parts.hold_wanted(now_.config);
     now_.environment = std::move(environment);

@@ -55,10 +55,8 @@ service_watch::terms terms_of(const situation& now, const held_part& held) {
 
 }  // namespace
 
-// A change may wait for hours before it halts a service that it replaces or removes. That service is restarted
-// meanwhile, because a failover would take the unfinished change along, and fail on each node.
 const service_config& settings_of(const situation& now, const held_part& held) {
-    static const service_config defaults{.restart_max = std::nullopt};
+    static const service_config defaults;
     for (const auto& service : now.config.services)
         if (service.name == held.what.name) return service;
     return defaults;
@@ -79,7 +77,10 @@ void services::start(situation& now, const held_part& held, bool first, effects&
     run.service = true;
     own.process = run.request;
     own.restart_at = never;
-    own.watch.begin(terms_of(now, held));
+    // The commands of its successor may not fit a service that waits for its halt.
+    static const service_probes none;
+    own.watch.begin(held.wanted ? terms_of(now, held) : service_watch::terms{none, std::nullopt});
+    if (!held.wanted) own.watch.doubt_check(out);
     now.log_step("service " + name + ": started" +
                      (own.restarts > 0 ? ", restart " + std::to_string(own.restarts) : std::string()),
                  out);
@@ -175,7 +176,9 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
     bool healed = config.restart_heal && own.started != time_point::min() && at - own.started >= *config.restart_heal;
     if (healed && own.watch.was_ready()) own.restarts = 0;
     auto limit = by_script(held) ? held.restart_max : config.restart_max;
-    if (!limit || own.restarts < *limit) return restart(now, held, how, at, out);
+    // A change may wait for hours before it halts a service that it replaces or removes. That service is restarted
+    // meanwhile, because a failover would take the unfinished change along, and fail on each node.
+    if (!held.wanted || !limit || own.restarts < *limit) return restart(now, held, how, at, out);
     if (own.on_trial) return;
     if (now.phase == runner_phase::starting && by_script(held)) {
         own.ended_early = how;

@@ -378,7 +378,6 @@ TEST_CASE("an unfinished change: a service that waits for its halt is still rest
     change_lab lab;
     lab.run();
     auto config = GENERATE(with_command("/bin/other"), without_probe());
-    config.services[0].restart_max = 1;
     config.filesystems.push_back({.name = "/dev/a", .directory = "/a"});
     lab.takes(config);
     REQUIRE(lab.recorded() == words{"start filesystem"});
