@@ -239,7 +239,8 @@ private:
 
     // In `PYTHONPATH=/home/app setpriv ...` no program of root's reads the variable.
     static bool is_for_another_user(rest_of_command words) {
-        const rest_of_command rest(std::find_if_not(words.begin(), words.end(), is_assignment), words.end());
+        auto passes_on = [](const std::string& word) { return is_assignment(word) || word == "exec"; };
+        const rest_of_command rest(std::find_if_not(words.begin(), words.end(), passes_on), words.end());
         return !words.front().starts_with("LD_") && gives_up_root(rest) &&
                (!words.front().starts_with("PATH=") || rest.front().starts_with('/'));
     }

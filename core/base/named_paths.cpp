@@ -26,6 +26,9 @@ public:
 
 private:
     void command(std::span<const std::string> words) {
+        constexpr std::string_view of_the_shell = " ! { } if then elif else fi while until do done ";
+        while (!words.empty() && of_the_shell.find(' ' + words.front() + ' ') != std::string_view::npos)
+            words = words.subspan(1);
         constexpr std::string_view open_no_file = " exit umask ulimit [ test /bin/test /usr/bin/test ";
         if (words.empty() || open_no_file.find(' ' + words.front() + ' ') != std::string_view::npos) return;
         if (words.front() == "cd" && words.size() == 2 && directories_.size() < depth_max) {
@@ -37,6 +40,13 @@ private:
             bool assigns = each.find('=') < each.find_first_of("/- ") && !each.starts_with("LD_");
             return assigns || each == "exec" || each == "env" || each == "/usr/bin/env" || each == "/bin/env";
         };
+        // But an empty place in a search path stands for the directory.
+        auto is_search_path = [](const std::string& each) {
+            return each.starts_with("LD_") || each.starts_with("PATH=");
+        };
+        searches_ = searches_ || std::any_of(words.begin(), words.end(), is_search_path);
+        if (searches_)
+            for (const auto& directory : directories_) add(directory);
         if (gives_up_root({std::find_if_not(words.begin(), words.end(), is_harmless), words.end()})) return;
         for (const auto& directory : directories_) add(directory);
         for (; !words.empty(); words = words.subspan(1)) {
@@ -57,7 +67,7 @@ private:
             auto slash = piece.find('/');
             if (slash == std::string::npos && !piece.starts_with('~')) continue;
             if (at > 0 && text.compare(at - 1, 3, "://") == 0 && !piece.starts_with("///"))
-                continue;  // on another machine
+                return;  // the rest is on another machine
             // -I/opt/lib, @/opt/arguments
             path(piece.find_first_of("-@+![{") == 0 ? piece.substr(slash) : piece);
         }
@@ -76,7 +86,8 @@ private:
         bool is_home = text.starts_with('~') && std::isalpha(static_cast<unsigned char>(text[1])) != 0 &&
                        text.substr(0, text.find('/')) != "~root";
         // Mainstay sets the variables $SGSBIN and the like to its own directories.
-        bool is_unknown = text.starts_with('$') && text.find("SG") > 2;
+        bool is_unknown = text.starts_with('$') && !text.starts_with("$SG") && !text.starts_with("${SG") &&
+                          std::isdigit(static_cast<unsigned char>(text[1])) == 0;
         // These mean something else to each process.
         bool is_own =
             text.starts_with("/dev/std") || text.starts_with("/dev/fd/") || text.starts_with("/proc/self/fd/");
@@ -88,6 +99,7 @@ private:
     static constexpr std::size_t path_bytes_max = 1024;
     std::vector<std::string> directories_;  // a command may run in any of them, because a `cd` can fail
     std::size_t depth_ = 0;
+    bool searches_ = false;
 };
 
 }  // namespace

@@ -13,6 +13,7 @@
 #include <sstream>
 
 #include "base/command_line.hpp"
+#include "base/named_paths.hpp"
 #include "guard/own_path.hpp"
 #include "guard/unique_fd.hpp"
 
@@ -129,6 +130,14 @@ std::string other_writer_in(surroundings around, const std::string& path) {
     return {};
 }
 
+// Anybody may write to /dev/null and to many sockets, and changes nothing by that. Other links than those of /dev are
+// not followed, because a user may own one on the way.
+bool is_channel(const std::string& file) {
+    std::error_code none;
+    auto seen = fs::path(file).parent_path() == "/dev" ? fs::status(file, none) : fs::symlink_status(file, none);
+    return fs::is_character_file(seen) || fs::is_socket(seen) || fs::read_symlink(file, none) == "/dev/null";
+}
+
 // Files of users lie somewhere below these on every machine.
 bool is_of_the_whole_system(const fs::path& directory) {
     constexpr std::string_view known =
@@ -147,17 +156,18 @@ std::string against_trusting(const std::string& path) {
     auto unknown = path.find_first_of("$*?[]{}");
     std::vector<std::string> files{unknown == std::string::npos ? path : path.substr(0, path.rfind('/', unknown) + 1)};
     if (files[0].empty() || (is_of_the_whole_system(files[0]) && path.find('/', unknown) != std::string::npos))
-        return "the check can't tell which user may change " + path;
+        return "a variable or a pattern hides who may change " + path;
     for (std::size_t i = 0; i < files.size(); ++i) {
         const auto file = files[i];
         struct stat info {};
         bool is_roots = ::lstat(file.c_str(), &info) == 0 && info.st_uid == 0 && (info.st_mode & 022U) == 0;
-        // Anybody may write to /dev/null and to many sockets, and changes nothing by that.
-        bool is_channel = ::stat(file.c_str(), &info) == 0 && (S_ISCHR(info.st_mode) || S_ISSOCK(info.st_mode));
         if (i == 0 || !is_roots)
-            if (auto who = other_writer(is_channel ? fs::path(file).parent_path().string() : file); !who.empty())
+            if (auto who = other_writer(is_channel(file) ? fs::path(file).parent_path().string() : file); !who.empty())
                 return who.append(" may change ").append(file);
-        if (!S_ISDIR(info.st_mode) || (i > 0 && !is_roots) || is_of_the_whole_system(file)) continue;
+        if (i == 0)
+            for (const auto& named : paths_named_by(interpreter_of(file)))
+                if (auto who = other_writer(named); !who.empty()) return who.append(" may change ").append(named);
+        if (is_of_the_whole_system(file)) continue;
         std::error_code wrong;
         for (fs::directory_iterator at(file, wrong), end; !wrong && at != end && files.size() < files_max;
              at.increment(wrong))

@@ -81,20 +81,21 @@ std::string without_specifiers(std::string line, const std::string& unit) {
     return line;
 }
 
+bool is_shipped(const std::string& file) { return file.starts_with("/lib/") || file.starts_with("/usr/lib/"); }
+
+bool has_own_user(const settings& unit) {
+    auto user = unit.one("User");
+    return user.empty() ? !unit.one("DynamicUser").empty() : user != "root" && user != "0";
+}
+
 class unit_judge {
 public:
-    explicit unit_judge(const settings& unit) : unit_(unit) {
-        auto user = unit.one("User");
-        is_of_root_ = user == "root" || user == "0" || (user.empty() && unit.one("DynamicUser").empty());
-        for (const auto& kind : directory_kinds)
-            for (const auto& name : unit.all(kind.key)) {
-                variables_.emplace_back(kind.variable, kind.place + name);
-                if (!is_of_root_) given_away_.push_back(kind.place + name + '/');
-            }
-    }
+    // `given_away` has the directories that systemd will give to users, each with a slash at its end.
+    unit_judge(const settings& unit, const word_list& given_away) : unit_(unit), given_away_(given_away) {}
 
     objections judge() && {
         look_at_unit_files();
+        look_at_other_paths();
         read_environment();
         for (const auto& [key, commands] : unit_.commands)
             for (const auto& each : commands) {
@@ -107,6 +108,7 @@ public:
             }
         // MariaDB's unit makes a directory for its user, for example. No administrator could act on a warning of that.
         if (is_as_shipped_) found_.doubt.clear();
+        if (keeps_root_) look_at_environment_files();
         return std::move(found_);
     }
 
@@ -118,12 +120,24 @@ private:
             if (!guard::open_regular(file)) continue;  // it is masked, or gone
             require_of_root(file);
             bool is_ours = file.find("-mainstay", file.rfind('/')) != std::string::npos;
-            is_as_shipped_ = is_as_shipped_ && (is_ours || file.starts_with("/lib/") || file.starts_with("/usr/lib/"));
+            is_as_shipped_ = is_as_shipped_ && (is_ours || is_shipped(file));
             // systemd opens these files as root, also with User=. It does not tell the paths of StandardOutput=.
             for (const auto& line : first_lines_of(file))
                 if (line.starts_with("Standard") || line.starts_with("LoadCredential"))
                     doubt_paths_in(without_specifiers(line, unit_.one("Id")));
         }
+    }
+
+    // systemd makes sockets, mounts and much else as root. So each path counts, unless we know that it is harmless.
+    void look_at_other_paths() {
+        constexpr std::string_view harmless =
+            " Asserts Conditions ControlGroup Description ExecPaths ExecSearchPath InaccessiblePaths NoExecPaths "
+            "PIDFile Paths ReadOnlyPaths ReadWritePaths RequiresMountsFor RootDirectory StatusText WantsMountsFor What "
+            "Where WorkingDirectory ";
+        for (const auto& [key, words] : unit_.values)
+            for (const auto& word : words)
+                if (word.starts_with('/') && harmless.find(' ' + key + ' ') == std::string_view::npos)
+                    doubt_paths_in(as_shell_word(word));
     }
 
     void read_environment() {
@@ -148,18 +162,26 @@ private:
             }
     }
 
+    // Such a file could set LD_PRELOAD. Some versions of MariaDB's own unit have that hole. A refusal would stop the
+    // database after an update of the system, so a shipped unit gets a warning.
+    void look_at_environment_files() {
+        for (const auto& file : environment_files_) {
+            if (!is_shipped(unit_.one("FragmentPath"))) require_of_root(file);
+            if (auto who = writer_of(file); !who.empty()) found_.doubt = who.append(" may change ").append(file);
+        }
+    }
+
     void look_at_what_runs(const command& each) {
-        for (const auto& file : environment_files_) require_of_root(file);  // it could set LD_PRELOAD
+        keeps_root_ = true;
         require_of_root(unit_.one("RootImage"));
         if (auto root = unit_.one("RootDirectory"); !root.empty()) return require_of_root(root + '/' + each.program);
         if (!unit_.one("RootImage").empty()) return;
         if (!each.program.starts_with('/'))
             for (const auto& folder : unit_.all("ExecSearchPath")) require_of_root(folder + '/' + each.program);
-        // In a unit with User=, the PATH is meant for the server. A `+/bin/mkdir` beside it does not use it.
+        // Every program obeys these variables. PYTHONPATH and the like may be meant for another command of the unit.
         std::string loader;
         for (const auto& [name, value] : variables_)
-            if (is_of_root_ || name.starts_with("LD_"))
-                loader += as_shell_word(std::string(name).append("=").append(value)) + ' ';
+            if (name.starts_with("LD_")) loader += as_shell_word(std::string(name).append("=").append(value)) + ' ';
         if (found_.refusal.empty()) found_.refusal = guard::against_running({"/bin/sh", "-c", line_of(each, loader)});
         auto files = files_run_by(line_of(each, loader));
         files.more.insert(files.more.end(), {files.program, files.script});
@@ -170,13 +192,15 @@ private:
     void look_at_what_is_named(const command& each) {
         std::string more;
         for (const auto& [name, value] : variables_)
-            if (!name.ends_with("_DIRECTORY")) more += as_shell_word(std::string(name).append("=").append(value)) + ' ';
-        for (const char* key : {"ExecSearchPath", "BindPaths", "BindReadOnlyPaths", "MountImages", "ExtensionImages",
-                                "ExtensionDirectories"})
-            for (const auto& path : unit_.all(key)) doubt_paths_in(as_shell_word(path));
+            more += as_shell_word(std::string(name).append("=").append(value)) + ' ';
+        for (const auto& path : unit_.all("ExecSearchPath")) doubt_paths_in(as_shell_word(path));
         auto line = line_of(each, more);
-        if (unit_.one("WorkingDirectory").ends_with('~') && !is_of_root_)
-            line = "cd ~" + unit_.one("User") + "; " + line;
+        // A command with + still has the user's HOME, and many programs read their settings from there.
+        const word_list read_no_settings{"chmod", "chown", "install", "kill", "mkdir", "rm", "touch", "true"};
+        bool uses_home = unit_.one("WorkingDirectory").ends_with('~') ||
+                         !has_word(read_no_settings, std::filesystem::path(each.program).filename());
+        if (!is_of_root_ && uses_home && found_.doubt.empty())
+            found_.doubt = "the unit's user may change the HOME of " + each.program;
         doubt_paths_in(line);
         if (auto root = unit_.one("RootDirectory"); !root.empty()) doubt_paths_in(line, root);
     }
@@ -189,10 +213,14 @@ private:
             text +=
                 ' ' +
                 (word.starts_with('$') && word.find_first_of("{/ ") == std::string::npos ? word : as_shell_word(word));
+        shell_variables known;
+        for (const auto& kind : directory_kinds)
+            for (const auto& name : unit_.all(kind.key)) known.emplace_back(kind.variable, kind.place + name);
+        known.insert(known.end(), variables_.begin(), variables_.end());
         auto directory = unit_.one("WorkingDirectory");
         auto begin = directory.find('/');  // a mark stands before a directory that may be missing
         return (begin == std::string::npos ? "" : "cd " + as_shell_word(directory.substr(begin)) + "; ") + assignments +
-               with_variables(text, variables_);
+               with_variables(text, known);
     }
 
     [[nodiscard]] bool is_given_away(const std::string& path) const {
@@ -204,7 +232,7 @@ private:
 
     [[nodiscard]] std::string writer_of(const std::string& file) const {
         auto who = guard::other_writer(file);
-        return who.empty() && is_given_away(file) ? "the unit's user" : who;
+        return who.empty() && is_given_away(file) ? "a unit's user" : who;
     }
 
     void require_of_root(const std::string& file) {
@@ -216,14 +244,15 @@ private:
         for (const auto& path : paths_named_by(line)) {
             if (!found_.doubt.empty() || !seen_.insert(root + path).second) continue;
             found_.doubt = guard::against_trusting(root + path);
-            if (found_.doubt.empty() && is_given_away(path)) found_.doubt = "the unit's user may change " + path;
+            if (found_.doubt.empty() && is_given_away(path)) found_.doubt = "a unit's user may change " + path;
         }
     }
 
     const settings& unit_;
-    bool is_of_root_ = true;
+    const word_list& given_away_;
+    bool is_of_root_ = !has_own_user(unit_);
+    bool keeps_root_ = false;  // in at least one command
     bool is_as_shipped_ = true;
-    word_list given_away_;
     word_list environment_files_;
     shell_variables variables_;
     std::set<std::string> seen_;
@@ -244,22 +273,41 @@ word_list started_because_of(const std::string& name, const settings& unit) {
     return out;
 }
 
+struct related_unit {
+    std::string name;
+    settings told{};
+    bool starts_now = true;  // false for one that runs already, and for those that only such a one may start
+};
+
+std::vector<related_unit> units_around(const std::string& unit, const settings_source& settings_of) {
+    constexpr std::size_t units_max = 256;
+    std::vector<related_unit> out{{unit}};
+    for (std::size_t i = 0; i < out.size(); ++i) {
+        out[i].told = settings_of(out[i].name);
+        if (i > 0 && out[i].told.one("ActiveState") == "active") out[i].starts_now = false;
+        for (auto& other : started_because_of(out[i].name, out[i].told))
+            if (out.size() < units_max &&
+                std::none_of(out.begin(), out.end(), [&other](auto& known) { return known.name == other; }))
+                out.push_back({std::move(other), {}, out[i].starts_now});
+    }
+    return out;
+}
+
 }  // namespace
 
-objections against_starting(const std::string& unit, const std::function<settings(const std::string&)>& settings_of) {
-    constexpr std::size_t units_max = 256;
+objections against_starting(const std::string& unit, const settings_source& settings_of) {
+    const auto all = units_around(unit, settings_of);
+    word_list given_away;
+    for (const auto& each : all)
+        for (const auto& kind : directory_kinds)
+            for (const auto& name : has_own_user(each.told) ? each.told.all(kind.key) : word_list())
+                given_away.push_back(kind.place + name + '/');
     objections out;
-    word_list names{unit};
-    for (std::size_t i = 0; i < std::min(names.size(), units_max) && out.refusal.empty(); ++i) {
-        const auto name = names[i];
-        const auto each = settings_of(name);
-        auto found = unit_judge(each).judge();
-        // A refusal would protect nothing from another unit that runs already. It would only prevent a failover.
-        if (i > 0 && each.one("ActiveState") == "active") found.refusal.clear();
-        if (!found.refusal.empty()) out.refusal = name + ": " + found.refusal;
-        if (!found.doubt.empty() && out.doubt.empty()) out.doubt = name + ": " + found.doubt;
-        for (auto& other : started_because_of(name, each))
-            if (!has_word(names, other)) names.push_back(std::move(other));
+    for (const auto& each : all) {
+        const auto found = unit_judge(each.told, given_away).judge();
+        // For another unit a refusal would protect nothing. It would only prevent a failover.
+        if (each.starts_now && !found.refusal.empty()) return {.refusal = each.name + ": " + found.refusal};
+        if (!found.doubt.empty() && out.doubt.empty()) out.doubt = each.name + ": " + found.doubt;
     }
     return out;
 }

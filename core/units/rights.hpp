@@ -14,8 +14,9 @@ struct objections {
     std::string doubt{};    // a command of root's gets such a file, and we can't know what it does with it
 };
 
+using settings_source = std::function<settings(const std::string& unit)>;
+
 // It also looks at the units that systemd starts with this one, or because of it.
-[[nodiscard]] objections against_starting(const std::string& unit,
-                                          const std::function<settings(const std::string&)>& settings_of);
+[[nodiscard]] objections against_starting(const std::string& unit, const settings_source& settings_of);
 
 }  // namespace mainstay::units

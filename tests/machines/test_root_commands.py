@@ -18,7 +18,6 @@ REFUSED = {
     "only": {"only.service": AS_USER + f"PermissionsStartOnly=True\nExecStartPre={HIS}\n"},
     "plus": {"plus.service": AS_USER + f"ExecStopPost=-+{HIS}\n"},
     "mark": {"mark.service": AS_USER + f"ExecReload=!{HIS}\n"},
-    "path": {"path.service": "[Service]\nEnvironment=PATH=/var/lib/app:/bin\nExecStart=/usr/bin/env server\n"},
     "search": {"search.service": "[Service]\nExecSearchPath=/var/lib/app\nExecStart=server\n"},
     "state": {"state.service": "[Service]\nExecStart=%S/app/server\n"},
     "jail": {"jail.service": "[Service]\nRootDirectory=/var\nExecStart=/lib/app/server\n"},
@@ -27,6 +26,8 @@ REFUSED = {
               "value.env": f'WHAT="-e {HIS}"\n'},
     "later": {"later.service": AS_USER + "RuntimeDirectory=later\nEnvironmentFile=-/var/run/later/settings\n"
                                          "ExecStopPost=+/bin/true\n"},
+    "other": {"other.service": "[Unit]\nRequires=maker.service\n" + HARMLESS + "EnvironmentFile=-/run/made/settings\n",
+              "maker.service": AS_USER + "RuntimeDirectory=made\n"},
     "wants": {"wants.service": "[Unit]\nWants=forgot.service\n" + HARMLESS},
     "fails": {"fails.service": "[Unit]\nOnFailure=forgot.service\n" + HARMLESS},
     "each.socket": {"each.socket": "[Socket]\nListenStream=9000\nAccept=yes\n",
@@ -37,6 +38,11 @@ WARNED_OF = {
     "output": {"output.service": AS_USER + "StandardOutput=append:/var/lib/app/log\n"},
     "logs": {"logs.service": AS_USER + "LogsDirectory=logs\nStandardOutput=append:%L/%N/out\n"},
     "unset": {"unset.service": f"[Service]\nExecStart=/bin/su $WHO -c {HIS}\n"},
+    "path": {"path.service": "[Service]\nEnvironment=PATH=/var/lib/app:/bin\nExecStart=/usr/bin/env server\n"},
+    "shipped": {"../../../lib/systemd/system/shipped.service":
+                AS_USER + "EnvironmentFile=-/var/lib/app/settings\nExecStartPost=!/bin/true\n"},
+    "his.socket": {"his.socket": "[Socket]\nListenStream=/var/lib/app/socket\n", "his.service": AS_USER},
+    "profile": {"profile.service": AS_USER + "ExecStartPre=+/bin/bash -lc true\n"},
     "home": {"home.service": AS_USER + "WorkingDirectory=~\nExecStartPre=+/bin/sh prepare\n"},
 }
 GOOD = {
@@ -44,6 +50,9 @@ GOOD = {
                  "good-.service.d/a.conf": "[Service]\nUser=postgres\n"},
     "slash": {"slash.service": f"[Service]\nExecStart={HIS} \\\n\nUser=postgres\n"},
     "drops": {"drops.service": f"[Service]\nExecStart=/bin/su postgres -c 'cd /; {HIS}'\n"},
+    "usual": {"usual.service": "[Unit]\nWants=network-online.target\n" + AS_USER + "WorkingDirectory=/var/lib/app\n"
+                               "PrivateTmp=yes\nPrivateDevices=yes\nProtectSystem=strict\nStateDirectory=app\n"},
+    "postgresql": {},
     "dynamic": {"dynamic.service": f"[Service]\nDynamicUser=yes\nExecStart={HIS}\n"},
 }
 
@@ -84,16 +93,26 @@ class RootCommands(MachinesCase):
 
     def lines_are_judged_whatever_program_they_begin_with(self):
         self.on("node1", "mkdir -p /opt/parts/below; install -o postgres /bin/true /opt/parts/below/his")
+        self.on("node1", "mkdir /opt/now; ln -s ../parts /opt/now/parts; ln -s /dev/null /var/lib/app/out; "
+                         f"ln -s /var/lib/app/out /opt/out; echo '#!/bin/awk -f{HIS}' >s; install s /opt/s")
+        variables = f"pev_home /var/lib/app\npev_line {HIS} 2>&1\n"
         drop = "/usr/bin/setpriv --reuid postgres --regid postgres --init-groups"
         for line, wanted in ((f"/usr/bin/xargs {HIS}", "could become root"),
                              ("/bin/sh -c 'cd /var/lib/app && perl -Mlib=. -Mserver'", "could become root"),
-                             ("/bin/run-parts /opt/parts", "may change /opt/parts/below/his"),
+                             ("/bin/run-parts /opt/now", "may change /opt/now/parts/below/his"),
+                             ("/bin/sleep 9 >/opt/out", "could become root"),
+                             ("/opt/s", "could become root"),
+                             ('/bin/sh -c "$PEV_LINE"', "could become root"),
+                             (f"export LD_LIBRARY_PATH=$X:; cd /var/lib/app; {drop} {HIS}", "could become root"),
                              (f"{drop} {HIS} >>/var/lib/app/log", "could become root"),
                              ("/bin/sh ${PEV_HOME:?}/server", "runs as root, and"),
-                             ("/bin/sh /var/lib/ap*/server", "can't tell"),
+                             ("/bin/sh /var/lib/ap*/server", "hides who may change"),
                              (f"{drop} {HIS} >/dev/null", "good\naccepted")):
             with self.subTest(line):
-                self.assertIn(wanted, self.check(f"pev_home /var/lib/app\nservice_name s\nservice_cmd {line}\n"))
+                self.assertIn(wanted, self.check(f"{variables}service_name s\nservice_cmd {line}\n"))
+        with self.subTest("an init script"):
+            self.assertIn("could become root", self.check("resource_name r\nresource_plugin init-script\n"
+                          f"resource_param script /bin/true\nresource_param arguments {HIS}\n"))
         with self.subTest("a log"):
             self.assertIn("is a directory", self.check("script_log_file /opt/parts\n"))
 

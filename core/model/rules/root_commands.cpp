@@ -11,6 +11,41 @@
 
 namespace mainstay {
 
+namespace {
+
+std::set<std::string> paths_of_command(const package_config& package, const std::string& command) {
+    const auto line = as_it_runs(package, command);
+    auto paths = paths_named_by(line);
+    // A variable that could not be put in its place may hold a whole line.
+    for (const auto& [name, value] : package.variables)
+        if (line.find(environment_name(name)) != std::string::npos) paths.merge(paths_named_by(value));
+    return paths;
+}
+
+void add_named_paths(const cluster_config& cluster, const package_config& package,
+                     std::vector<named_program>& programs) {
+    std::vector<std::string> nodes;
+    for (const auto& node : cluster.nodes)
+        if (package.may_run_on(node.name)) nodes.push_back(node.name);
+    std::set<std::string> asked;
+    auto add = [&](const char* keyword, const std::string& command, const source_position& where) {
+        for (const auto& path : paths_of_command(package, command))
+            if (asked.insert(path).second)
+                programs.push_back({std::string(named_prefix) + path, package.name, keyword, where, nodes, false});
+    };
+    for (const auto& item : package.services)
+        for (const auto& [keyword, command] :
+             {std::pair{"service_cmd", &item.command}, std::pair{"service_ready_cmd", &item.probes.ready_command},
+              std::pair{"service_check_cmd", &item.probes.check_command}})
+            add(keyword, *command, checking::position(item.lines, keyword, item.where));
+    for (const auto& item : package.resources)
+        for (const auto& param : item.params)
+            if (item.plugin == "init-script" && param.name == "arguments")
+                add("resource_param", param.value, param.where);
+}
+
+}  // namespace
+
 std::string as_it_runs(const package_config& package, const std::string& command) {
     shell_variables variables{{"SGCONF", std::string(serviceguard::conf_directory)}};
     for (const auto& [name, value] : package.variables) variables.emplace_back(environment_name(name), value);
@@ -23,29 +58,16 @@ named_program commands_of_unit(named_program unit) {
 }
 
 void add_root_commands(const configuration& config, std::vector<named_program>& programs) {
-    std::set<std::pair<std::string, std::string>> asked;  // package and path
     for (std::size_t i = 0, count = programs.size(); i < count; ++i) {
-        // Those two kinds may be directories, and nobody has looked into them yet.
-        if (programs[i].keyword != "fs_directory" && !programs[i].code)
-            asked.emplace(programs[i].package, programs[i].path);
-        if (programs[i].path.starts_with(unit_prefix)) programs.push_back(commands_of_unit(programs[i]));
-    }
-    for (const auto& package : config.packages) {
-        std::vector<std::string> nodes;
-        for (const auto& node : config.cluster.nodes)
-            if (package.may_run_on(node.name)) nodes.push_back(node.name);
-        for (const auto& service : package.services) {
-            auto add = [&](const char* keyword, const std::string& command) {
-                for (const auto& path : paths_named_by(as_it_runs(package, command)))
-                    if (asked.emplace(package.name, path).second)
-                        programs.push_back({std::string(named_prefix) + path, package.name, keyword,
-                                            checking::position(service.lines, keyword, service.where), nodes, false});
-            };
-            add("service_cmd", service.command);
-            add("service_ready_cmd", service.probes.ready_command);
-            add("service_check_cmd", service.probes.check_command);
+        auto item = programs[i];
+        if (item.path.starts_with(unit_prefix)) {
+            programs.push_back(commands_of_unit(std::move(item)));
+        } else if (item.required && item.path.starts_with('/')) {
+            item.path.insert(0, named_prefix);  // for the first line of a script
+            programs.push_back(std::move(item));
         }
     }
+    for (const auto& package : config.packages) add_named_paths(config.cluster, package, programs);
 }
 
 void judge_root_commands(const named_program& item, const program_looks& looks, problems& found) {

@@ -117,7 +117,7 @@ TEST_CASE("arguments, and what another user runs, are no programs of root") {
                              "runuser --user=app /srv/p",
                              "runuser -uapp /srv/p",
                              "env PYTHONPATH=/srv/p A=1 setpriv --reuid a x",
-                             "PATH=/srv/p /bin/su a",
+                             "PATH=/srv/p exec /bin/su a",
                              "setpriv --regid a --reuid=a /srv/p",
                              "sudo -u a /srv/p",
                              "systemd-run -p User=a /srv/p",
@@ -174,7 +174,8 @@ TEST_CASE("a path that only another user is given is not root's concern") {
     for (const char* line :
          {"setpriv --reuid app /srv/p", "cd /srv/p && HOME=/srv/p exec setpriv --reuid app ./x 2>&1",
           "su - app -c 'x >/srv/p'", "unknown runuser -u app -- /srv/p", "sh -c 'exec sudo -u app /srv/p'",
-          "x >/dev/stderr", "test -e /srv/p", "curl http://$HOST/p", "", "$(", "`", "'", "\\", "cd", "'' ''"}) {
+          "x >/dev/stderr", "if ! test -e /srv/p; then exit; fi", "curl http://h:$PORT/p", "awk '{print $2/1024}'",
+          "curl http://$HOST/p", "", "$(", "`", "'", "\\", "cd", "'' ''"}) {
         CAPTURE(line);
         CHECK(mainstay::paths_named_by(line).empty());
     }
