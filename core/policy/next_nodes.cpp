@@ -4,6 +4,7 @@
 
 #include "cluster/service_warnings.hpp"
 #include "cluster/unfit_node.hpp"
+#include "policy/start_in_doubt.hpp"
 
 namespace mainstay::policy {
 
@@ -28,14 +29,15 @@ std::string against_leaving_down(const cluster::state& state, const std::string&
 std::string against_start_in_doubt(const cluster::state& state, const std::string& moved) {
     auto found = state.packages.find(moved);
     if (found == state.packages.end() || !found->second.active()) return {};
-    auto part = cluster::failed_to_add(state, moved);
-    if (part.empty() && !cluster::fails_changed_check(state, moved)) return {};
+    auto name = start_in_doubt(state, moved);
+    if (name.empty()) return {};
+    auto part = cluster::failed_to_add(state, name);
     auto doubt =
         part.empty() ? " fails a check that was changed while it ran" : " did not take " + part + " when it was added";
-    return "package " + moved + doubt +
-           ", and may start nowhere any more: mend its configuration first. To try it all the same: hactl package "
-           "halt " +
-           moved + ", then hactl package start";
+    return fmt::format(
+        "package {0}{1}{2}, and may start nowhere any more: mend its configuration first. To try it all the same: "
+        "hactl package halt {0}, then hactl package start",
+        name, name == moved ? "" : " would be halted too. It", doubt);
 }
 
 std::string against_unable_node(const cluster::state& state, const cluster::package_move& move) {

@@ -8,6 +8,7 @@
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
 #include "policy/decide.hpp"
+#include "policy/start_in_doubt.hpp"
 
 namespace mainstay::policy {
 
@@ -451,7 +452,8 @@ bool plan::may_fail_back(std::size_t index) const {
     if (!cluster::silent_link_of(*state_, *item.config, item.of->list.front()).empty()) return false;
     // A package that serves is not halted for a start that is known to fail.
     if (item.here && item.here != item.of->list.front() &&
-        cluster::is_unfit(*state_, item.name(), item.of->list.front()))
+        (cluster::is_unfit(*state_, item.name(), item.of->list.front()) ||
+         !start_in_doubt(*state_, item.name()).empty()))
         return false;
     return std::all_of(item.of->dependents.begin(), item.of->dependents.end(), [&](std::size_t other) {
         return !all_[other].now->active() || all_[other].of->rank > item.of->rank;

@@ -443,6 +443,22 @@ TEST_CASE("a package whose changed check has never passed is not protected") {
     CHECK(policy::against_sending(s.lab.state, move).starts_with("package web fails a check"));
 }
 
+TEST_CASE("neither a failback nor the move of another package halts one that could not start again") {
+    situation s(text(two_strips) +
+                "package_name db\n  node_name n2\n  node_name n1\n  failback_policy automatic\n  priority 1\n  "
+                "external_script /x\n"
+                "package_name app\n  node_name n1\n  node_name n2\n  external_script /x\n  dependency_name d\n  "
+                "dependency_condition db = UP\n");
+    s.lab.run("db", n1);
+    s.lab.run("app", n1);
+    REQUIRE(policy::plan(s.lab.state).find("db")->where == n2);
+    const std::string name = GENERATE("db", "app");
+    s.lab.state.alarms["part " + name + "/service s"].text = "package " + name + " on n1: service not started: exit 1";
+    CHECK(policy::plan(s.lab.state).find("db")->where == n1);
+    CHECK(policy::against_sending(s.lab.state, cluster::package_move{.package = "db", .node = "n2"})
+              .starts_with("package " + name));
+}
+
 TEST_CASE("a package is not moved while its node lacks a script that the halt would call") {
     situation s(text(two_strips) + "  external_script /p/ext\n");
     const cluster::package_move move{.package = "web", .node = "n2"};
