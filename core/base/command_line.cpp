@@ -178,7 +178,7 @@ private:
     [[nodiscard]] bool is_other_than_root(const std::string& user) const {
         auto name = user.substr(0, user.find(':'));
         return name != "root" && name.find_first_not_of("#+0") != nowhere &&
-               !(must_be_sure_ && name.find('$') != nowhere);
+               !(must_be_sure_ && name.find_first_of("$/ ") != nowhere);
     }
 
     [[nodiscard]] bool sets_user_property(rest_of_command words) const {

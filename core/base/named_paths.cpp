@@ -11,6 +11,18 @@ namespace mainstay {
 
 namespace {
 
+// In `cd /home/app && HOME=/home/app setpriv ...` root uses neither the directory nor the variable.
+bool only_changes_user(std::span<const std::string> words) {
+    for (bool has_own_path = false; !words.empty(); words = words.subspan(1)) {
+        const auto& word = words.front();
+        has_own_path = has_own_path || word.starts_with("PATH=");
+        if (word == "exec" || (word.find('=') < word.find_first_of("/- ") && !word.starts_with("LD_"))) continue;
+        if (has_own_path && !word.starts_with('/')) return false;
+        if (word != "env" && word != "/usr/bin/env" && word != "/bin/env") break;
+    }
+    return gives_up_root(words);
+}
+
 class path_collector {
 public:
     void line(const std::string& text) {
@@ -35,20 +47,14 @@ private:
             auto base = is_absolute(words[1]) ? "" : (directories_.empty() ? "" : directories_.back()) + '/';
             return directories_.push_back(base + words[1]);
         }
-        // In `cd /home/app && HOME=/home/app setpriv ...` root uses neither the directory nor the variable.
-        auto is_harmless = [](const std::string& each) {
-            bool assigns = each.find('=') < each.find_first_of("/- ") && !each.starts_with("LD_");
-            return assigns || each == "exec" || each == "env" || each == "/usr/bin/env" || each == "/bin/env";
-        };
-        // But an empty place in a search path stands for the directory.
-        auto is_search_path = [](const std::string& each) {
-            return each.starts_with("LD_") || each.starts_with("PATH=");
-        };
+        has_read_variables_ = has_read_variables_ || words.front() == "." || words.front() == "source";
+        // An empty place in a search path stands for the directory.
+        auto is_search_path = [](const auto& each) { return each.starts_with("LD_") || each.starts_with("PATH="); };
         searches_ = searches_ || std::any_of(words.begin(), words.end(), is_search_path);
-        if (searches_)
+        bool is_for_user = only_changes_user(words);
+        if (searches_ || !is_for_user)
             for (const auto& directory : directories_) add(directory);
-        if (gives_up_root({std::find_if_not(words.begin(), words.end(), is_harmless), words.end()})) return;
-        for (const auto& directory : directories_) add(directory);
+        if (is_for_user) return;
         for (; !words.empty(); words = words.subspan(1)) {
             word(words.front());
             if (gives_up_root(words)) return;
@@ -65,7 +71,8 @@ private:
             end = std::min(text.find_first_of("=:,", at), text.size());
             auto piece = text.substr(at, end - at);
             auto slash = piece.find('/');
-            if (slash == std::string::npos && !piece.starts_with('~')) continue;
+            bool may_be_path = piece.starts_with('~') || (has_read_variables_ && piece.starts_with('$'));
+            if (slash == std::string::npos && !may_be_path) continue;
             if (at > 0 && text.compare(at - 1, 3, "://") == 0 && !piece.starts_with("///"))
                 return;  // the rest is on another machine
             // -I/opt/lib, @/opt/arguments
@@ -100,6 +107,7 @@ private:
     std::vector<std::string> directories_;  // a command may run in any of them, because a `cd` can fail
     std::size_t depth_ = 0;
     bool searches_ = false;
+    bool has_read_variables_ = false;  // from a file, so any variable may hold a path
 };
 
 }  // namespace

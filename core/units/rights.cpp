@@ -88,10 +88,22 @@ bool has_own_user(const settings& unit) {
     return user.empty() ? !unit.one("DynamicUser").empty() : user != "root" && user != "0";
 }
 
+// What is not there yet, and will be when the commands run. Each directory has a slash at its end.
+struct coming_directories {
+    word_list of_users;
+    word_list mounted;
+};
+
+bool lies_in_any(const word_list& directories, const std::string& path) {
+    if (directories.empty()) return false;
+    std::error_code none;
+    auto real = std::filesystem::weakly_canonical(path, none).string() + '/';  // /var/run is /run
+    return std::any_of(directories.begin(), directories.end(), [&real](auto& each) { return real.starts_with(each); });
+}
+
 class unit_judge {
 public:
-    // `given_away` has the directories that systemd will give to users, each with a slash at its end.
-    unit_judge(const settings& unit, const word_list& given_away) : unit_(unit), given_away_(given_away) {}
+    unit_judge(const settings& unit, const coming_directories& coming) : unit_(unit), coming_(coming) {}
 
     objections judge() && {
         look_at_unit_files();
@@ -134,6 +146,11 @@ private:
             " Asserts Conditions ControlGroup Description ExecPaths ExecSearchPath InaccessiblePaths NoExecPaths "
             "PIDFile Paths ReadOnlyPaths ReadWritePaths RequiresMountsFor RootDirectory StatusText WantsMountsFor What "
             "Where WorkingDirectory ";
+        // The source of a mount and the directory of a pid file may be a user's. But no user may put a link there.
+        const std::filesystem::path pid_file(unit_.one("PIDFile"));
+        for (const auto& place : {std::filesystem::path(unit_.one("What")), pid_file.parent_path()})
+            if (auto who = writer_of(place.parent_path()); !who.empty())
+                found_.doubt = who.append(" may change ") += place;
         for (const auto& [key, words] : unit_.values)
             for (const auto& word : words)
                 if (word.starts_with('/') && harmless.find(' ' + key + ' ') == std::string_view::npos)
@@ -158,6 +175,7 @@ private:
         for (const auto& line : lines)
             if (auto sign = line.find('='); sign < line.find_first_of("/-")) {
                 std::erase_if(variables_, [&](const auto& item) { return item.first == line.substr(0, sign); });
+                if (has_word(unit_.all("UnsetEnvironment"), line.substr(0, sign))) continue;
                 variables_.emplace_back(line.substr(0, sign), line.substr(sign + 1));
             }
     }
@@ -186,7 +204,7 @@ private:
         auto files = files_run_by(line_of(each, loader));
         files.more.insert(files.more.end(), {files.program, files.script});
         for (const auto& file : files.more)
-            if (is_given_away(file)) require_of_root(file);
+            if (lies_in_any(coming_.of_users, file)) require_of_root(file);
     }
 
     void look_at_what_is_named(const command& each) {
@@ -223,16 +241,9 @@ private:
                with_variables(text, known);
     }
 
-    [[nodiscard]] bool is_given_away(const std::string& path) const {
-        std::error_code none;
-        auto real = std::filesystem::weakly_canonical(path, none).string() + '/';  // /var/run is /run
-        return std::any_of(given_away_.begin(), given_away_.end(),
-                           [&real](auto& own) { return real.starts_with(own); });
-    }
-
     [[nodiscard]] std::string writer_of(const std::string& file) const {
         auto who = guard::other_writer(file);
-        return who.empty() && is_given_away(file) ? "a unit's user" : who;
+        return who.empty() && lies_in_any(coming_.of_users, file) ? "a unit's user" : who;
     }
 
     void require_of_root(const std::string& file) {
@@ -244,12 +255,15 @@ private:
         for (const auto& path : paths_named_by(line)) {
             if (!found_.doubt.empty() || !seen_.insert(root + path).second) continue;
             found_.doubt = guard::against_trusting(root + path);
-            if (found_.doubt.empty() && is_given_away(path)) found_.doubt = "a unit's user may change " + path;
+            if (found_.doubt.empty() && lies_in_any(coming_.of_users, path))
+                found_.doubt = "a unit's user may change " + path;
+            if (found_.doubt.empty() && lies_in_any(coming_.mounted, path))
+                found_.doubt = "a mount that comes with the start hides who may change " + path;
         }
     }
 
     const settings& unit_;
-    const word_list& given_away_;
+    const coming_directories& coming_;
     bool is_of_root_ = !has_own_user(unit_);
     bool keeps_root_ = false;  // in at least one command
     bool is_as_shipped_ = true;
@@ -297,14 +311,17 @@ std::vector<related_unit> units_around(const std::string& unit, const settings_s
 
 objections against_starting(const std::string& unit, const settings_source& settings_of) {
     const auto all = units_around(unit, settings_of);
-    word_list given_away;
-    for (const auto& each : all)
+    coming_directories coming;
+    for (const auto& each : all) {
         for (const auto& kind : directory_kinds)
             for (const auto& name : has_own_user(each.told) ? each.told.all(kind.key) : word_list())
-                given_away.push_back(kind.place + name + '/');
+                coming.of_users.push_back(kind.place + name + '/');
+        if (each.starts_now && each.name.ends_with(".mount") && each.told.one("LoadState") == "loaded")
+            coming.mounted.push_back(each.told.one("Where") + '/');
+    }
     objections out;
     for (const auto& each : all) {
-        const auto found = unit_judge(each.told, given_away).judge();
+        const auto found = unit_judge(each.told, coming).judge();
         // For another unit a refusal would protect nothing. It would only prevent a failover.
         if (each.starts_now && !found.refusal.empty()) return {.refusal = each.name + ": " + found.refusal};
         if (!found.doubt.empty() && out.doubt.empty()) out.doubt = each.name + ": " + found.doubt;

@@ -43,6 +43,10 @@ WARNED_OF = {
                 AS_USER + "EnvironmentFile=-/var/lib/app/settings\nExecStartPost=!/bin/true\n"},
     "his.socket": {"his.socket": "[Socket]\nListenStream=/var/lib/app/socket\n", "his.service": AS_USER},
     "profile": {"profile.service": AS_USER + "ExecStartPre=+/bin/bash -lc true\n"},
+    "mounts": {"mounts.service": "[Unit]\nRequiresMountsFor=/mnt\n[Service]\nExecStart=/mnt/server\n",
+               "mnt.mount": "[Mount]\nWhat=/var/lib/app\nWhere=/mnt\nOptions=bind\n"},
+    "srv.mount": {"srv.mount": "[Mount]\nWhat=/var/lib/app/public\nWhere=/srv\nOptions=bind\n"},
+    "pid": {"pid.service": AS_USER + "PIDFile=/var/lib/app/run/pid\n"},
     "home": {"home.service": AS_USER + "WorkingDirectory=~\nExecStartPre=+/bin/sh prepare\n"},
 }
 GOOD = {
@@ -102,6 +106,7 @@ class RootCommands(MachinesCase):
                              ("/bin/run-parts /opt/now", "may change /opt/now/parts/below/his"),
                              ("/bin/sleep 9 >/opt/out", "could become root"),
                              ("/opt/s", "could become root"),
+                             ("/bin/sh -c '. /etc/profile; exec $SERVER'", "hides who may change"),
                              ('/bin/sh -c "$PEV_LINE"', "could become root"),
                              (f"export LD_LIBRARY_PATH=$X:; cd /var/lib/app; {drop} {HIS}", "could become root"),
                              (f"{drop} {HIS} >>/var/lib/app/log", "could become root"),

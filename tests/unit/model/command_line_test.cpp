@@ -150,6 +150,8 @@ TEST_CASE("a path that root is given is found, also behind programs and options 
                              "cd /srv; cd p; perl -I. -Mx",
                              "x srv/p",
                              "su $UNSET -c /srv/p",
+                             "su --comm 'exec /srv/p'",
+                             "PATH=/srv/p /usr/bin/env su app",
                              "start-stop-daemon -S -c app --output /srv/p -x y",
                              "cd /srv/p && flock lock su app",
                              "perl -e 'do \"/srv/p\"'",
