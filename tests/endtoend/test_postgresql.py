@@ -22,6 +22,11 @@ hot_standby = off
 recovery_init_sync_method = syncfs
 restore_command = 'flock {lock} false'
 """
+# While the server is stopped, a user fills the queue of its public socket. A check must wait, and not fail at once.
+FLOOD = """setpriv --reuid 65534 perl -MSocket -e 'do { socket $s, AF_UNIX, SOCK_STREAM | 2048, 0 }
+    while connect $s, pack_sockaddr_un "/run/postgresql/.s.PGSQL.5432"; exit !$!{EAGAIN}' || exit
+PEV_PGPORT=5432 PEV_PGBIN=$0 timeout 2 /etc/mainstay/packages/db-service ask; echo exit $?
+"""
 
 
 def example(name):
@@ -139,6 +144,14 @@ class PostgreSQL(MainstayCase):
         self.query("select 1")
         self.assertIn("database system is shut down", self.lab.run(former, "cat", "/var/log/mainstay/db.log").stdout)
 
+    def flood_of_a_user(self):
+        server = self.postmasters(self.owner)[0]
+        os.kill(server, signal.SIGSTOP)
+        said = self.lab.run(self.owner, "sh", "-c", FLOOD, POSTGRES).stdout
+        os.kill(server, signal.SIGCONT)
+        self.assertEqual(said, "exit 124\n")
+        self.wait_rows()
+
     def kill_postmaster(self):
         os.kill(self.postmasters(self.owner)[0], signal.SIGKILL)
         self.wait_restart(1)
@@ -190,8 +203,8 @@ class PostgreSQL(MainstayCase):
 
     def test_no_acknowledged_row_is_lost(self):
         self.judge()
-        for fault in (self.move, self.kill_postmaster, self.power_cut, self.node_halt, self.links_cut,
-                      self.long_recovery, self.stop_postmaster):
+        for fault in (self.flood_of_a_user, self.move, self.kill_postmaster, self.power_cut, self.node_halt,
+                      self.links_cut, self.long_recovery, self.stop_postmaster):
             seen = len(self.client.events())
             fault()
             self.judge()
