@@ -134,7 +134,7 @@ program_seen as_answer(const units::objections& found) {
 }
 
 program_seen look_at_commands(const std::string& unit, units::timely_systemd& systemd) {
-    auto found = units::against_starting(unit, [&systemd](const auto& name) { return systemd.settings_of(name); });
+    auto found = units::objections_to(unit, [&systemd](const auto& name) { return systemd.settings_of(name); });
     return systemd.is_silent() ? unreadable(ETIMEDOUT) : as_answer(found);
 }
 

@@ -16,10 +16,10 @@
 
 #include "model/mount_path.hpp"
 #include "model/rules/programs.hpp"
-#include "model/rules/root_commands.hpp"
 #include "model/serviceguard/translate.hpp"
 #include "runtime/host_addresses.hpp"
 #include "runtime/program_files.hpp"
+#include "units/rights.hpp"
 
 namespace mainstay::runtime {
 
@@ -108,8 +108,8 @@ std::vector<std::string> lost_addresses(const configuration& config, const std::
 std::map<std::string, std::string> missing_programs(const configuration& config, const std::string& node) {
     std::map<std::string, std::string> found;
     std::map<std::string, std::vector<named_program>> by_package;
-    std::vector<std::string> commands;
-    std::vector<std::string> owners;  // the package of each of `commands`
+    units::timely_systemd systemd;
+    auto settings_of = [&systemd](const std::string& unit) { return systemd.settings_of(unit); };
     for (auto& item : programs_of(config)) {
         bool here = std::find(item.nodes.begin(), item.nodes.end(), node) != item.nodes.end();
         bool runs = item.required || item.keyword.starts_with("service_") || item.keyword.starts_with("fs_");
@@ -120,8 +120,8 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
             if (!has_scripts(config, item.package) && look_at_program(item.path).what != program_seen::kind::good)
                 found[item.package] =
                     item.path.substr(unit_prefix.size()) + " is missing or masked on " + node + ", or its program is";
-            commands.push_back(commands_of_unit(item).path);
-            owners.push_back(item.package);
+            if (auto wrong = units::against_starting(item.path.substr(unit_prefix.size()), settings_of); !wrong.empty())
+                found.emplace(item.package, wrong.append(" on ").append(node));
             continue;
         }
         item.alone = item.needed && !is_behind_a_link(item.path);
@@ -134,9 +134,6 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
         for (const auto& wrong : judge_programs(config, programs, looks))
             if (wrong.severity == problem::level::error && !found.contains(package)) found[package] = wrong.message;
     }
-    const auto answers = look_at_programs(commands);
-    for (std::size_t i = 0; i < answers.size(); ++i)
-        if (!answers[i].writer.empty()) found.emplace(owners[i], answers[i].writer + " on " + node);
     return found;
 }
 

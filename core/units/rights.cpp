@@ -103,11 +103,12 @@ bool lies_in_any(const word_list& directories, const std::string& path) {
 
 class unit_judge {
 public:
-    unit_judge(const settings& unit, const coming_directories& coming) : unit_(unit), coming_(coming) {}
+    unit_judge(const settings& unit, const coming_directories& coming, bool wants_doubts)
+        : unit_(unit), coming_(coming), wants_doubts_(wants_doubts) {}
 
     objections judge() && {
         look_at_unit_files();
-        look_at_other_paths();
+        if (wants_doubts_) look_at_other_paths();
         read_environment();
         for (const auto& [key, commands] : unit_.commands)
             for (const auto& each : commands) {
@@ -252,6 +253,7 @@ private:
     }
 
     void doubt_paths_in(const std::string& line, const std::string& root = {}) {
+        if (!wants_doubts_) return;
         for (const auto& path : paths_named_by(line)) {
             if (!found_.doubt.empty() || !seen_.insert(root + path).second) continue;
             found_.doubt = guard::against_trusting(root + path);
@@ -264,6 +266,7 @@ private:
 
     const settings& unit_;
     const coming_directories& coming_;
+    bool wants_doubts_;
     bool is_of_root_ = !has_own_user(unit_);
     bool keeps_root_ = false;  // in at least one command
     bool is_as_shipped_ = true;
@@ -307,10 +310,7 @@ std::vector<related_unit> units_around(const std::string& unit, const settings_s
     return out;
 }
 
-}  // namespace
-
-objections against_starting(const std::string& unit, const settings_source& settings_of) {
-    const auto all = units_around(unit, settings_of);
+objections judge_all(const std::vector<related_unit>& all, bool wants_doubts) {
     coming_directories coming;
     for (const auto& each : all) {
         for (const auto& kind : directory_kinds)
@@ -321,12 +321,22 @@ objections against_starting(const std::string& unit, const settings_source& sett
     }
     objections out;
     for (const auto& each : all) {
-        const auto found = unit_judge(each.told, coming).judge();
+        const auto found = unit_judge(each.told, coming, wants_doubts).judge();
         // For another unit a refusal would protect nothing. It would only prevent a failover.
         if (each.starts_now && !found.refusal.empty()) return {.refusal = each.name + ": " + found.refusal};
         if (!found.doubt.empty() && out.doubt.empty()) out.doubt = each.name + ": " + found.doubt;
     }
     return out;
+}
+
+}  // namespace
+
+objections objections_to(const std::string& unit, const settings_source& settings_of) {
+    return judge_all(units_around(unit, settings_of), true);
+}
+
+std::string against_starting(const std::string& unit, const settings_source& settings_of) {
+    return judge_all(units_around(unit, settings_of), false).refusal;
 }
 
 }  // namespace mainstay::units

@@ -17,6 +17,9 @@ struct objections {
 using settings_source = std::function<settings(const std::string& unit)>;
 
 // It also looks at the units that systemd starts with this one, or because of it.
-[[nodiscard]] objections against_starting(const std::string& unit, const settings_source& settings_of);
+[[nodiscard]] objections objections_to(const std::string& unit, const settings_source& settings_of);
+
+// Returns only the refusal. It leaves the other paths alone, so a start does not wait for a file server behind one.
+[[nodiscard]] std::string against_starting(const std::string& unit, const settings_source& settings_of);
 
 }  // namespace mainstay::units

@@ -195,7 +195,7 @@ std::string unit_manager::against_starting(const std::string& unit) {
         if (!found) throw std::runtime_error("systemd did not tell the settings of " + name);
         return *found;
     };
-    return over_upgrades([&] { return units::against_starting(unit, settings_of).refusal; });
+    return over_upgrades([&] { return units::against_starting(unit, settings_of); });
 }
 
 std::string unit_manager::start(const std::string& unit, std::chrono::milliseconds limit) {

@@ -126,4 +126,5 @@ class RootCommands(MachinesCase):
         self.on("node1", "hactl package add app.conf; hactl package halt app")
         self.on("node1", f"sed -i /User=/d {UNITS}/slash.service; systemctl daemon-reload")
         self.assertIn("is not run as root", self.refused("node1", "hactl package start app"))
-        self.on("node1", "test ! -e /etc/made")
+        self.on("node1", "test ! -e /etc/made; systemctl reload mainstay")  # a new daemon looks at once
+        self.until("node1", "hactl status --json", "could not run package app")

@@ -52,16 +52,12 @@ std::string as_it_runs(const package_config& package, const std::string& command
     return with_variables(command, variables);
 }
 
-named_program commands_of_unit(named_program unit) {
-    unit.path.replace(0, unit_prefix.size(), commands_prefix);
-    return unit;
-}
-
 void add_root_commands(const configuration& config, std::vector<named_program>& programs) {
     for (std::size_t i = 0, count = programs.size(); i < count; ++i) {
         auto item = programs[i];
         if (item.path.starts_with(unit_prefix)) {
-            programs.push_back(commands_of_unit(std::move(item)));
+            item.path.replace(0, unit_prefix.size(), commands_prefix);
+            programs.push_back(std::move(item));
         } else if (item.required && item.path.starts_with('/')) {
             item.path.insert(0, named_prefix);  // for the first line of a script
             programs.push_back(std::move(item));

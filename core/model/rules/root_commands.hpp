@@ -20,8 +20,6 @@ inline constexpr std::string_view commands_prefix = "commands:";  // before a un
 // Returns a command of a service with the package's variables in their places.
 [[nodiscard]] std::string as_it_runs(const package_config& package, const std::string& command);
 
-[[nodiscard]] named_program commands_of_unit(named_program unit);
-
 // Adds these questions to the result of programs_of().
 void add_root_commands(const configuration& config, std::vector<named_program>& programs);
 
