@@ -140,8 +140,7 @@ bool is_channel(const std::string& file) {
 
 // Files of users lie somewhere below these on every machine.
 bool is_of_the_whole_system(const fs::path& directory) {
-    constexpr std::string_view known =
-        " / /dev/ /etc/ /home/ /proc/ /run/ /sys/ /usr/ /var/ /var/lib/ /var/log/ /var/run/ ";
+    constexpr std::string_view known = " / /dev/ /etc/ /proc/ /run/ /sys/ /usr/ /var/ /var/lib/ /var/log/ /var/run/ ";
     return known.find(' ' + (directory / "").lexically_normal().string() + ' ') != std::string_view::npos;
 }
 

@@ -132,7 +132,8 @@ private:
         for (const auto& file : files) {
             if (!guard::open_regular(file)) continue;  // it is masked, or gone
             require_of_root(file);
-            bool is_ours = file.find("-mainstay", file.rfind('/')) != std::string::npos;
+            bool is_ours = file.ends_with(".d/zz-mainstay-lock.conf") ||
+                           (file.starts_with("/run/") && file.find(".d/50-mainstay") != std::string::npos);
             is_as_shipped_ = is_as_shipped_ && (is_ours || is_shipped(file));
             // systemd opens these files as root, also with User=. It does not tell the paths of StandardOutput=.
             for (const auto& line : first_lines_of(file))
@@ -145,7 +146,7 @@ private:
     void look_at_other_paths() {
         constexpr std::string_view harmless =
             " Asserts Conditions ControlGroup Description ExecPaths ExecSearchPath InaccessiblePaths NoExecPaths "
-            "PIDFile Paths ReadOnlyPaths ReadWritePaths RequiresMountsFor RootDirectory StatusText WantsMountsFor What "
+            "PIDFile Paths ReadOnlyPaths ReadWritePaths RequiresMountsFor StatusText WantsMountsFor What "
             "Where WorkingDirectory ";
         // The source of a mount and the directory of a pid file may be a user's. But no user may put a link there.
         const std::filesystem::path pid_file(unit_.one("PIDFile"));

@@ -35,7 +35,7 @@ REFUSED = {
 }
 WARNED_OF = {
     "unknown": {"unknown.service": f"[Service]\nExecStart=/usr/bin/xargs {HIS}\n"},
-    "output": {"output.service": AS_USER + "StandardOutput=append:/var/lib/app/log\n"},
+    "a-mainstay": {"a-mainstay.service": AS_USER + "StandardOutput=append:/var/lib/app/log\n"},
     "logs": {"logs.service": AS_USER + "LogsDirectory=logs\nStandardOutput=append:%L/%N/out\n"},
     "unset": {"unset.service": f"[Service]\nExecStart=/bin/su $WHO -c {HIS}\n"},
     "path": {"path.service": "[Service]\nEnvironment=PATH=/var/lib/app:/bin\nExecStart=/usr/bin/env server\n"},
@@ -47,6 +47,7 @@ WARNED_OF = {
                "mnt.mount": "[Mount]\nWhat=/var/lib/app\nWhere=/mnt\nOptions=bind\n"},
     "srv.mount": {"srv.mount": "[Mount]\nWhat=/var/lib/app/public\nWhere=/srv\nOptions=bind\n"},
     "pid": {"pid.service": AS_USER + "PIDFile=/var/lib/app/run/pid\n"},
+    "cell": {"cell.service": AS_USER + "RootDirectory=/var/lib/app\n"},
     "home": {"home.service": AS_USER + "WorkingDirectory=~\nExecStartPre=+/bin/sh prepare\n"},
 }
 GOOD = {
@@ -106,6 +107,8 @@ class RootCommands(MachinesCase):
                              ("/bin/run-parts /opt/now", "may change /opt/now/parts/below/his"),
                              ("/bin/sleep 9 >/opt/out", "could become root"),
                              ("/opt/s", "could become root"),
+                             ("/bin/systemctl start --wait forgot", "nobody checks what that runs"),
+                             (f"/bin/setpriv --reuid=postgres {HIS}", "stays in the group root"),
                              ("/bin/sh -c '. /etc/profile; exec $SERVER'", "hides who may change"),
                              ('/bin/sh -c "$PEV_LINE"', "could become root"),
                              (f"export LD_LIBRARY_PATH=$X:; cd /var/lib/app; {drop} {HIS}", "could become root"),

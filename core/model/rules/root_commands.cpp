@@ -52,6 +52,26 @@ std::string as_it_runs(const package_config& package, const std::string& command
     return with_variables(command, variables);
 }
 
+std::vector<std::string> slips_in_command(const std::string& command) {
+    std::set<std::string> words;  // of a path only its last part
+    for (std::size_t at = 0, end = 0; at < command.size(); at = end + 1) {
+        end = std::min(command.find_first_of(" \t'\";&|()=", at), command.size());
+        const auto word = command.substr(at, end - at);
+        words.insert(word.substr(word.rfind('/') + 1));
+    }
+    std::vector<std::string> out;
+    if (words.contains("setpriv") && words.contains("--reuid") && !words.contains("--regid"))
+        out.emplace_back(
+            "without --regid the program stays in the group root, and can read the logs of all packages; add --regid "
+            "GROUP --init-groups");
+    if ((words.contains("systemctl") || words.contains("service") || words.contains("invoke-rc.d")) &&
+        (words.contains("start") || words.contains("restart")))
+        out.emplace_back(
+            "if this starts a unit or an init script, nobody checks what that runs as root, and a halt may not end it; "
+            "use a resource with the plugin systemd-unit or init-script");
+    return out;
+}
+
 void add_root_commands(const configuration& config, std::vector<named_program>& programs) {
     for (std::size_t i = 0, count = programs.size(); i < count; ++i) {
         auto item = programs[i];

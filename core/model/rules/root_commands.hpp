@@ -20,6 +20,9 @@ inline constexpr std::string_view commands_prefix = "commands:";  // before a un
 // Returns a command of a service with the package's variables in their places.
 [[nodiscard]] std::string as_it_runs(const package_config& package, const std::string& command);
 
+// Returns the warnings that the words of a command deserve, whatever files the nodes have.
+[[nodiscard]] std::vector<std::string> slips_in_command(const std::string& command);
+
 // Adds these questions to the result of programs_of().
 void add_root_commands(const configuration& config, std::vector<named_program>& programs);
 
