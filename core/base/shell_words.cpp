@@ -7,6 +7,26 @@ namespace mainstay {
 
 namespace {
 
+// Returns the place of the ) that closes a $( before `at`, or the end of the line.
+std::size_t end_of_substitution(std::string_view line, std::size_t at) {
+    std::string awaited = ")";  // the closing marks, the innermost last
+    for (; at < line.size(); ++at) {
+        const char here = line[at];
+        const char inner = awaited.back();
+        if (here == inner) {
+            awaited.pop_back();
+            if (awaited.empty()) return at;
+        } else if (inner != '\'' && here == '\\') {
+            ++at;
+        } else if (here == '(' && (inner == ')' || (inner == '"' && line[at - 1] == '$'))) {
+            awaited += ')';
+        } else if (inner == ')' && (here == '"' || here == '\'')) {
+            awaited += here;
+        }
+    }
+    return line.size();
+}
+
 class line_cutter {
 public:
     std::vector<simple_command> cut(std::string_view line) && {
@@ -19,8 +39,11 @@ public:
             } else if (quote_ != '\'' && (here == '`' || (here == '$' && next == '('))) {
                 // A command inside of a word counts as one of its own, and the word is not known.
                 auto begin = at + (here == '`' ? 1 : 2);
-                at = std::min(line.find(here == '`' ? '`' : ')', begin), line.size());
-                commands_.push_back({{"eval", std::string(line.substr(begin, at - begin))}, {}});
+                at = here == '`' ? std::min(line.find('`', begin), line.size()) : end_of_substitution(line, begin);
+                const auto inside = line.substr(begin, at - begin);
+                bool is_arithmetic = inside.starts_with('(') && inside.ends_with(')') &&
+                                     inside.find("$(") == std::string::npos && inside.find('`') == std::string::npos;
+                if (here == '`' || !is_arithmetic) commands_.push_back({{"eval", std::string(inside)}, {}});
                 word_ += '$';
             } else if (quote_ == 0 ? here == '"' || here == '\'' : here == quote_) {
                 quote_ = quote_ == 0 ? here : '\0';

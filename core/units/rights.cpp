@@ -204,9 +204,17 @@ private:
             if (name.starts_with("LD_")) loader += as_shell_word(std::string(name).append("=").append(value)) + ' ';
         if (found_.refusal.empty()) found_.refusal = guard::against_running({"/bin/sh", "-c", line_of(each, loader)});
         auto files = files_run_by(line_of(each, loader));
+        std::erase(files.names, each.program);  // systemd does not use PATH to find that
+        for (const auto& name : files.names) look_in_search_path(name);
         files.more.insert(files.more.end(), {files.program, files.script});
         for (const auto& file : files.more)
             if (lies_in_any(coming_.of_users, file)) require_of_root(file);
+    }
+
+    void look_in_search_path(const std::string& name) {
+        std::istringstream folders(with_variables("$PATH", variables_));
+        for (std::string file; std::getline(folders, file, ':');)
+            if (::access(file.append("/").append(name).c_str(), X_OK) == 0) return require_of_root(file);
     }
 
     void look_at_what_is_named(const command& each) {

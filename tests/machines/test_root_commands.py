@@ -18,6 +18,7 @@ REFUSED = {
     "only": {"only.service": AS_USER + f"PermissionsStartOnly=True\nExecStartPre={HIS}\n"},
     "plus": {"plus.service": AS_USER + f"ExecStopPost=-+{HIS}\n"},
     "mark": {"mark.service": AS_USER + f"ExecReload=!{HIS}\n"},
+    "path": {"path.service": "[Service]\nEnvironment=PATH=/var/lib/app:/bin\nExecStart=/usr/bin/env server\n"},
     "search": {"search.service": "[Service]\nExecSearchPath=/var/lib/app\nExecStart=server\n"},
     "state": {"state.service": "[Service]\nExecStart=%S/app/server\n"},
     "jail": {"jail.service": "[Service]\nRootDirectory=/var\nExecStart=/lib/app/server\n"},
@@ -38,7 +39,6 @@ WARNED_OF = {
     "a-mainstay": {"a-mainstay.service": AS_USER + "StandardOutput=append:/var/lib/app/log\n"},
     "logs": {"logs.service": AS_USER + "LogsDirectory=logs\nStandardOutput=append:%L/%N/out\n"},
     "unset": {"unset.service": f"[Service]\nExecStart=/bin/su $WHO -c {HIS}\n"},
-    "path": {"path.service": "[Service]\nEnvironment=PATH=/var/lib/app:/bin\nExecStart=/usr/bin/env server\n"},
     "shipped": {"../../../lib/systemd/system/shipped.service":
                 AS_USER + "EnvironmentFile=-/var/lib/app/settings\nExecStartPost=!/bin/true\n"},
     "his.socket": {"his.socket": "[Socket]\nListenStream=/var/lib/app/socket\n", "his.service": AS_USER},

@@ -66,6 +66,8 @@ TEST_CASE("a program is found wherever it stands in the line") {
                              "setpriv --reuid=0 /srv/p",
                              "setpriv --euid a /srv/p",
                              "su -lc /srv/p",
+                             "su a \"$(A=$(x ')') /srv/p)\"",
+                             "test \"$(timeout $((2*5)) /srv/p)\"",
                              "PATH=/srv/p su a",
                              "LD_PRELOAD=/srv/p /bin/su a",
                              "su -f --preserve-environment -c /srv/p",
