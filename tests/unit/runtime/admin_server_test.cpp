@@ -308,7 +308,8 @@ TEST_CASE("programs that a node lacks are found together with everything else, a
     lab.backend.looks["n2"].seen = {{"/s/run", {}}, {"/s/halt", good}};
     auto checked = item.call("cluster.check", {{"files", files}, {"remove", {"db"}}})["result"];
     CHECK(lab.backend.looked_at.size() == 3);
-    CHECK(lab.backend.looked_at["n2"] == std::vector<std::string>{"/s/halt", "/s/run", "10.77.0.2"});
+    CHECK(lab.backend.looked_at["n2"] ==
+          std::vector<std::string>{"/s/halt", "/s/run", "10.77.0.2", "named:/s/halt", "named:/s/run"});
     CHECK(checked["ok"] == false);
     auto missing = checked["problems"].back();
     CHECK(missing["severity"] == "error");
