@@ -1,4 +1,4 @@
-// Finds every path that a command line hands to a program of root's, whatever that program does with it.
+// Finds the paths that a command line hands to a program of root's, whatever that program does with it.
 //
 // files_run_by() lists only what it knows to be run, and no list of wrappers and options is ever complete. Here the
 // rule is the opposite: a path is left out only behind a change of the user that we know.

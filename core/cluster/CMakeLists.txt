@@ -7,6 +7,7 @@ mainstay_library(cluster
   conditions.cpp
   configuration.cpp
   fail_fast.cpp
+  failed_starts.cpp
   fence_limit.cpp
   fence_test.cpp
   leaving_parts.cpp

@@ -53,8 +53,7 @@ std::string against_restarts(const std::string& instance, const package_state& i
     for (const auto& service : to.services) {
         auto count = item.restarts.find(service.name);
         if (service.by_script()) continue;  // its script says how often
-        bool fresh =
-            std::count(coming.begin(), coming.end(), part{part_kind::service, service.name, service.command}) > 0;
+        bool fresh = std::count(coming.begin(), coming.end(), part_of(service)) > 0;
         if (fresh) continue;
         if (count != item.restarts.end() && service.restart_max && count->second > *service.restart_max)
             return std::to_string(count->second) + " restarts of service " + service.name +

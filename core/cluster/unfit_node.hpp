@@ -44,6 +44,12 @@ inline constexpr std::string_view stray_blocks_start = "and the package can't st
     return lacks ? alarm->second.text : "";
 }
 
+// The node would not learn that it has to start a package.
+[[nodiscard]] inline bool gets_no_log(const state& current, node_id node) {
+    return !current.alarms.empty() &&
+           current.alarms.contains(subject_of(alarm_kind::log_stalled, current.node_name(node)));
+}
+
 [[nodiscard]] inline bool is_unfit(const state& current, const std::string& instance, node_id node) {
     return !why_unfit(current, instance, node).empty();
 }

@@ -3,6 +3,7 @@ mainstay_library(paths own_path.cpp writers.cpp LINK mainstay_base)
 mainstay_small(mainstay_paths)
 
 mainstay_library(guard
+  as_user.cpp
   beside.cpp
   brand.cpp
   clearing.cpp

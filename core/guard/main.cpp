@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "guard/as_user.hpp"
 #include "guard/directories.hpp"
 #include "guard/guard.hpp"
 #include "machine/host_name.hpp"
@@ -107,6 +108,8 @@ void be_punctual() {
 }  // namespace
 
 int main(int argc, char** argv) {
+    if (argc > 3 && argv[1] == mainstay::guard::as_user_option)
+        return mainstay::guard::exec_as_user(argv[2], {argv + 3, argv + argc});
     guard_options options;
     options.daemon = daemon_beside_us();
     if (int code = read_options(argc, argv, options); code != 0) return code - 1;

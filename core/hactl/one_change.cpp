@@ -77,9 +77,9 @@ bool starts_a_part(const json& change) {
 
 }  // namespace
 
-std::string failed_packages(const context& c, const one_change& change, bool starts_service) {
+std::string failed_packages(const context& c, const one_change& change, bool starts_parts) {
     std::map<std::string, json> generations;
-    if (starts_service) {
+    if (starts_parts) {
         auto before = ask_daemon(c, "status", json::object()).value_or(json::object());
         for (const auto& package : member(before, "packages"))
             if (text_of(package, "state") == "running")
@@ -109,7 +109,7 @@ std::string failed_packages(const context& c, const one_change& change, bool sta
             out += fmt::format(". Package {} runs without {}: see hactl status", instance,
                                part.is_string() ? part.get<std::string>() : "");
         for (const auto& service : member(package, "services"))
-            if (starts_service && text_of(service, "state") == "failed")
+            if (starts_parts && text_of(service, "state") == "failed")
                 out += fmt::format(". Service {} does not stay up, and {} runs without it: see hactl status",
                                    text_of(service, "name"), instance);
     }

@@ -31,7 +31,7 @@ struct one_change {
 exit_code finish_change(const context& c, const one_change& change, const std::string& done);
 
 // Says in sentences which of the given packages run nowhere because they have failed; or nothing.
-[[nodiscard]] std::string failed_packages(const context& c, const one_change& change, bool starts_service);
+[[nodiscard]] std::string failed_packages(const context& c, const one_change& change, bool starts_parts);
 
 // Keeps the order, except that each package comes after those that it needs. In commands_files.cpp.
 [[nodiscard]] std::vector<package_config> needed_ones_first(std::vector<package_config> list);

@@ -168,6 +168,10 @@ std::string package_table(const json& status, const console& to) {
             notes += fmt::format("{}: service {} was restarted {} times{}\n", name, text_of(service, "name", "-"),
                                  restarts, most ? fmt::format(" of {}", *most) : std::string());
         }
+        for (const auto& resource : member(package, "resources"))
+            if (auto restarts = number_of(resource, "restarts").value_or(0); restarts > 0)
+                notes += fmt::format("{}: resource {} was restarted {} times\n", name, text_of(resource, "name", "-"),
+                                     restarts);
     }
     if (out.empty()) return "\nNo packages.\n";
     return '\n' + out.text(to) + (notes.empty() ? "" : '\n' + notes);

@@ -67,10 +67,11 @@ constexpr std::array foreign_words{
     foreign_word{"cmgetconf", "cluster get"},
 };
 
+// A new command counts as one that changes, until it is listed here.
 bool changes_something(std::string_view name) {
-    for (const auto& item : commands())
-        if (item.name == name) return item.options.find("plan") != std::string_view::npos || name == "node reset";
-    return false;
+    constexpr std::string_view reading =
+        " status watch explain simulate history report proof timing get list check info ";
+    return reading.find(fmt::format(" {} ", name.substr(name.find(' ') + 1))) == std::string_view::npos;
 }
 
 // A word that reads is never a misspelt one that changes: only a single slip counts for those.

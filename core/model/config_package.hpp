@@ -35,6 +35,7 @@ struct service_config {
     // After so long without a failure the restarts are forgotten; nullopt = never (Serviceguard).
     std::optional<duration> restart_heal;
     service_probes probes;
+    std::string user;  // runs the command and both probes; empty = root
     source_position where;
     keyword_lines lines;
 

@@ -106,6 +106,7 @@ constexpr std::array kinds{
                "a node could not lock the systemd unit of a package; or has locked it now"},
     event_kind{"clock_off", severity::alarm,
                "a node's clock differs from the leader's by more than 10 s; or it is right again"},
+    event_kind{"log_stalled", severity::alarm, "a node is heard, but does not confirm the log; or that has ended"},
     event_kind{"stray_part", severity::alarm,
                "an address, disk or server of a package is active on a node where the package does not run"},
     event_kind{"maintenance_on", severity::info, "a package's failures are ignored from now on"},

@@ -28,7 +28,7 @@ void list_control_script(const package_config& package, part_kind kind, std::vec
 
 void list_services(const package_config& package, part_kind kind, std::vector<part>& out) {
     for (const auto& item : package.services)
-        if (item.by_script() == (kind == part_kind::script_service)) out.push_back({kind, item.name, item.command});
+        if (item.by_script() == (kind == part_kind::script_service)) out.push_back(part_of(item));
 }
 
 void list_awaited(const package_config& package, part_kind kind, std::vector<part>& out) {
@@ -136,6 +136,18 @@ static_assert(std::all_of(kind_rows.begin(), kind_rows.end(), is_supported),
               "a new kind of part has to be fixed, or a script: see its recipe in docs/design/house.md");
 
 }  // namespace
+
+// A zero byte stands before the user. A former build refuses to run such a command, so it can't run it as root.
+part part_of(const service_config& service) {
+    if (service.by_script()) return {part_kind::script_service, service.name};
+    return {part_kind::service, service.name,
+            service.user.empty() ? service.command : service.command + '\0' + service.user};
+}
+
+service_command command_of(const part& service) {
+    auto end = service.detail.rfind('\0');
+    return {service.detail.substr(0, end), end == std::string::npos ? "" : service.detail.substr(end + 1)};
+}
 
 std::span<const part_kind_row> part_kinds() { return kind_rows; }
 

@@ -42,6 +42,14 @@ struct part {
     MAINSTAY_FIELDS(kind, name, detail)
 };
 
+// The detail of a service holds its command and its user.
+[[nodiscard]] part part_of(const service_config& service);
+struct service_command {
+    std::string line;
+    std::string user;  // empty = root
+};
+[[nodiscard]] service_command command_of(const part& service);
+
 // What starts and stops a part.
 enum class run_as : std::uint8_t { script, plugin, process, nothing };
 

@@ -60,7 +60,8 @@ void node::take(turn& now, const input& item) {
                                 "this machine stood still for about " +
                                     std::to_string(paused.pause.count() / 1'000'000) +
                                     " s, or its hardware clock was set: what it was told before counts no more");
-                       lease_.dates().stood_still(now.at, paused.pause, now.times.member_timeout);
+                       if (!mutated(mutation::sleep_unnoticed))
+                           lease_.dates().stood_still(now.at, paused.pause, now.times.member_timeout);
                    },
                    [&](const store_silent&) { step_down_for_disk(now); },
                    [&](const leave& asked) {

@@ -315,8 +315,9 @@ struct run_process {
     string_pairs environment;
     std::string log_file;  // empty = the package's own
     std::optional<duration> timeout;
-    bool service = false;  // outlives the daemon
-    MAINSTAY_FIELDS(request, package, label, argv, environment, log_file, timeout, service)
+    bool service = false;   // outlives the daemon
+    std::string user = {};  // empty = root
+    MAINSTAY_FIELDS(request, package, label, argv, environment, log_file, timeout, service, user)
 };
 
 // SIGTERM to the whole tree, SIGKILL after `grace`; its end arrives as process_exited.

@@ -239,7 +239,7 @@ void node::lead(turn& now) {
         leader_.emplace(now);
     }
     if (now.raft.quorate(now.at)) replica_.note_leading(now.at);
-    leader_->lead(now, arbitrators_, fencing_);
+    leader_->lead(now, arbitrators_, fencing_, stalls_);
 }
 
 void node::collect_results(turn& now) {

@@ -35,6 +35,29 @@ std::string subject(const cluster::command_body& asked) {
         asked);
 }
 
+// A service without a ready command counts as running once it is started. If its command is wrong, it ends at once.
+constexpr duration watched_after_start{500'000};
+
+bool is_worth_watching(const cluster::state& state, const cluster::command_body& asked) {
+    bool starts = std::holds_alternative<cluster::package_start_asked>(asked) ||
+                  std::holds_alternative<cluster::package_move>(asked);
+    const auto* config = starts ? state.find_package(subject(asked)) : nullptr;
+    return config != nullptr && !config->everywhere() &&
+           std::any_of(config->services.begin(), config->services.end(),
+                       [](const auto& item) { return item.probes.ready_command.empty(); });
+}
+
+// The verdict on a watched start after this entry. `answer` is what was true at the end of the start.
+cluster::verdict verdict_after_start(const std::string& package, const happened& what, const std::string& answer) {
+    if (what.package != package || what.refused) return {};
+    if (what.event == "service_restarted") return cluster::verdict::done(answer + "; but " + what.text);
+    if (what.event == "package_failed" || what.event == "service_down")
+        return cluster::verdict::failed("package " + package + " has started, but did not stay up (see hactl explain " +
+                                        package + "): " + what.text);
+    return what.event == "package_halting" ? cluster::verdict::done(answer + "; it is being halted again")
+                                           : cluster::verdict{};
+}
+
 }  // namespace
 
 std::string changes_since(const std::deque<happened>& history, log_index entry) {
@@ -98,17 +121,29 @@ void operations::overtaken(std::uint64_t serial, effects& out) {
     for (auto id : std::exchange(finished_, {})) waiting_.erase(id);
 }
 
-void operations::check(std::uint64_t id, const operation& item, const cluster::state& state, effects& out) {
+void operations::check(std::uint64_t id, operation& item, const cluster::state& state, effects& out) {
     auto found = verdict_on(state, item.asked, item.before, item.self);
+    if (found.is_done() && is_worth_watching(state, item.asked)) {
+        item.answer = std::move(found.text);
+    } else {
+        finish_if_over(id, found, out);
+    }
+}
+
+void operations::finish_if_over(std::uint64_t id, const cluster::verdict& found, effects& out) {
     if (!found.over) return;
     out.add(admin_done{id, found.has_failed ? admin_result::failed : admin_result::done, found.text});
     finished_.push_back(id);
 }
 
 void operations::applied(const cluster::state& state, const happened& what, effects& out) {
-    for (const auto& [id, item] : waiting_) {
+    for (auto& [id, item] : waiting_) {
         if (!item.accepted) continue;
         auto name = subject(item.asked);
+        if (!item.answer.empty()) {
+            finish_if_over(id, verdict_after_start(name, what, item.answer), out);
+            continue;
+        }
         if (!what.text.empty() && (name.empty() || what.package == name || what.package.empty()))
             out.add(admin_progress{id, what.text});
         check(id, item, state, out);
@@ -118,8 +153,13 @@ void operations::applied(const cluster::state& state, const happened& what, effe
 
 std::vector<std::uint64_t> operations::expire(time_point now, bool has_leader, effects& out) {
     std::vector<std::uint64_t> serials;
-    for (const auto& [id, item] : waiting_) {
+    for (auto& [id, item] : waiting_) {
+        if (!item.answer.empty()) item.deadline = std::min(item.deadline, now + watched_after_start);
         if (item.deadline > now) continue;
+        if (!item.answer.empty()) {
+            finish_if_over(id, cluster::verdict::done(item.answer), out);
+            continue;
+        }
         out.add(admin_done{id, has_leader ? admin_result::unconfirmed : admin_result::no_leader,
                            has_leader
                                ? "not confirmed in time; it may still take effect: hactl history"

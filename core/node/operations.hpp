@@ -45,9 +45,11 @@ private:
         bool accepted = false;
         generation before;  // of the package when accepted
         node_id self;
-        MAINSTAY_FIELDS(serial, asked, deadline, accepted, before, self)
+        std::string answer;  // of a start that is done. It is held back until the deadline, and the package is watched
+        MAINSTAY_FIELDS(serial, asked, deadline, accepted, before, self, answer)
     };
-    void check(std::uint64_t id, const operation& item, const cluster::state& state, effects& out);
+    void check(std::uint64_t id, operation& item, const cluster::state& state, effects& out);
+    void finish_if_over(std::uint64_t id, const cluster::verdict& found, effects& out);
 
     std::map<std::uint64_t, operation> waiting_;
     std::vector<std::uint64_t> finished_;  // within one call

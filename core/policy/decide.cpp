@@ -337,10 +337,25 @@ private:
         return changes;
     }
 
+    // A node that an administrator has named gets the start even if it is late with the log.
+    [[nodiscard]] bool may_send(const subject& item, node_id node) const {
+        bool is_late = seen_.unconfirmed.contains(node) && item.now->wish.node != node;
+        return !is_set(seen_.silent, node) && !seen_.deaf.contains(node) && !is_late;
+    }
+
+    // The plan changes if that node gets the alarm log_stalled. So nothing is halted for this plan yet.
+    [[nodiscard]] bool moves_to_unconfirmed_node() const {
+        return !seen_.unconfirmed.empty() &&
+               std::any_of(plan_->all().begin(), plan_->all().end(), [this](const auto& item) {
+                   return item.may_stay() && item.where != item.here && by_itself(item) &&
+                          seen_.unconfirmed.contains(item.where);
+               });
+    }
+
     // Starts the package on its planned node, once the packages around it are as the plan wants them.
     void start(const subject& item) {
         if (!item.where) return end_vain_wish(item);
-        if (is_set(seen_.silent, item.where) || seen_.deaf.contains(item.where)) return;
+        if (!may_send(item, item.where)) return;
         // Nodes report their subnets right after they join. Wait, or the fastest node would win instead of the best.
         if (item.waits_for && !is_set(seen_.silent, item.waits_for)) return;
         if (seen_.now < seen_.founders_come_until) return at(seen_.founders_come_until);
@@ -358,7 +373,7 @@ private:
         if (starts_ > 0) return;
         auto without = plan_->without(item.where);
         const auto* other = without.find(item.name());
-        if (other->where && !is_set(seen_.silent, other->where) && !seen_.deaf.contains(other->where))
+        if (other->where && may_send(item, other->where))
             detours_ = start_on(item, other->where,
                                 state_.node_name(item.where) + ", where it should be, is just being switched off");
     }
@@ -401,7 +416,7 @@ private:
     void stay_or_go(const subject& item) {
         if (!item.here) return end_by_lease(item.name(), *item.now);  // its node is lost
         if (item.leaving) {
-            if (waits_for_dependents(item)) return;
+            if (waits_for_dependents(item) || (!item.goes && moves_to_unconfirmed_node())) return;
             end_request_at_shutdown(item);
             return add(cluster::package_halt{item.name(), item.now->generation, leaving_.at(item.name())});
         }
@@ -579,8 +594,8 @@ private:
 
 bool view::same_but_later(const view& other) const {
     return self == other.self && silent == other.silent && heard_again == other.heard_again && deaf == other.deaf &&
-           lost_for_sure == other.lost_for_sure && heard_dead == other.heard_dead && dead_after == other.dead_after &&
-           fence_again == other.fence_again && fence_tries == other.fence_tries &&
+           unconfirmed == other.unconfirmed && lost_for_sure == other.lost_for_sure && heard_dead == other.heard_dead &&
+           dead_after == other.dead_after && fence_again == other.fence_again && fence_tries == other.fence_tries &&
            heard_by_majority == other.heard_by_majority && cut_off == other.cut_off && unreached == other.unreached &&
            founders_come_until == other.founders_come_until && unheard_since_asked == other.unheard_since_asked;
 }

@@ -24,6 +24,9 @@ struct view {
     // These nodes are heard but hear nobody, so decisions never reach them. They are not fenced: their packages end
     // with their lease.
     std::set<node_id> deaf;
+    // These nodes have not confirmed the newest decisions. A start can't be taken back, so it waits until they have, or
+    // until the alarm log_stalled says that they don't.
+    std::set<node_id> unconfirmed;
     std::map<node_id, bool> heard_again;  // lost in the log, but the same life is heard again and hears others
     // When the node's lease, and its watchdog if one is armed, have certainly run out: proof (3) in quorum.md.
     std::map<node_id, time_point> lost_for_sure;

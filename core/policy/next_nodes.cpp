@@ -47,6 +47,9 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
     auto node = move.node.empty() ? plan(state).without(owner).find(move.package)->where : state.find_node(move.node);
     if (auto script = cluster::why_halt_fails(state, move.package); node != owner && !script.empty())
         return script + ". Without that script the halt would fail, and the package would run nowhere";
+    if (node != owner && cluster::gets_no_log(state, node))
+        return "node " + state.node_name(node) +
+               " does not confirm the log, so the package would not start there: see hactl status";
     auto lack = cluster::why_unfit(state, move.package, node);
     if (node == owner || lack.empty()) return {};
     return lack + ". The node looks again every 5 s. To try it all the same: hactl package halt " + move.package +

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "cluster/staying.hpp"
+#include "cluster/unfit_node.hpp"
 #include "model/value.hpp"
 #include "policy/decide.hpp"
 #include "policy/next_nodes.hpp"
@@ -62,6 +63,8 @@ verdict judge(const cluster::state& state, const package_config& config, const c
     }
     auto lacks = state.lacks_to_start(config, node);
     if (!lacks.empty()) return {false, std::move(lacks), obstacle::lacks, true, state.subnets_untold(config, node)};
+    if (cluster::gets_no_log(state, node))
+        return {true, "does not confirm the log: only if no other node can run it", obstacle::none};
     if (found.power_away) return {true, "on battery: only if no other node can run it", obstacle::none};
     return {true, "in the cluster, switching on", obstacle::none};
 }

@@ -338,7 +338,9 @@ node_id plan::prepared_node(std::size_t index) const {
             open.push_back(link.targets.front());
         }
     }
-    return newest.second == now.wish.avoid || weak(newest.second) ? node_id{} : newest.second;
+    return newest.second == now.wish.avoid || weak(newest.second) || cluster::gets_no_log(*state_, newest.second)
+               ? node_id{}
+               : newest.second;
 }
 
 bool plan::would_fit(std::size_t index, node_id node) {
@@ -412,7 +414,9 @@ const std::vector<node_id>& plan::by_policy(std::size_t index, std::vector<node_
     if (const auto* pinned = all_[index].pinned) return sorted = {pinned->node};
     auto is_reached = [&](node_id node) { return cluster::silent_link_of(*state_, *all_[index].config, node).empty(); };
     bool any_silent = !state_->alarms.empty() && !std::all_of(item.list.begin(), item.list.end(), is_reached);
-    if (!item.balances && site == 0 && !any_battery_ && !any_silent) return item.list;
+    auto gets_log = [this](node_id node) { return !cluster::gets_no_log(*state_, node); };
+    bool any_stalled = !std::all_of(item.list.begin(), item.list.end(), gets_log);
+    if (!item.balances && site == 0 && !any_battery_ && !any_silent && !any_stalled) return item.list;
     sorted = item.list;
     if (site != 0)
         std::stable_partition(sorted.begin(), sorted.end(), [&](node_id node) { return layout_->site(node) == site; });
@@ -421,6 +425,7 @@ const std::vector<node_id>& plan::by_policy(std::size_t index, std::vector<node_
                          [&](auto a, auto b) { return packages_on(a, index) < packages_on(b, index); });
     std::stable_partition(sorted.begin(), sorted.end(), [this](node_id node) { return !weak(node); });
     if (any_silent) std::stable_partition(sorted.begin(), sorted.end(), is_reached);
+    if (any_stalled) std::stable_partition(sorted.begin(), sorted.end(), gets_log);
     return sorted;
 }
 
@@ -450,6 +455,7 @@ bool plan::may_fail_back(std::size_t index) const {
         return false;
     if (item.pinned != nullptr || strays(item, item.of->list.front())) return false;
     if (!cluster::silent_link_of(*state_, *item.config, item.of->list.front()).empty()) return false;
+    if (cluster::gets_no_log(*state_, item.of->list.front())) return false;
     // A package that serves is not halted for a start that is known to fail.
     if (item.here && item.here != item.of->list.front() &&
         (cluster::is_unfit(*state_, item.name(), item.of->list.front()) ||
@@ -507,6 +513,8 @@ bool plan::fits(std::size_t index, node_id node) {
 bool plan::node_takes(const subject& item, node_id node) const {
     if (node == lost_) return false;
     bool stays = item.may_stay() && item.here == node;
+    // A package that serves is not halted for a start that would wait.
+    if (item.may_stay() && !stays && cluster::gets_no_log(*state_, node)) return false;
     // judge() is slow, so call it only if it could find an obstacle.
     bool flags = !item.now->node_off.empty() || item.of->conditions || item.pinned != nullptr;
     if (hosts_[layout_->slot(node)].open && !item.now->maintained && (stays || !flags)) return true;

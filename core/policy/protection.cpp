@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/apply.hpp"
+#include "cluster/failed_starts.hpp"
 #include "cluster/fence_limit.hpp"
 #include "cluster/fence_test.hpp"
 #include "cluster/service_warnings.hpp"
@@ -461,11 +462,19 @@ private:
         return is_never_set ? lacks_on(item.where) : "";
     }
 
+    // If its start fails, the package goes on to the next node.
+    [[nodiscard]] bool has_another_node(const plan& made, const subject& item) const {
+        auto next = made.without(item.where).find(item.name())->where;
+        return next && !cluster::has_failed_start(state_, item.name(), next);
+    }
+
     // The plan gives the package a node. This says why it might not serve there all the same.
     [[nodiscard]] std::string why_not_there(const plan& made, const subject& item) const {
         auto head = item.name() + " would go to " + state_.node_name(item.where);
         if (auto link = cluster::silent_link_of(state_, *item.config, item.where); !link.empty())
             return head + ", where link " + link + " in the network of its clients is down";
+        if (cluster::has_failed_start(state_, item.name(), item.where) && !has_another_node(made, item))
+            return head + ", where its last start has failed";
         if (auto lack = awaited_resource(item); !lack.empty()) return head + ", and its start would wait: " + lack;
         if (item.config->filesystems.empty()) return {};
         for (const auto& other : made.all()) {

@@ -142,7 +142,7 @@ public:
                    options_.node;
         if (!machine_->is_store_removed()) return machine_->key_trouble();
         return "the store in " + options_.state_dir +
-               " was removed, and no new daemon could go on here: reboot this machine";
+               " was removed or emptied, and no new daemon could go on here: reboot this machine";
     }
     [[nodiscard]] std::string initial_problem() const override { return initial_problem_; }
     void ask(node::admin_body body, const std::string& actor, duration patience, progress_handler progress,

@@ -22,6 +22,12 @@ std::int64_t change_time_of(const std::string& file) {
     return ::stat(file.c_str(), &info) == 0 ? info.st_ctim.tv_sec * 1'000'000'000 + info.st_ctim.tv_nsec : 0;
 }
 
+// The file is not opened, because closing it would end the store's lock.
+bool is_missing_or_empty(const std::string& file) {
+    struct stat info {};
+    return ::stat(file.c_str(), &info) == 0 ? info.st_size == 0 : errno == ENOENT;
+}
+
 // This daemon has the key in its memory. The next one needs the file.
 std::string against_key_file(const std::string& file, const std::string& key_in_use) {
     auto key = secret::read_key_file(file);
@@ -58,7 +64,7 @@ void machine_watch::look() {
         auto key_file = places.config_dir + "/key";
         *found = {key, change_time_of(key_file), against_key_file(key_file, key),
                   places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service"),
-                  ::access((places.state_dir + "/mainstay.db").c_str(), F_OK) != 0 && errno == ENOENT};
+                  is_missing_or_empty(places.state_dir + "/mainstay.db")};
     };
     (void)service_reader_.run(std::move(read), [this, found] { files_ = *found; });
 }

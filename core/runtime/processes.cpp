@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "guard/as_user.hpp"
 #include "guard/process.hpp"
 
 namespace mainstay::runtime {
@@ -74,7 +75,7 @@ void processes::run(const node::run_process& item) {
     out.request = item.request;
     out.label = item.label;
     out.package = item.package;
-    out.argv = item.argv;
+    out.argv = item.user.empty() ? item.argv : guard::command_as_user(item.user, item.argv);
     out.environment = item.environment;
     out.log_file = item.log_file;
     out.timeout = item.timeout;

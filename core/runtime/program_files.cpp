@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/script_text.hpp"
+#include "guard/as_user.hpp"
 #include "guard/own_path.hpp"
 #include "guard/script_start.hpp"
 #include "guard/writers.hpp"
@@ -133,6 +134,20 @@ program_seen as_answer(const units::objections& found) {
             .writer = found.refusal.substr(0, bytes_max)};
 }
 
+program_seen look_at_user(const std::string& asked) {
+    if (asked.empty()) return {program_seen::kind::good};
+    auto name = asked.substr(0, asked.find('/'));
+    auto found = guard::unprivileged_account(name);
+    if (name != asked) {
+        auto program = asked.substr(name.size());
+        if (!found || !guard::is_closed_to(*found, program)) return {program_seen::kind::good};
+        return {program_seen::kind::no_file, 0, false,
+                "user " + name + " may not run " + program + " (namei -l shows why)"};
+    }
+    if (!found) return {program_seen::kind::no_file, 0, false, found.error().message};
+    return {program_seen::kind::good, 0, false, std::to_string(found->uid) + ':' + std::to_string(found->gid)};
+}
+
 program_seen look_at_commands(const std::string& unit, units::timely_systemd& systemd) {
     auto found = units::objections_to(unit, [&systemd](const auto& name) { return systemd.settings_of(name); });
     return systemd.is_silent() ? unreadable(ETIMEDOUT) : as_answer(found);
@@ -146,6 +161,7 @@ program_seen look_at_program(const std::string& path) {
     if (path.starts_with(named_prefix))
         return as_answer({.doubt = guard::against_trusting(path.substr(named_prefix.size()))});
     if (path.starts_with(unit_prefix)) return look_at_unit(path.substr(unit_prefix.size()));
+    if (path.starts_with(user_prefix)) return look_at_user(path.substr(user_prefix.size()));
     if (path.starts_with(subnet_prefix)) {
         auto seen = look_at_subnets({path.substr(subnet_prefix.size())});
         if (!seen) return unreadable(errno);

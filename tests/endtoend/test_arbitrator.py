@@ -58,6 +58,8 @@ class Tie(MainstayCase):
         self.assertEqual(self.lab.processes("node2", "echo_service"), [])
         asked = self.lab.hactl("node2", "package", "enable", "web", "--wait", "1s", check=False)
         self.assertIn("This node waits for: ", asked.stdout + asked.stderr)
+        for words in (["explain", "web"], ["proof", "web"], ["history"]):
+            self.assertRegex(self.lab.hactl("node2", *words, check=False).stdout, r"what it knew \d+ s ago")
         self.lab.power_on("node1")
         self.lab.wait_nodes({"node1": "running", "node2": "running"})
         self.lab.wait_running("web")

@@ -69,6 +69,8 @@ class Subnets(ConditionCase):
                      "--yes")
         said = " ".join(self.said("package", "change", "/etc/mainstay/new").split())
         self.assertIn("subnet 10.88.0.0/24 is down on node1, so package netted would fail", said)
+        self.lab.write("node3", "/etc/mainstay/new", NETTED + "ip_subnet 10.88.0.0/24\nip_address 10.88.0.9\n")
+        self.assertIn("10.88.0.0/24 is down", " ".join(self.said("package", "change", "/etc/mainstay/new").split()))
 
     def test_a_pulled_cable_moves_the_package_and_it_may_come_back(self):
         self.lab.wait_running("netted", "node1")

@@ -74,4 +74,8 @@ class Forecast(MainstayCase):
         code, text = self.said("simulate", "--apply", *files, "--fail-node", "node1", node="node1")
         self.assertEqual(code, 0, text)
         self.assertIn("+2.00 s", text)
+        self.lab.run("node1", "sed", "-i", "/^node_name.*node[23]/d", *[name for name in files if name != path])
+        self.lab.wait("the plan says what is lost", lambda: "PROTECTION gets worse" in self.said(
+            "cluster", "apply", *files, "--plan", node="node1")[1])
+        self.assertIn("PROTECTION gets worse", self.said("cluster", "apply", *files, node="node1")[1])
         self.check_safety()

@@ -61,6 +61,7 @@ class TwoNodesWithBmcs(MainstayCase):
         self.assertIn("tie_broken", self.kinds("node2", node="node1"))
         self.lab.wait("the BMC has switched node1 off and on", lambda: self.lab.nodes()["node1"]["boots"] > boots)
         self.lab.wait_nodes({"node1": "running", "node2": "running"})
+        self.lab.wait("that fence counts", lambda: self.lab.status("node2")["fencing"]["state"] == "verified")
         self.check_safety()
 
 

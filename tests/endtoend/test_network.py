@@ -60,17 +60,23 @@ class PoorLinks(NetworkCase):
         drop = ("add table ip t; add chain ip t i { type filter hook input priority 0; }; "
                 "add rule ip t i udp dport 405 ip length gt 300 drop")
         alarms = lambda node: [item["severity"] for item in self.lab.status(node)["alarms"]
-                               if "its log does not arrive" in item["text"]]
+                               if "log does not arrive" in item["text"]]
         self.lab.run(first, "nft", drop)
         self.add_package(leader, "stalled", 20)
-        self.lab.wait("all say so", lambda: [alarms(n) for n in (leader, first, second)] == [
-            ["warning"], ["critical"], ["warning"]])
+        self.lab.write(leader, "/var/p.conf", f"package_name sent\nnode_name {first}\nnode_name {second}\n"
+                                              "service_name sent_s\nservice_cmd /bin/sleep 1000\n")
+        self.assertIn(f"runs on {second}", self.lab.hactl(leader, "package", "add", "/var/p.conf").stdout)
+        self.lab.wait("all say so", lambda: all(alarms(n) == ["critical"] for n in self.lab.names))
+        self.assertIn("does not confirm", self.lab.hactl(leader, "package", "move", "sent", first, check=False).stderr)
+        for verb in ("halt", "remove"):
+            self.lab.hactl(leader, "package", verb, "sent")
         faults = self.lab.status(leader)["protection"]["faults"]
         self.assertEqual([item["name"] for item in faults if item["kind"] == "node" and item["survived"]], [])
         self.lab.run(second, "nft", drop)
         removal = self.lab.spawn(leader, program("hactl"), "package", "remove", "stalled")
         self.addCleanup(self.lab.end, removal)
-        self.lab.wait("all say that nothing is decided", lambda: all(alarms(n) == ["critical"] for n in self.lab.names))
+        self.lab.wait("all say that nothing is decided", lambda: all(
+            "Nothing is decided" in str(self.lab.status(n)["alarms"]) for n in self.lab.names))
         for node in (first, second):
             self.lab.run(node, "nft", "delete table ip t")
         self.lab.wait("it ends", lambda: not any(alarms(n) or self.lab.package("stalled", n) for n in self.lab.names))
@@ -109,6 +115,12 @@ class Network(NetworkCase):
             link["up"] for n in self.lab.status("node2")["nodes"] for link in n["links"]))
         self.assertEqual(self.prober.answered_by(), before)
         self.assertNotIn("fence_requested", self.kinds("node2"))
+
+    def test_a_node_that_hears_nothing_in_the_network_of_the_clients(self):
+        self.lab.cut("node1", "eth0", direction="to")
+        self.lab.wait("the status names the package",
+                      lambda: "clients may not reach package web" in str(self.lab.status("node2")["alarms"]))
+        self.assertFalse(self.lab.status("node2")["nodes"][0]["links"][0]["up"])
 
     def test_a_path_that_carries_beats_and_nothing_large(self):
         """Such as a tunnel. All would look well, and nothing would be written down any more."""

@@ -43,7 +43,10 @@ class OneChange(MainstayCase):
         self.assertNotIn("web", self.hactl("node2", "package", "change", "/var/mail.conf", "--exit-code", code=7))
         self.files_follow("node1")
         self.assertIn("# Ask Bob.", self.text("node1", f"{PACKAGES}/mail.conf"))
+        self.lab.write("node1", "/var/yesterday.conf", self.hactl("node1", "cluster", "get"))
         self.hactl("node1", "edit", "web", "--yes", variables=["EDITOR=echo priority 4 >>"])
+        said = self.hactl("node1", "cluster", "apply", "/var/yesterday.conf", code=1)
+        self.assertRegex(said, "not in force any more.*It would change: .*priority 4")
         self.files_follow()
         self.assertEqual(self.text("node2", f"{PACKAGES}/web.conf.unapplied"), draft)
 
@@ -94,6 +97,9 @@ class OneChange(MainstayCase):
     def a_new_script_that_fails_fails_the_command(self):
         self.lab.write("node1", "/var/lone.conf", "package_name lone\nnode_name node1\nexternal_script /bin/true\n")
         self.hactl("node1", "package", "add", "/var/lone.conf")
+        self.lab.write("node1", "/var/both.conf", "package_name lone\nnode_name node1\nexternal_script /bin/echo\n" +
+                       self.text("node1", f"{PACKAGES}/web.conf") + "external_script /bin/true\n")
+        self.assertIn("takes out of package lone", self.hactl("node1", "package", "change", "/var/both.conf", code=1))
         self.lab.write("node1", "/var/fails", '#!/bin/sh\ntest $1 != start\n', 0o755)
         editor = "EDITOR=echo external_script /var/fails >>"
         self.assertIn("lone runs without", self.hactl("node1", "edit", "lone", "--yes", code=1, variables=[editor]))

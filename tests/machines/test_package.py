@@ -86,5 +86,8 @@ class Package(MachinesCase):
                          "hactl key new /etc/mainstay-arbitrator/portal.key; systemctl start mainstay-arbitrator")
         self.until("node1", "ss -uln", ":5406")
         self.assertIn(int(self.on("node1", "ps -o uid= $(pidof mainstay-arbitrator)")), range(100, 1000))
+        rights = self.on("node1", "cat /proc/$(pidof mainstay-arbitrator)/status")
+        for line in ("CapBnd:\t" + "0" * 16, "NoNewPrivs:\t1", "Seccomp:\t2"):
+            self.assertIn(line, rights)
         self.on("node1", "apt purge -y mainstay-arbitrator")
         self.assertNotIn(":5406", self.on("node1", "ss -uln"))

@@ -48,7 +48,7 @@ WARNED_OF = {
     "srv.mount": {"srv.mount": "[Mount]\nWhat=/var/lib/app/public\nWhere=/srv\nOptions=bind\n"},
     "pid": {"pid.service": AS_USER + "PIDFile=/var/lib/app/run/pid\n"},
     "cell": {"cell.service": AS_USER + "RootDirectory=/var/lib/app\n"},
-    "home": {"home.service": AS_USER + "WorkingDirectory=~\nExecStartPre=+/bin/sh prepare\n"},
+    "home": {"home.service": AS_USER + "WorkingDirectory=~\nExecStartPre=+/bin/true\n"},
 }
 GOOD = {
     "good-one": {"good-one.service": f"[Service]\nExecStart={HIS}\n",
@@ -69,6 +69,7 @@ class RootCommands(MachinesCase):
         self.machines.write("node1", HIS, SERVER, 0o755)
         self.units_are_judged_as_systemd_reads_them()
         self.lines_are_judged_whatever_program_they_begin_with()
+        self.no_part_of_a_line_is_roots_with_a_service_user()
         self.a_unit_that_changes_after_the_check_is_not_started()
 
     def check(self, lines):
@@ -123,6 +124,24 @@ class RootCommands(MachinesCase):
                           f"resource_param script /bin/true\nresource_param arguments {HIS}\n"))
         with self.subTest("a log"):
             self.assertIn("is a directory", self.check("script_log_file /opt/parts\n"))
+
+    def no_part_of_a_line_is_roots_with_a_service_user(self):
+        self.on("node1", "useradd -o -u 0 toor; useradd -G root wheel; install -m 700 /bin/true /opt/closed")
+        for user, line, wanted in (("nemo", HIS, "there is no user nemo on node1"), ("root", HIS, "other than root"),
+                                   ("wheel", HIS, "id of root"), ("postgres", "/opt/closed", "may not run"),
+                                   ("toor", HIS, "id of root"), ("postgres", f"/bin/su bin -c {HIS}", "only root may")):
+            self.assertIn(wanted, self.check(f"service_name s\nservice_user {user}\nservice_cmd {line}\n"))
+        self.assertIn("good\naccepted", self.check(
+            f"service_name s\nservice_user postgres\nservice_cmd {HIS} >>/var/lib/app/log\nservice_check_interval 1\n"
+            "service_check_cmd /bin/echo $(id) $HOME $(grep CapPrm /proc/self/status) >/var/lib/app/who\n"))
+        self.on("node1", "hactl package add app.conf")
+        wanted = self.on("node1", "echo $(id postgres) ~postgres").strip() + " CapPrm: " + "0" * 16
+        self.until("node1", "cat /var/lib/app/who", wanted)
+        self.on("node1", "hactl package halt app; ! pgrep -f 'slee[p] 9000'")
+        self.on("node1", "ln -sf /etc/made /var/lib/app/log")
+        self.on("node1", "hactl package start app", check=False)
+        self.until("node1", "hactl history", "cannot create /var/lib/app/log")
+        self.on("node1", "hactl package halt app; hactl package remove app; test ! -e /etc/made")
 
     def a_unit_that_changes_after_the_check_is_not_started(self):
         self.check_unit("slash")

@@ -4,6 +4,7 @@
 
 #include "cluster/change_refusals.hpp"
 #include "cluster/configuration.hpp"
+#include "cluster/failed_starts.hpp"
 #include "cluster/leaving_parts.hpp"
 #include "cluster/log/fold.hpp"
 
@@ -274,6 +275,7 @@ void take_configuration(fold& at, const configure& body, configuration parsed) {
     forget_sources(at, former);
     prune_conditions(at, former);
     prune_pins(at);
+    prune_failed_starts(at.state);
 }
 
 // ---- found_cluster ------------------------------------------------------------------------------

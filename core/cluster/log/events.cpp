@@ -242,6 +242,11 @@ void describe(story& told, const cluster_event& body) {
                         "node " + told.node(body.node) +
                             (body.severity == "alarm" ? " is cut off: " : " is not cut off any more: ") +
                             detail_of(body, "text"));
+    if (body.event == "log_stalled" && body.source.empty())
+        return told.say(body.event, body.severity,
+                        "node " + detail_of(body, "target") + ": " + detail_of(body, "said"));
+    if (body.event == "failed" && body.source.starts_with("watchdog of ") && body.severity != "alarm")
+        return told.say(body.event, body.severity, "the " + body.source + " works again");
     if (body.event == "self_reset")
         return told.say(body.event, body.severity,
                         "node " + told.node(body.node) + " began to reset itself at " + detail_of(body, "at") + ": " +

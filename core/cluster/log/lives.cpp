@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/mutation.hpp"
+#include "cluster/failed_starts.hpp"
 #include "cluster/fence_test.hpp"
 #include "cluster/log/fold.hpp"
 
@@ -125,8 +126,7 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
     if (orderly) node.halted = false;
     // SG 5.3: node flags are enabled again when the node rejoins.
     bool rejoins = new_machine || orderly || had_left;
-    for (auto& [name, item] : current.packages)
-        if (rejoins) item.node_off.erase(body.node);
+    if (rejoins) enable_rejoined_node(current, body.node);
     if (!new_machine) return;
     forget_power(current, body.node, index);
     // What was set and seen in the former life says nothing about this one.

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 
+#include "cluster/failed_starts.hpp"
 #include "cluster/fence_test.hpp"
 #include "cluster/log/fold.hpp"
 #include "cluster/service_warnings.hpp"
@@ -193,7 +194,7 @@ void apply(fold& at, const node_admin& body) {
     // SG 5.3: node flags are enabled again when the node rejoins.
     if (body.run) {
         node.power_away = false;
-        for (auto& [name, item] : at.state.packages) item.node_off.erase(id);
+        enable_rejoined_node(at.state, id);
     }
 }
 
@@ -281,11 +282,11 @@ void apply(fold& at, const cluster_admin& body) {
     if (std::none_of(at.state.packages.begin(), at.state.packages.end(), is_active))
         at.state.halt_timeout_max = at.state.times().halt_timeout;
     // SG 5.3: cluster start sets the flags back to what the configuration says.
+    for (const auto& [id, node] : at.state.nodes) enable_rejoined_node(at.state, id);
     for (auto& [name, item] : at.state.packages) {
         const auto* config = at.state.find_package(name);
         item.switching = config != nullptr && config->auto_run;
         item.switching_by = at.by("cluster run");
-        item.node_off.clear();
         forgive(at.state, name, item);
         end_maintenance(at.state, name, item);
     }

@@ -1,6 +1,7 @@
 // What the leader decides about a package, and what its node reports (SG 4.9).
 #include <algorithm>
 
+#include "cluster/failed_starts.hpp"
 #include "cluster/log/fold.hpp"
 #include "cluster/staying.hpp"
 #include "model/partial_start.hpp"
@@ -49,6 +50,7 @@ void failed_or_halted(fold& at, package_state& item, const package_report& body,
             at.over(item, proof_kind::start_failed, reason);
             break;
         case report::start_exit_2:
+            forget_failed_start(at.state, body.package, body.node);  // node_off has the newer failure
             item.node_off[body.node] = at.by(reason);
             at.over(item, proof_kind::start_failed, reason);
             break;
@@ -170,8 +172,10 @@ void apply(fold& at, const package_report& body) {
     if (body.what == report::running) {
         if (item->phase != package_phase::starting) return;
         item->phase = package_phase::running;
-        if (at.state.runs_partly(body.package) == nullptr)
+        if (at.state.runs_partly(body.package) == nullptr) {
             item->start_took = between(item->start_by.when, at.entry.when);
+            forget_failed_start(at.state, body.package, body.node);
+        }
         item->phase_by = at.by(item->start_by.reason);
         end_wish(*item);
         return;

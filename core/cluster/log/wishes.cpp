@@ -1,6 +1,7 @@
 // What an administrator asks of a package: start, halt, move, enable, disable.
 #include <algorithm>
 
+#include "cluster/failed_starts.hpp"
 #include "cluster/log/fold.hpp"
 #include "model/partial_start.hpp"
 
@@ -507,6 +508,8 @@ void apply(fold& at, const package_switching& body) {
     for (const auto& name : list) {
         auto& item = at.state.packages[name];
         if (body.enabled) forgive(at.state, name, item);
+        for (node_id node : nodes)
+            if (body.enabled && (!id || node == id)) forget_failed_start(at.state, name, node);
         if (body.node.empty()) {
             item.switching = body.enabled;
             item.switching_by = at.by(reason);

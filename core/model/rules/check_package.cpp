@@ -180,6 +180,20 @@ void check_probes(const service_config& service, problems& found) {
     unused("service_check_tries");
 }
 
+void check_service_user(const service_config& service, problems& found) {
+    if (service.user.empty()) return;
+    auto where = position(service.lines, "service_user", service.where);
+    if (service.by_script())
+        add_error(found, where, "service_user", "service " + service.name + " has no service_cmd",
+                  "a service_cmd line: a service that cmrunserv starts runs as root");
+    for (const auto* line : {&service.command, &service.probes.ready_command, &service.probes.check_command})
+        if (needs_root_to_change_user(*line))
+            return add_error(
+                found, where, "service_user",
+                "a command of service " + service.name + " changes its user too, and only root may do that",
+                "the commands without setpriv, su or runuser");
+}
+
 void check_service(const package_config& package, const service_config& service, problems& found) {
     if (service.halt_timeout.count() == 0 && service.lines.contains("service_halt_timeout")) {
         add_warning(found, position(service.lines, "service_halt_timeout", service.where), "service_halt_timeout",
@@ -187,6 +201,7 @@ void check_service(const package_config& package, const service_config& service,
                         " (SIGKILL), and a database has to recover when it starts again");
     }
     check_probes(service, found);
+    check_service_user(service, found);
     if (service.by_script()) return check_scripted(package, service, found);
     for (auto& slip : slips_in_command(service.command))
         add_warning(found, position(service.lines, "service_cmd", service.where), "service_cmd", std::move(slip));
@@ -283,6 +298,15 @@ void check_contents(const package_config& package, problems& found) {
     limit(package.services.size(), limits::services_per_package, "service_name");
 }
 
+void check_start_timeout(const plugin_instance& resource, problems& found) {
+    if (resource.plugin != "init-script" && resource.plugin != "systemd-unit") return;
+    for (const auto& param : resource.params)
+        if (param.name == "start_timeout" && param.value.find_first_of("123456789") != std::string::npos)
+            add_warning(found, param.where, "resource_param",
+                        "a start that takes longer than start_timeout is killed, on one node after the other. If this "
+                        "server has to recover after a crash, as a database does, leave the line out");
+}
+
 void check_own_server(const package_config& package, const plugin_instance& resource, first_seen& known,
                       problems& found) {
     auto where = resource.where;
@@ -336,6 +360,7 @@ void check_packages(const configuration& config, problems& found) {
         check_package_addresses(config, package, book, found);
         std::map<std::string, source_position> resources;
         for (const auto& resource : package.resources) {
+            check_start_timeout(resource, found);
             check_own_server(package, resource, init_scripts, found);
             auto [same, fresh_resource] = resources.emplace(resource.name, resource.where);
             if (!fresh_resource && !resource.name.empty()) {

@@ -93,6 +93,24 @@ void judge_subnet(const named_program& item, const program_looks& looks, problem
                        " would fail there: give the node a working interface with an address in that subnet first");
 }
 
+void judge_user(const named_program& item, const program_looks& looks, problems& found) {
+    nodes_by_text wrong;
+    nodes_by_text ids;
+    for (const auto& node : item.nodes)
+        if (const auto* seen = seen_on(looks, node, item))
+            (seen->what == program_seen::kind::good ? ids : wrong)[seen->digest].push_back(node);
+    for (const auto& [why, nodes] : wrong) {
+        if (!why.empty())
+            report(found, item, item.required, why + " on " + listed(nodes) + ", so the service can't start there");
+        if (item.path == user_prefix)
+            report(found, item, item.required, "this keyword needs a newer Mainstay on " + listed(nodes));
+    }
+    if (ids.size() < 2) return;
+    auto text = "user " + item.path.substr(user_prefix.size()) + " has different ids";
+    for (const auto& [id, nodes] : ids) text += ", " + id + " on " + listed(nodes);
+    report(found, item, false, text + ": files on a shared disk would belong to somebody else after a failover");
+}
+
 // A log or a key does not run, so another writer is only a warning. Devices and mount points may be anybody's.
 void judge_writers_of_data(const named_program& item, const program_looks& looks, problems& found) {
     nodes_by_text writers;
@@ -158,6 +176,7 @@ sorted_nodes sort_nodes(const named_program& program, const program_looks& looks
         if (same == versions.end()) same = versions.insert(versions.end(), {file.digest, {}});
         same->second.push_back(node);
     }
+    if (program.by_user) writers.clear();
     return out;
 }
 
@@ -166,6 +185,7 @@ void judge(const named_program& program, const program_looks& looks, problems& f
     if (is_about_root_commands(program.path)) return judge_root_commands(program, looks, found);
     if (program.path.starts_with(place_prefix)) return judge_place(program, looks, found);
     if (program.path.starts_with(subnet_prefix)) return judge_subnet(program, looks, found);
+    if (program.path.starts_with(user_prefix)) return judge_user(program, looks, found);
     if (program.keyword == heartbeat_address) return judge_address(program, looks, found);
     if (program.keyword == log_keyword) return judge_log(program, looks, found);
     if (program.data && !program.code && program.package.empty()) judge_writers_of_data(program, looks, found);
@@ -186,8 +206,7 @@ void judge(const named_program& program, const program_looks& looks, problems& f
         auto text = program.path + " runs as root, and " + who + " may change it on " + listed(nodes) +
                     "; replace it by a copy that root has made, in directories that only root may write (namei -l " +
                     program.path + " shows them)";
-        if (program.keyword.starts_with("service_"))
-            text += ", or run it as that user: /usr/bin/setpriv --reuid USER --regid GROUP --init-groups PROGRAM";
+        if (program.keyword.starts_with("service_")) text += ", or run it as that user: service_user USER";
         report(found, program, !program.in_force, std::move(text));
     }
     if (versions.size() < 2) return;

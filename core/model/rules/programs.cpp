@@ -59,7 +59,10 @@ public:
             auto path = init_script_of(item, where);
             add(path, "resource_param", where, true);
         }
-        for (const auto& item : package.services) service(package, item);
+        // Each file is listed once, and the rules for root are the stricter ones. So root's services come first.
+        for (bool by_root : {true, false})
+            for (const auto& item : package.services)
+                if (item.user.empty() == by_root) service(package, item);
         add(package.script_log_file, log_keyword, position(package.lines, log_keyword, package.where), false);
     }
 
@@ -74,6 +77,7 @@ private:
                 auto before = out_.size();
                 add(path, keyword, position(item.lines, keyword, item.where), false);
                 if (out_.size() == before) return;
+                out_.back().by_user = !item.user.empty();
                 out_.back().data = out_.back().code = !executable;
                 out_.back().alone = bare && needed;
                 // No script brings a file in $SGCONF: every node has its own copy of those.
@@ -84,13 +88,32 @@ private:
             auto files = files_run_by(text);
             file(files.program, true, true);
             file(files.script, false, true);
+            if (!item.user.empty()) return;
             files = files_run_by(as_it_runs(package, text));
             files.more.insert(files.more.end(), {files.program, files.script});
             for (const auto& path : files.more) file(path, false, false);
         };
+        if (!item.user.empty()) user_of(item);
         command(item.command, "service_cmd");
         command(item.probes.ready_command, "service_ready_cmd");
         command(item.probes.check_command, "service_check_cmd");
+    }
+
+    void user_of(const service_config& item) {
+        auto ask = [&](const std::string& what, const std::vector<std::string>& nodes) {
+            auto path = std::string(user_prefix) + what;
+            if (seen_.insert(path).second)
+                out_.push_back(
+                    {path, package_->name, "service_user", position(item.lines, "service_user", item.where), nodes});
+        };
+        // Each node has to read the keyword, also one that never runs the package.
+        std::vector<std::string> all;
+        for (const auto& node : config_.cluster.nodes) all.push_back(node.name);
+        ask("", all);
+        ask(item.user, nodes_);
+        for (const auto* line : {&item.command, &item.probes.ready_command, &item.probes.check_command})
+            if (auto program = files_run_by(*line).program; !is_mounted_by_a_package(config_, program))
+                ask(item.user + program, nodes_);
     }
 
     // A logical volume of the package is there while its group is active; a pre-script may bring any other.

@@ -64,6 +64,10 @@ inline constexpr std::string_view unit_has_other_writer = "OtherWriter=yes";
 inline constexpr std::string_view subnet_prefix = "subnet:";
 // For a log or a mount point. `digest` is the directory of Mainstay that it would touch once all links are followed.
 inline constexpr std::string_view place_prefix = "place:";
+// Before "NAME", a node answers `good` with "UID:GID" in `digest`. "NAME/PATH" asks whether the user may run that
+// program, and the prefix alone whether the node knows service_user. If not, the answer is `no_file` with the reason.
+// A former build answers `missing`.
+inline constexpr std::string_view user_prefix = "user:";
 
 struct named_program {
     std::string path;  // absolute; or an address; or what one of the prefixes above says
@@ -82,6 +86,7 @@ struct named_program {
     bool needed = false;     // the start fails without it, and no earlier script could provide it
     // For a unit that may run on one node only: the nodes on which no package in force has it.
     std::vector<std::string> new_on;
+    bool by_user = false;  // only a service_user runs it, so it may belong to anybody
 };
 
 // Returns the script of an init-script resource, as the plugin resolves it, and sets `where` to its line. Empty = none.

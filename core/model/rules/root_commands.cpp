@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/command_line.hpp"
 #include "base/named_paths.hpp"
 #include "base/shell_words.hpp"
 #include "model/rules/findings.hpp"
@@ -37,7 +38,7 @@ void add_named_paths(const cluster_config& cluster, const package_config& packag
         for (const auto& [keyword, command] :
              {std::pair{"service_cmd", &item.command}, std::pair{"service_ready_cmd", &item.probes.ready_command},
               std::pair{"service_check_cmd", &item.probes.check_command}})
-            add(keyword, *command, checking::position(item.lines, keyword, item.where));
+            if (item.user.empty()) add(keyword, *command, checking::position(item.lines, keyword, item.where));
     for (const auto& item : package.resources)
         for (const auto& param : item.params)
             if (item.plugin == "init-script" && param.name == "arguments")
@@ -70,6 +71,13 @@ std::vector<std::string> slips_in_command(const std::string& command) {
             "if this starts a unit or an init script, nobody checks what that runs as root, and a halt may not end it; "
             "use a resource with the plugin systemd-unit or init-script");
     return out;
+}
+
+bool needs_root_to_change_user(const std::string& command) {
+    for (const auto& each : simple_commands_of(command))
+        for (std::span<const std::string> words = each.words; !words.empty(); words = words.subspan(1))
+            if (!words.front().ends_with("sudo") && gives_up_root(words)) return true;
+    return false;
 }
 
 void add_root_commands(const configuration& config, std::vector<named_program>& programs) {
@@ -105,6 +113,8 @@ void judge_root_commands(const named_program& item, const program_looks& looks, 
     const char* remedy =
         item.path.starts_with(commands_prefix)
             ? "give it to root, or leave it to a program that runs with User= (then systemctl daemon-reload)"
+        : item.keyword.starts_with("service_")
+            ? "give it to root, or run the whole line as that user: service_user USER"
             : "give it to root, or leave it to a program behind /usr/bin/setpriv --reuid USER --regid GROUP "
               "--init-groups";
     for (const auto& [text, nodes] : refusals)

@@ -23,6 +23,9 @@ inline constexpr std::string_view commands_prefix = "commands:";  // before a un
 // Returns the warnings that the words of a command deserve, whatever files the nodes have.
 [[nodiscard]] std::vector<std::string> slips_in_command(const std::string& command);
 
+// True if the line calls setpriv, su or runuser with the name of a user.
+[[nodiscard]] bool needs_root_to_change_user(const std::string& command);
+
 // Adds these questions to the result of programs_of().
 void add_root_commands(const configuration& config, std::vector<named_program>& programs);
 

@@ -6,7 +6,7 @@
 #include <set>
 #include <sstream>
 
-#include "model/rules/check.hpp"
+#include "model/rules/findings.hpp"
 
 namespace mainstay {
 
@@ -95,6 +95,29 @@ void judge_init_scripts(const std::vector<named_program>& programs,
     }
 }
 
+// A link, a copy, or arguments that the script ignores hide that two packages run one server. But a script may also
+// choose its server by its own name or by its arguments, so this is a warning.
+void judge_equal_init_scripts(const std::vector<named_program>& programs, const program_looks& looks, problems& found) {
+    std::map<bytes, const named_program*> owners;
+    for (const auto& item : programs) {
+        if (item.keyword != "resource_param" || !item.path.starts_with('/')) continue;
+        for (const auto& node : item.nodes) {
+            const auto* seen = findings::seen_on(looks, node, item);
+            if (seen == nullptr || seen->what != program_seen::kind::good || seen->digest.empty()) continue;
+            const auto& other = *owners.try_emplace(seen->digest, &item).first->second;
+            // The scripts of Heartbeat lie elsewhere, and each serves many things.
+            if (other.package == item.package || (other.path == item.path && !item.path.starts_with("/etc/init.d/")))
+                continue;
+            checking::add_warning(
+                found, item.where, item.keyword,
+                fmt::format("{} has the same text as {} of package {}. If both start the same server, it could run on "
+                            "two nodes, and the halt of one package would stop it for the other",
+                            item.path, other.path, other.package));
+            break;
+        }
+    }
+}
+
 }  // namespace
 
 void judge_shared_units(const configuration& config, const std::vector<named_program>& programs,
@@ -109,6 +132,7 @@ void judge_shared_units(const configuration& config, const std::vector<named_pro
     for (const auto& [item, names] : units)
         for (const auto& name : names.parts) owners.emplace(name, item);
     judge_init_scripts(programs, owners, found);
+    judge_equal_init_scripts(programs, looks, found);
     for (const auto& [item, names] : units)
         for (const auto& name : names.all) {
             auto equals = name.find('=');

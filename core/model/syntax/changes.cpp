@@ -153,7 +153,7 @@ hiding_mount hides_mounted(const package_config& from, const package_config& to)
 }
 
 bool same_process(const service_config& one, const service_config& other) {
-    return one.name == other.name && one.command == other.command;
+    return one.name == other.name && one.command == other.command && one.user == other.user;
 }
 
 }  // namespace mainstay

@@ -22,6 +22,16 @@ bool is_login_name(std::string_view name) {
 
 }  // namespace
 
+void read_service_user(builder& b, const statement& s, std::string& user) {
+    constexpr const char* expected =
+        "the login name of a user other than root; without this line a service runs as root";
+    auto name = b.word(s, expected);
+    if (!name) return;
+    bool is_number = name->find_first_not_of("0123456789") == std::string::npos;
+    if (!is_login_name(*name) || is_number || *name == "root") return b.error(s, "can't be '" + *name + "'", expected);
+    user = *name;
+}
+
 void open_policy(builder& b, const statement& s) {
     const auto expected = "up to " + std::to_string(limits::users_per_policy) + " login names, or ANY_USER alone";
     auto& policy = b.policies(b.reading).emplace_back();

@@ -1,9 +1,11 @@
-// The rows of an access policy (SG 7.9). The cluster part and a package have the same three.
+// The keywords that name users. An access policy (SG 7.9) has the same three rows in the cluster part and in a package.
 #pragma once
 
 #include "model/syntax/keyword.hpp"
 
 namespace mainstay::parsing {
+
+void read_service_user(builder& b, const statement& s, std::string& user);
 
 void open_policy(builder& b, const statement& s);
 void write_policy_users(page& out, const keyword& k);

@@ -2,6 +2,7 @@
 #include <array>
 
 #include "model/address.hpp"
+#include "model/syntax/keywords_access.hpp"
 #include "model/syntax/keywords_plugin.hpp"
 
 namespace mainstay::parsing {
@@ -104,6 +105,10 @@ constexpr std::array parts_table{
         .naming(part_kind::service),
     row<&service_config::command, shell_command>(section::service, "service_cmd", counts::when_down,
                                                  "the command line of the service")
+        .naming(part_kind::service),
+    row<&service_config::user, word_by<read_service_user>>(
+        section::service, "service_user", counts::when_down,
+        "the user who runs the service and its checks, instead of root")
         .naming(part_kind::service),
     row<&service_config::restart_max, restart_count>(
         section::service, "service_restart", counts::at_once,

@@ -56,11 +56,12 @@ bool endless_there(const view& now, node_id other) {
 
 }  // namespace
 
-void leader::lead(turn& now, arbitrators& arbiters, fencing& fences) {
+void leader::lead(turn& now, arbitrators& arbiters, fencing& fences, stall_watch& stalls) {
     note_boots(now);
     note_watchdogs(now);
     raise_feature_level(now);
-    decide(now);
+    stalls.report(now);
+    decide(now, stalls);
     tend_members(now, arbiters);
     switch_on_again(now, fences);
     auto has_asked = [&](node_id id) {
@@ -231,7 +232,7 @@ void leader::note_asked_fences(const view& now, policy::view& seen) {
 }
 
 // Decides only when nothing is on its way that may change the answer.
-void leader::decide(turn& now) {
+void leader::decide(turn& now, const stall_watch& stalls) {
     look_again_ = never;
     if (!now.raft.may_decide() || now.replicated.stopped_applying() || !now.raft.quorate(now.at)) return;
     if (!now.replicated.knows_enough() && !mutated(mutation::decide_on_old_state)) return;
@@ -239,6 +240,7 @@ void leader::decide(turn& now) {
     auto changes = never;
     auto seen = look(now, changes);
     note_asked_fences(now, seen);
+    seen.unconfirmed = stalls.unconfirmed(now);
     // The same state and the same view give the same answer until a timer is due. Most turns are like that.
     bool same = decided_ && decided_->applied == now.state.applied && decided_->term == now.raft.current_term() &&
                 decided_->seen.same_but_later(seen) && now.at < decided_->look_again &&

@@ -7,6 +7,7 @@
 
 #include "node/fencing/fencing.hpp"
 #include "node/lead/arbitrators.hpp"
+#include "node/peers/stall_watch.hpp"
 #include "policy/decide.hpp"
 
 namespace mainstay::node {
@@ -25,7 +26,7 @@ public:
     explicit leader(turn& now) { take_over(now); }
     [[nodiscard]] mainstay::term term() const { return term_; }
 
-    void lead(turn& now, arbitrators& arbiters, fencing& fences);
+    void lead(turn& now, arbitrators& arbiters, fencing& fences, stall_watch& stalls);
     // The newest life of that node, and its newest serial, that this leader has written down.
     [[nodiscard]] std::pair<boot_id, std::uint64_t> accepted_of(node_id origin) const;
     // Our beat has just acknowledged the beats that it names.
@@ -42,7 +43,7 @@ private:
     void note_boots(turn& now);
     [[nodiscard]] policy::view look(const view& now, time_point& look_again) const;
     void note_asked_fences(const view& now, policy::view& seen);
-    void decide(turn& now);
+    void decide(turn& now, const stall_watch& stalls);
     void switch_on_again(turn& now, fencing& fences);
 
     mainstay::term term_;

@@ -85,6 +85,7 @@ void sort_in(tables& all, const std::string& package, const recorded_part& item)
             return void(all.by_script[package].addresses[name] = detail);
         case part_kind::script_service:
         case part_kind::service:
+            if (!item.confirmed) return all.newer[package].push_back(item);  // the older table can't hold a trial
             if (!item.command.empty())
                 all.by_script[package].services[name] = {item.command, item.restart_max, item.restarts};
             return all.own[package].services.push_back({name, detail, item.halt_timeout, item.leaving});

@@ -279,7 +279,7 @@ void runner::take_config(package_config config, string_pairs environment, effect
         for (const auto& wanted : config.services) {
             if (wanted.name != held.what.name) continue;
             const auto& probes = wanted.probes;
-            bool other = config.variables != now_.config.variables;
+            bool other = config.variables != now_.config.variables || wanted.user != settings_of(now_, held).user;
             if (other || probes.check_command != was.check_command || probes.timeout < was.timeout)
                 services_.doubt_check(wanted.name, out);
             if (!probes.ready_command.empty() && (other || probes.ready_command != was.ready_command))
@@ -404,6 +404,21 @@ void runner::tell_if_slow(time_point at) {
 }
 
 // ---- after a daemon restart ----------------------------------------------------------------------
+
+// On record, a service that is not confirmed is on trial.
+std::vector<recorded_part> runner::recorded() const {
+    auto parts = now_.parts.recorded();
+    for (auto& item : parts)
+        if (item.what.kind == part_kind::service) item.confirmed = !services_.is_on_trial(item.what.name);
+    return parts;
+}
+
+void runner::recall(std::vector<recorded_part> recorded) {
+    for (auto& item : recorded)
+        if (item.what.kind == part_kind::service && !std::exchange(item.confirmed, true))
+            services_.put_on_trial(item.what.name);
+    now_.parts.recall(recorded, now_.config);
+}
 
 void runner::adopt(const std::vector<living_process>& living, runner_phase recorded, effects& out, bool may_go_on) {
     adopted_ = true;

@@ -25,7 +25,7 @@ public:
     // After a daemon restart: the parts on record, then the processes that the guard still has. A start or halt that
     // was under way is undone, and a halt that had failed stays failed. `may_go_on`: a start that only waits for its
     // services is not undone.
-    void recall(const std::vector<recorded_part>& recorded) { now_.parts.recall(recorded, now_.config); }
+    void recall(std::vector<recorded_part> recorded);
     void adopt(const std::vector<living_process>& living, runner_phase recorded, effects& out, bool may_go_on = false);
 
     // ---- wishes ----
@@ -51,7 +51,7 @@ public:
     [[nodiscard]] time_point deadline() const;
 
     // ---- the record: a part that comes while the package runs is on disk before it begins ----
-    [[nodiscard]] std::vector<recorded_part> recorded() const { return now_.parts.recorded(); }
+    [[nodiscard]] std::vector<recorded_part> recorded() const;
     // True once for each write that the runner waits for. The owner calls record_stored() when that write is done.
     [[nodiscard]] bool take_record_wish();
     void record_stored(effects& out);
@@ -125,7 +125,7 @@ private:
     void checked(held_part& held, const outcome& end, effects& out);
     void started(held_part& held, const outcome& end, effects& out);
     void added(held_part& held, const outcome& end, effects& out);
-    void removed(const held_part& held, const outcome& end);
+    void removed(held_part& held, const outcome& end);
     void halted(held_part& held, const outcome& end, effects& out);
     void restart_went_on(held_part& held, verb done, const outcome& end, effects& out);
     [[nodiscard]] bool gets_stuck(const part& item);

@@ -84,7 +84,7 @@ bool runner::plugin_answered(const plugin_answer& answer, effects& out) {
     if (auto script = scripts_.script_of(answer.request)) {
         scripts_.answered(now_, script_may_begin(*script), answer, out);
     } else if (health_.has_asked(answer.request)) {
-        if (auto why = health_.answered(now_, answer, is_changing(), out))
+        if (auto why = health_.answered(now_, answer, repairs() || record_ != record_stage::stored, out))
             fail(report::service_failed, *why, false, out);
         if (!repairs()) return true;
     } else if (const auto* done = under_way(answer.request)) {
@@ -191,7 +191,7 @@ void runner::added(held_part& held, const outcome& end, effects& out) {
         if (is_news)
             now_.tell("script_not_started",
                       name + ' ' + end.how + "; the package runs on without it, and its next start would fail", name);
-        now_.parts.forget(held.what);
+        if (!held.confirmed) now_.parts.forget(held.what);
     } else if (!address) {
         if (is_news)
             now_.tell("storage_not_added",
@@ -204,14 +204,19 @@ void runner::added(held_part& held, const outcome& end, effects& out) {
 }
 
 // A part has gone while the package runs.
-void runner::removed(const held_part& held, const outcome& end) {
+void runner::removed(held_part& held, const outcome& end) {
     auto name = name_of(held.what);
     if (held.how() == run_as::process) {
         changed_.push_back(name + (services_.has_failed_trial(held.what.name) ? " removed" : " halted"));
         services_.forget(now_, held.what.name);
     } else if (held.how() == run_as::script) {
-        // It is in no configuration any more, so nobody could ask for its stop again.
-        end.ok ? changed_.push_back(name + " stopped") : now_.tell("script_not_stopped", name + ' ' + end.how);
+        end.ok ? changed_.push_back(name + " stopped") : now_.tell("script_not_stopped", name + ' ' + end.how, name);
+        // If it was put back meanwhile, the next node would start it. So it stays on record until a stop succeeds.
+        if (!end.ok && held.wanted) {
+            held.stage = part_stage::begun;
+            stuck_[name] = false;  // its next start takes the warning back
+            return;
+        }
     } else if (!end.ok) {
         // It is tried again, and once more when the package halts.
         if (gets_stuck(held.what)) now_.tell("address_not_removed", held.what.name + ": " + end.said);

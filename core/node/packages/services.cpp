@@ -31,19 +31,21 @@ bool is_service(const held_part& held) { return held.how() == run_as::process; }
 bool by_script(const held_part& held) { return held.what.kind == part_kind::script_service; }
 
 run_process process_of(const situation& now, const std::string& name, std::uint32_t restarts, const char* label,
-                       const std::string& command, effects& out) {
+                       const service_command& command, effects& out) {
     run_process run;
     run.request = out.new_request();
     run.package = now.config.name;
     run.label = label + name;
-    run.argv = {"/bin/sh", "-c", for_shell(command)};
+    run.argv = {"/bin/sh", "-c", for_shell(command.line)};
+    run.user = command.user;
     run.environment = now.environment;
     // SG 4.5: the service can see that this is a restart.
     run.environment.emplace_back("service_restart", std::to_string(restarts));
     run.environment.emplace_back("SERVICE_RESTART_COUNT", std::to_string(restarts));
     run.environment.emplace_back("MAINSTAY_SERVICE", name);
     // Only the monitor of a toolkit needs them. Another service may run as a user who must not see them.
-    if (command.starts_with(serviceguard::conf_directory)) now.add_attributes(run.environment);
+    if (command.user.empty() && command.line.starts_with(serviceguard::conf_directory))
+        now.add_attributes(run.environment);
     run.log_file = now.config.script_log_file;
     return run;
 }
@@ -73,7 +75,8 @@ void services::start(situation& now, const held_part& held, bool first, effects&
         own.back_off = duration{0};
         own.ended_early.clear();
     }
-    auto run = process_of(now, name, own.restarts, "service:", by_script(held) ? held.command : held.what.detail, out);
+    auto command = by_script(held) ? service_command{held.command, {}} : command_of(held.what);
+    auto run = process_of(now, name, own.restarts, "service:", command, out);
     run.service = true;
     own.process = run.request;
     own.restart_at = never;
@@ -209,7 +212,6 @@ void services::restart(situation& now, held_part& held, const std::string& how, 
 }
 
 // The cause is most likely a typo. A failover would take it along, and end the package on one node after the other.
-// The alarm comes at the first end, also with restarts left, because a new daemon knows of the trial only by it.
 void services::fail_trial(situation& now, const held_part& held, const std::string& how, time_point at) {
     constexpr duration again{10'000'000};
     auto& own = all_[held.what.name];
@@ -224,7 +226,7 @@ void services::fail_trial(situation& now, const held_part& held, const std::stri
 void services::time_trial(situation& now, const held_part& held, time_point at) {
     constexpr duration trial_time{5'000'000};
     auto& own = all_[held.what.name];
-    if (!own.on_trial || !own.process || !own.watch.was_ready()) return;
+    if (now.behind || !own.on_trial || !own.process || !own.watch.was_ready()) return;
     own.trial_ends = std::min(own.trial_ends, at + trial_time);
     if (at < own.trial_ends) return;
     own.on_trial = false;
@@ -301,8 +303,8 @@ void services::act_on(situation& now, const held_part& held, service_watch::verd
     auto& own = all_[name];
     if (verdict == kind::run_command) {
         auto run = own.watch.runs_ready_command()
-                       ? process_of(now, name, own.restarts, "ready:", config.probes.ready_command, out)
-                       : process_of(now, name, own.restarts, "check:", config.probes.check_command, out);
+                       ? process_of(now, name, own.restarts, "ready:", {config.probes.ready_command, config.user}, out)
+                       : process_of(now, name, own.restarts, "check:", {config.probes.check_command, config.user}, out);
         run.timeout = config.probes.timeout;
         own.watch.command_runs(run.request, terms_of(now, held), at);
         out.add(std::move(run));
@@ -392,7 +394,7 @@ void services::note_missing(const situation& now) {
 void services::resume_asking(const situation& now, const cluster::state& known) {
     auto failed = cluster::parts_warned_of(known, now.config.name, "service_not_started");
     for (auto& [name, own] : all_)
-        own.on_trial = own.trial_failed = std::count(failed.begin(), failed.end(), "service " + name) > 0;
+        if (std::count(failed.begin(), failed.end(), "service " + name) > 0) own.on_trial = own.trial_failed = true;
     for (const auto& held : now.parts)
         if (is_service(held))
             all_[held.what.name].watch.resume(terms_of(now, held),
@@ -414,6 +416,11 @@ void services::caught_up(situation& now, bool judged, time_point at, effects& ou
 bool services::runs(const std::string& name) const {
     auto found = all_.find(name);
     return found != all_.end() && found->second.process;
+}
+
+bool services::is_on_trial(const std::string& name) const {
+    auto found = all_.find(name);
+    return found != all_.end() && found->second.on_trial;
 }
 
 bool services::has_failed_trial(const std::string& name) const {

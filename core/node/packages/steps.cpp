@@ -123,6 +123,11 @@ std::optional<step> next_step(const situation& now, const std::vector<step>& und
 }
 
 bool goes_beside(const situation& now, const step& next, const std::vector<step>& under_way) {
+    // A restart in place does not wait for a change, whose script may run for hours.
+    auto is_restart = [&now](const step& each) {
+        return now.phase == runner_phase::running && each.what.kind == part_kind::resource;
+    };
+    if (is_restart(next)) return std::none_of(under_way.begin(), under_way.end(), is_restart);
     if (under_way.size() >= most_at_once(now, next)) return false;
     return std::all_of(under_way.begin(), under_way.end(), [&](const step& other) {
         if (other.what.kind != next.what.kind || other.to != next.to || other.what == next.what) return false;

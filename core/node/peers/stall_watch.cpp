@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
+#include "cluster/unfit_node.hpp"
+#include "node/peers/audience.hpp"
 #include "node/peers/hearing.hpp"
 #include "node/peers/transport.hpp"
+#include "node/requests.hpp"
 
 namespace mainstay::node {
 
@@ -20,8 +23,10 @@ bool should_keep_up(const view& now, node_id id, const cluster::node_state& item
 bool stall_watch::stands_still(const view& now, node_id id, log_index reached) {
     if (reached >= now.raft.last_index()) return marks_.erase(id), false;
     auto& known = marks_.try_emplace(id, mark{reached, now.at}).first->second;
-    if (known.reached != reached) known = {reached, now.at};
-    return now.at - known.since > std::max(duration{5'000'000}, 3 * now.times.member_timeout);
+    bool is_late = now.at - known.since > std::max(duration{5'000'000}, 3 * now.times.member_timeout);
+    if (known.reached == reached) return is_late;
+    known = {reached, now.at, !is_late};
+    return false;
 }
 
 void stall_watch::look(turn& now) {
@@ -42,6 +47,56 @@ void stall_watch::look(turn& now) {
         for (const auto& [id, item] : now.state.nodes)
             if (id != now.self.id && !now.is_silent(id) && !is_narrow(now, id)) now.wire.transmit(now, id, found);
     heard(now, now.self.id, found);
+}
+
+void stall_watch::report(turn& now) {
+    // The end of the alarm is an entry too, and a slow node confirms that one late again. This keeps the rate low.
+    constexpr duration between_ends{120'000'000};
+    if ((stall_.empty() && now.state.alarms.empty()) || !now.settled() || now.replicated.stopped_applying()) return;
+    for (const auto& [id, item] : now.state.nodes) {
+        auto subject = cluster::subject_of(cluster::alarm_kind::log_stalled, item.name);
+        if (now.ask.is_open(subject)) continue;
+        auto tell = [&, name = item.name](const char* severity, std::string said) {
+            now.ask.submit_about(
+                now, subject,
+                cluster::cluster_event{
+                    now.self.id, "", "log_stalled", severity, {{"target", name}, {"said", std::move(said)}}});
+        };
+        bool is_up = item.status == cluster::node_status::up;
+        bool lacks = id != now.self.id && now.raft.confirmed_by(id) < now.raft.commit();
+        if (!now.state.alarms.contains(subject)) {
+            if (is_up && lacks && !stall_.decides_nothing && is_still_behind(now, id) && !is_narrow(now, id))
+                tell("alarm", std::string("this node is heard, but the cluster's log does not arrive there in time. "
+                                          "Starts and halts there have to wait. ") +
+                                  causes_of_a_stall);
+        } else if (!is_up) {
+            tell("info", "it is not in the cluster now, so nobody sends it the log");
+        } else if (!lacks && (!cleared_at_.contains(id) || now.at - cleared_at_[id] >= between_ends)) {
+            cleared_at_[id] = now.at;
+            tell("info", "it confirms the log again");
+        }
+    }
+}
+
+// The last look has found the node stalled, and it has confirmed nothing since.
+bool stall_watch::is_still_behind(const view& now, node_id id) const {
+    auto known = marks_.find(id);
+    return known != marks_.end() && known->second.reached == now.raft.confirmed_by(id) &&
+           std::count(stall_.behind.begin(), stall_.behind.end(), id) > 0;
+}
+
+std::set<node_id> stall_watch::unconfirmed(const view& now) const {
+    std::set<node_id> found;
+    for (const auto& [id, item] : now.state.nodes) {
+        if (id == now.self.id || now.raft.confirmed_by(id) >= now.raft.commit()) continue;
+        // Over a serial line, and without a vote in a large cluster, a node is late even when all is well.
+        if (is_narrow(now, id) || (is_large(now) && !now.raft.is_voter(id))) continue;
+        auto known = marks_.find(id);
+        bool moves =
+            known != marks_.end() && known->second.has_moved && now.at - known->second.since < now.times.member_timeout;
+        if (!moves && should_keep_up(now, id, item) && !cluster::gets_no_log(now.state, id)) found.insert(id);
+    }
+    return found;
 }
 
 void stall_watch::heard(const view& now, node_id from, const log_stall& told) {

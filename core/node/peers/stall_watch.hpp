@@ -3,10 +3,14 @@
 #pragma once
 
 #include <map>
+#include <set>
 
 #include "node/turn.hpp"
 
 namespace mainstay::node {
+
+inline constexpr const char* causes_of_a_stall =
+    "Is a heartbeat link very slow, does it drop large datagrams (ping -s 1300), or does a disk hang?";
 
 class stall_watch {
 public:
@@ -16,17 +20,25 @@ public:
     // Empty if all is well, or if no leader has spoken lately.
     [[nodiscard]] log_stall known(const view& now) const;
 
-    MAINSTAY_FIELDS(marks_, stall_, said_by_, said_at_)
+    // For the leader: raises and clears the alarm log_stalled, by which packages avoid a node.
+    void report(turn& now);
+    // For the leader: the nodes that lack committed entries and are not seen to catch up, but have no alarm yet.
+    [[nodiscard]] std::set<node_id> unconfirmed(const view& now) const;
+
+    MAINSTAY_FIELDS(marks_, cleared_at_, stall_, said_by_, said_at_)
 
 private:
     struct mark {
         log_index reached;
         time_point since;
-        MAINSTAY_FIELDS(reached, since)
+        bool has_moved = false;  // while it was behind
+        MAINSTAY_FIELDS(reached, since, has_moved)
     };
     [[nodiscard]] bool stands_still(const view& now, node_id id, log_index reached);
+    [[nodiscard]] bool is_still_behind(const view& now, node_id id) const;
 
     std::map<node_id, mark> marks_;  // of the nodes that lack entries; for the leader itself, of its commit index
+    std::map<node_id, time_point> cleared_at_;  // when this node has last ended the alarm of another one
     log_stall stall_;
     node_id said_by_;
     time_point said_at_ = time_point::min();

@@ -4,9 +4,27 @@
 #include <set>
 
 #include "model/node_changes.hpp"
+#include "model/parts.hpp"
 #include "model/rules/check.hpp"
 
 namespace mainstay::runtime {
+
+namespace {
+
+// Leaves out the subnets that are monitored. Empty if a new script may bring the subnet.
+std::map<std::string, source_position> subnets_of_added_addresses(const package_config& before,
+                                                                  const package_config& after) {
+    std::map<std::string, source_position> found;
+    const auto coming = parts_only_in(after, before);
+    if (std::any_of(coming.begin(), coming.end(), [](const part& item) { return is_script(item.kind); })) return found;
+    for (const auto& item : after.addresses)
+        if (std::count(coming.begin(), coming.end(), part{part_kind::address, item.address, item.subnet}) > 0)
+            found.emplace(item.subnet, item.where);
+    for (const auto& item : after.monitored_subnets) found.erase(item.subnet);
+    return found;
+}
+
+}  // namespace
 
 void require_added_services(const cluster::state& now, std::vector<named_program>& programs) {
     std::set<std::pair<std::string, std::string>> known;
@@ -32,6 +50,36 @@ void require_added_services(const cluster::state& now, std::vector<named_program
     programs.insert(programs.end(), needed.begin(), needed.end());
 }
 
+problems against_handing_over(const cluster::state& now, const configuration& wanted) {
+    auto program_of = [](const part& item) {
+        return item.kind == part_kind::service ? command_of(item).line : is_script(item.kind) ? item.name : "";
+    };
+    std::map<std::string, std::string> given_up;  // with the package
+    for (const auto& [name, item] : now.packages) {
+        const auto* before = now.find_package(name);
+        const auto* after = find_package(wanted, cluster::package_of(name));
+        if (!item.active() || before == nullptr || after == nullptr) continue;
+        for (const auto& going : parts_only_in(*before, *after)) given_up[program_of(going)] = after->name;
+    }
+    given_up.erase("");
+    problems found;
+    for (const auto& package : wanted.packages) {
+        const auto* before = given_up.empty() ? nullptr : now.find_package(package.name);
+        if (before == nullptr) continue;
+        const auto had = parts_of(*before);
+        for (const auto& coming : parts_only_in(package, *before)) {
+            auto from = given_up.find(program_of(coming));
+            auto is_same = [&](const part& item) { return program_of(item) == from->first; };
+            if (from == given_up.end() || std::any_of(had.begin(), had.end(), is_same)) continue;
+            checking::add_error(found, package.where, "package_name",
+                                name_of(coming) + " runs what this change takes out of package " + from->second +
+                                    ", and could start before that has ended",
+                                "two steps: take it out, wait for package_changed in hactl history, then add it");
+        }
+    }
+    return found;
+}
+
 std::vector<named_program> added_subnets(const cluster::state& now, const configuration& wanted) {
     std::vector<named_program> out;
     for (const auto& [name, running] : now.packages) {
@@ -49,6 +97,8 @@ std::vector<named_program> added_subnets(const cluster::state& now, const config
                            checking::position(after->lines, "monitored_subnet", after->where),
                            {node->name}});
         }
+        for (const auto& [subnet, where] : subnets_of_added_addresses(*before, *after))
+            out.push_back({std::string(subnet_prefix) + subnet, after->name, "ip_subnet", where, {node->name}});
     }
     return out;
 }

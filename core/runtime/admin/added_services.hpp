@@ -12,7 +12,10 @@ namespace mainstay::runtime {
 // Makes such a program required on the nodes that run the package, unless a new script may bring it.
 void require_added_services(const cluster::state& now, std::vector<named_program>& programs);
 
-// The subnets that running packages would begin to monitor, to be looked for on the nodes that run them.
+// Returns an error for each script or command that one change takes from an active package and gives to another one.
+[[nodiscard]] problems against_handing_over(const cluster::state& now, const configuration& wanted);
+
+// The subnets that running packages would begin to monitor or to use, to be looked for on the nodes that run them.
 [[nodiscard]] std::vector<named_program> added_subnets(const cluster::state& now, const configuration& wanted);
 
 }  // namespace mainstay::runtime

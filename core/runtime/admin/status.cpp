@@ -6,6 +6,7 @@
 
 #include "cluster/fence_test.hpp"
 #include "cluster/service_warnings.hpp"
+#include "cluster/silent_subnet.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
 #include "model/timing.hpp"
@@ -79,6 +80,7 @@ public:
         for (const auto& [one, other] : standing.apart)
             out["alarms"].push_back({{"severity", "warning"}, {"since", nullptr}, {"text", apart_text(one, other)}});
         add_stall(out["alarms"]);
+        add_unreached_packages(out["alarms"]);
         add_failed_fence_tests(out["alarms"]);
         if (auto trouble = backend_.restart_trouble(); !trouble.empty())
             out["alarms"].push_back(
@@ -134,8 +136,28 @@ private:
                                       " --device " + device.name}});
     }
 
+    void add_unreached_packages(json& alarms) const {
+        if (state_.alarms.empty() || !is_fresh()) return;
+        for (const auto& config : state_.config.packages) {
+            auto item = state_.packages.find(config.name);
+            if (item == state_.packages.end() || item->second.phase != package_phase::running) continue;
+            auto link = cluster::silent_link_of(state_, config, item->second.owner);
+            if (link.empty()) continue;
+            alarms.push_back(
+                {{"severity", "warning"},
+                 {"since", nullptr},
+                 {"text", "clients may not reach package " + config.name + ": its address is in the network of link " +
+                              link + ", which is down on " + state_.node_name(item->second.owner) +
+                              ". Try the address; if it is silent: hactl package move " + config.name}});
+        }
+    }
+
     void add_stall(json& alarms) const {
         auto stall = core_.stall(now_);
+        // Where the log has arrived, its own alarm says it.
+        if (!stall.decides_nothing)
+            std::erase_if(stall.behind,
+                          [this](node_id id) { return id != core_.self() && cluster::gets_no_log(state_, id); });
         if (stall.empty()) return;
         std::string names;
         for (node_id id : stall.behind) names += (names.empty() ? "" : ", ") + state_.node_name(id);
@@ -145,7 +167,7 @@ private:
                                   : "the leader " + leader + " hears " + names + ", but its log does not arrive there";
         if (stall.decides_nothing) text += ". Nothing is decided meanwhile, not even a failover";
         if (is_old) text += ". This status may be out of date";
-        text += ". Is a heartbeat link very slow, does it drop large datagrams (ping -s 1300), or does a disk hang?";
+        text.append(". ").append(node::causes_of_a_stall);
         alarms.push_back({{"severity", is_old ? "critical" : "warning"}, {"since", nullptr}, {"text", text}});
     }
 
@@ -324,6 +346,8 @@ private:
             loss = std::max(loss, peer.loss_percent);
         }
         if (!any) return;
+        // We may hear a node that hears nothing on this link.
+        up = up && (own || !is_fresh() || !state_.alarms.contains(cluster::link_alarm(link.name, name)));
         list.push_back({{"name", link.name},
                         {"up", up && !link.local_fault},
                         {"counts", counts(link.name)},

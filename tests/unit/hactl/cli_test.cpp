@@ -204,6 +204,7 @@ TEST_CASE("a wrong command line is told what would be right") {
     CHECK(complaint({"node", "drain", "node1"}) ==
           "hactl: there is no command node drain; here it is: hactl node halt\n");
     CHECK(complaint({"cmviewcl"}) == "hactl: there is no command cmviewcl; here it is: hactl status\n");
+    CHECK(complaint({"cluster", "info"}).find("did you mean") == std::string::npos);
     CHECK(complaint({"package", "lits"}).find("did you mean") == std::string::npos);
     CHECK(complaint({"package"}).starts_with("hactl: hactl package what? One of add, change, remove, start, halt, "));
     CHECK(complaint({"package", "start"}) == "hactl: usage: hactl package start PACKAGE [NODE]\n");

@@ -386,3 +386,30 @@ TEST_CASE("a unit may not run already on a node that is added to its package") {
     REQUIRE(more.judged().size() == 1);
     CHECK_THAT(more.judged()[0], Catch::Contains("x.service runs already on n2,"));
 }
+
+TEST_CASE("a service_user may own its program, unless root runs that too") {
+    const std::string by_user = "package_name p\nservice_name a\nservice_user app\nservice_cmd /s/his\n";
+    bool root_too = GENERATE(false, true);
+    lab all(by_user + (root_too ? "service_name b\nservice_cmd /s/his\n" : ""));
+    all.looks["n1"].seen["/s/his"].writer = "uid 1001";
+    CHECK(all.judged().size() == (root_too ? 1 : 0));
+}
+
+TEST_CASE("each node is asked for a service_user") {
+    lab all("package_name p\nservice_name a\nservice_user app\nservice_cmd /s/his\n");
+    all.looks["n1"].seen["user:app"] = all.looks["n1"].seen["user:"] = wrong(kind::missing);
+    all.looks["n2"].seen["user:app"] = good("two");
+    auto said = all.judged();
+    REQUIRE(said.size() == 2);
+    CHECK(said[0] == "p.conf:3: error: service_user: this keyword needs a newer Mainstay on n1");
+    CHECK_THAT(said[1], Catch::Contains("warning: service_user: user app has different ids, one on n3, two on n2"));
+}
+
+TEST_CASE("one init script under two names is a warning") {
+    const std::string script = "resource_name r\nresource_plugin init-script\nresource_param script ";
+    lab all("package_name a\n" + script + "nginx\npackage_name b\n" + script + "/s/link\n");
+    REQUIRE(all.judged().size() == 1);
+    CHECK_THAT(all.judged()[0], Catch::Contains("/s/link has the same text as /etc/init.d/nginx of package a"));
+    for (auto& [node, look] : all.looks) look.seen["/s/link"] = good("two");
+    CHECK(all.judged().empty());
+}

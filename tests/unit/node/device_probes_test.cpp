@@ -153,3 +153,12 @@ TEST_CASE("the nodes of a large cluster begin to ask a device one after the othe
     CHECK(lab.asked(at(2'900)).empty());
     CHECK(lab.asked(at(3'000)).size() == 1);  // eight nodes come before n1
 }
+
+TEST_CASE("a device that works is asked again after stonith_probe_interval") {
+    devices_lab lab;
+    lab.state.config.cluster.stonith[1].probe_interval = 90'000 * ms;
+    auto calls = lab.asked(at(1'000));
+    REQUIRE(lab.probes.answered(lab.state, {calls.at(0).request, call_outcome::on, ""}, {}, {at(2'000), wall_time{1}}));
+    CHECK(lab.asked(at(91'999)).empty());
+    CHECK(lab.asked(at(92'000)).size() == 1);
+}

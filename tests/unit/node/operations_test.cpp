@@ -11,6 +11,7 @@ using namespace mainstay::small;
 namespace {
 
 struct operations_lab : cluster_lab {
+    using cluster_lab::cluster_lab;
     // Asks, and has it counted at once.
     void ask(std::uint64_t id, const cluster::command_body& body) {
         item.add(id, id + 100, body, time_point{duration{1'000}});
@@ -91,6 +92,29 @@ TEST_CASE("a start is done when it runs, failed when it can't") {
         lab.happens("web failed", "web");
         CHECK(lab.end(1) == "failed");
         CHECK(lab.said.find("no disk") != std::string::npos);
+    }
+}
+
+TEST_CASE("a start is not done if a service without a ready command ends at once") {
+    operations_lab lab(configuration_text() + "service_name s\nservice_cmd /bin/s\n");
+    lab.ask(1, cluster::package_start_asked{"db", "n1"});
+    lab.run("db", n1);
+    lab.happens("db runs", "db");
+    CHECK(lab.item.expire(time_point{}, true, lab.out).empty());
+    CHECK(lab.end(1).empty());
+    SECTION("it stays up") {
+        CHECK(lab.item.expire(lab.item.deadline(), true, lab.out).empty());
+        CHECK(lab.end(1) == "done");
+        CHECK(lab.said == "package db runs on n1");
+    }
+    SECTION("it ends") {
+        happened entry;
+        entry.event = "package_failed";
+        entry.package = "db";
+        entry.text = "no such option";
+        lab.item.applied(lab.state, entry, lab.out);
+        CHECK(lab.end(1) == "failed");
+        CHECK(lab.said.ends_with("no such option"));
     }
 }
 

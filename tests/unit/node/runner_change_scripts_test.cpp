@@ -146,3 +146,31 @@ TEST_CASE("a script that is taken out before it ran is not told to stop") {
     CHECK(lab.go_on(lab.asked()).back() == "stop address");
     CHECK(lab.item.phase() == runner_phase::over);
 }
+
+TEST_CASE("a script that is put back during its failing stop has to stop before the package is halted") {
+    scripts_lab lab(with_scripts({}, {"/p/a"}));
+    CHECK(lab.takes(with_scripts({}, {})) == words{"run external_script /p/a stop"});
+    lab.takes(with_scripts({}, {"/p/a"}));
+    lab.item.halt(lab.out);
+    auto story = lab.go_on(lab.ends("run external_script /p/a stop", 1), "run external_script /p/a stop");
+    REQUIRE(story.back() == "run external_script /p/a stop");
+    lab.go_on(lab.ends("run external_script /p/a stop", 1));
+    CHECK(lab.news().back() == "halt_exit_1");
+}
+
+TEST_CASE("a dead resource is restarted while an added script hangs") {
+    auto config = web_package();
+    config.resource_restart = 1;
+    scripts_lab lab(config);
+    config.external_scripts = {"/p/a"};
+    lab.takes(config);
+    CHECK(lab.recorded() == words{"run external_script /p/a"});
+    lab.item.tick(lab.now, lab.out);
+    lab.item.resource_ended("nginx", lab.now);
+    lab.item.tick(lab.now, lab.out);
+    lab.asked();
+    CHECK(lab.go_on(lab.answer("status nginx", call_outcome::not_running)) == words{"stop nginx", "start nginx"});
+    lab.told();
+    lab.ends("run external_script /p/a", 0);
+    CHECK(lab.told() == "package_changed: external_script /p/a started");
+}

@@ -1,4 +1,5 @@
 // Services and addresses that come and go while the package runs (SG 3.11).
+#include "node/packages/record.hpp"
 #include "runner_lab.hpp"
 
 using namespace mainstay;
@@ -98,6 +99,45 @@ TEST_CASE("a service that is only added fails its package after it has stayed up
         CHECK(lab.ends("run service:late", 1).empty());
         CHECK(lab.told().starts_with("service_not_started"));
     }
+}
+
+TEST_CASE("an added service stays on trial through a restart of the daemon") {
+    change_lab former;
+    former.run();
+    auto config = web_package();
+    config.services.push_back({.name = "late", .command = "/bin/late"});
+    former.takes(config);
+    bool has_stayed_up = GENERATE(false, true);
+    former.item.tick(former.now, former.out);
+    if (has_stayed_up) former.item.tick(former.now += 5'000 * ms, former.out);
+    local_record record;
+    record.packages["web"].parts = former.item.recorded();
+
+    change_lab lab(config);
+    lab.item.recall(read_stored_form(stored_form(record))->packages.at("web").parts);
+    lab.item.adopt({{request_id{11}, "web", "service:probe"}, {request_id{12}, "web", "service:feed"}},
+                   runner_phase::running, lab.out);
+    lab.item.resume_asking({});
+    lab.item.caught_up(lab.now, lab.out);
+    CHECK(lab.told().starts_with(has_stayed_up ? "service_failed" : "service_not_started"));
+}
+
+TEST_CASE("a service is started again when its user changes, and its checks get that user too") {
+    change_lab lab;
+    lab.run();
+    auto config = web_package();
+    config.services[0].user = "app";
+    config.services[0].probes.ready_command = "/bin/ready";
+    lab.takes(config);
+    if (lab.item.take_record_wish()) lab.item.record_stored(lab.out);
+    lab.asked();
+    CHECK(lab.ends("run service:probe", -15) == words{"run service:probe"});
+    lab.item.tick(lab.now, lab.out);
+    lab.asked();
+    CHECK(lab.processes.at("run service:probe").argv.back() == "exec /bin/probe");
+    CHECK(lab.processes.at("run service:probe").user == "app");
+    CHECK(lab.processes.at("run ready:probe").user == "app");
+    CHECK(lab.processes.at("run service:feed").user.empty());
 }
 
 TEST_CASE("a check that fails after an address was taken out does not end its service") {
@@ -412,12 +452,12 @@ TEST_CASE("an unfinished change: a service is removed, and takes long to end") {
         lab.ends("run service:feed", 1);
         CHECK(lab.graces[lab.open["run service:probe"]] == 10'000 * ms);
     }
-    SECTION("a resource that dies meanwhile is shown") {
+    SECTION("a resource that dies meanwhile is restarted") {
         after(0 * ms);
         for (int look = 0; look < 2; ++look) {
             after(30'000 * ms);
             lab.answer("status nginx", call_outcome::not_running);
         }
-        CHECK_THAT(lab.told(), Catch::Contains("resource_in_doubt: nginx is gone"));
+        CHECK_THAT(lab.told(), Catch::Contains("resource_restarted: nginx is gone"));
     }
 }

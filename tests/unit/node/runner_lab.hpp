@@ -166,7 +166,7 @@ public:
                                  : each.what.kind == part_kind::volume_group ? "vg "
                                                                              : "";
             auto command = each.what.kind == part_kind::service ? " " + each.what.detail : "";
-            list.push_back(before + each.what.name + command + (each.confirmed ? "" : " not up"));
+            list.push_back(before + each.what.name + command + (each.confirmed || !command.empty() ? "" : " not up"));
         }
         return list;
     }

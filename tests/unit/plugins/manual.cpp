@@ -25,5 +25,8 @@ TEST_CASE("manual: lists each plugin's parameters, no more and no less") {
         std::set<std::string> real;
         for (const auto& param : item.info->params) real.insert(param.name);
         CHECK(documented == real);
+        // A database may need hours to recover.
+        for (const auto& param : item.info->params)
+            if (param.name == "start_timeout") CHECK(param.default_value == "0s");
     }
 }

@@ -195,6 +195,8 @@ while True:
     CHECK(test::eventually([&] { return count("arp 1") >= 6 && count("arp 2") >= 6; }));
     // Hop limit 255, override set, solicited clear, to all nodes.
     CHECK(test::eventually([&] { return count("na 255 20 333300000001") >= 6; }));
+    // A former owner may wake up and take the clients back. So the announcements go on.
+    CHECK(test::eventually([&] { return count("arp 2") >= 7; }));
 }
 
 TEST_CASE("relocatable-ip: a default route comes and goes with the address") {

@@ -555,3 +555,36 @@ TEST_CASE("what a check prints is not taken for the words of Mainstay") {
     CHECK(cluster::failed_to_add(s.lab.state, "web").empty());
     CHECK(s.told() == before);
 }
+
+TEST_CASE("a device that was never seen to work is no protection") {
+    situation s(text(strip));
+    s.gone(n3);
+    s.now.self = n2;
+    s.now.tie = cluster_config::tie::proof;
+    s.now.voters = {n1, n2};
+    CHECK(s.told().starts_with("n1 ok\n"));
+    s.now.devices_unseen = {"strip"};
+    CHECK(s.told().starts_with("n1: "));
+}
+
+TEST_CASE("a boot does not repair a start that has failed") {
+    situation s(text(strip));
+    s.lab.report("web", cluster::report::halted);
+    s.lab.start("web", n2);
+    s.lab.report("web", cluster::report::start_exit_2, "bad file");
+    s.lab.run("web", n1);
+    s.lab.boot(n2, {2, 2});
+    CHECK(s.told().starts_with("n1: web would go to n2, where its last start has failed\n"));
+    REQUIRE(s.lab.state.alarms.size() == 1);
+    CHECK(s.lab.state.alarms.begin()->second.text.ends_with("bad file"));
+    SECTION("until it is enabled there") { s.lab.say(cluster::package_switching{"web", "n2", true}); }
+    SECTION("until it has run there") {
+        s.lab.report("web", cluster::report::halted);
+        s.lab.run("web", n2);
+    }
+    SECTION("until that node leaves its list") {
+        auto changed = text(strip);
+        s.lab.say(cluster::configure{changed.replace(changed.rfind("n2"), 2, "n3"), {}});
+    }
+    CHECK(s.lab.state.alarms.empty());
+}

@@ -1,6 +1,7 @@
 // The heartbeat thread and somebody on the wire who copies datagrams or holds them back.
 #include <catch2/catch.hpp>
 
+#include "runtime/admin/link_hints.hpp"
 #include "support/link_peer.hpp"
 
 using namespace mainstay;
@@ -21,4 +22,33 @@ TEST_CASE("data that comes late reaches the core once, and a late ping never doe
     peer.pongs();
     for (const auto& late : {ping, data, data}) peer.send(late);
     CHECK(peer.delivered() == std::vector<bytes>{"late"});
+}
+
+TEST_CASE("a copy of a beat does not keep a link alive") {
+    test::link_peer peer(PLUGIN_DIR);
+    auto beat = peer.sealed(runtime::frame_kind::beat, "beat");
+    peer.send(beat);
+    peer.pongs();
+    const auto silent_since = runtime::boot_now();
+    // Once the status knows of this, it knows of the copies too.
+    const bytes unreadable_greeting(200, '\2');
+    runtime::peer_status n2;
+    while (n2.unreadable < silent_since && runtime::boot_now() < silent_since + std::chrono::seconds(60)) {
+        for (const auto& datagram : {beat, unreadable_greeting}) peer.send(datagram);
+        ::poll(nullptr, 0, 20);  // pace: the status has no event
+        for (const auto& link : peer.status())
+            for (const auto& each : link.peers) n2 = each;
+    }
+    REQUIRE(n2.unreadable >= silent_since);
+    CHECK(n2.heard <= silent_since);
+}
+
+TEST_CASE("the hints name the node with another key, and the port of a node that was never heard") {
+    const time_point now{std::chrono::seconds(100)};
+    const runtime::link_status link{
+        .name = "eth0", .peers = {{"n2", time_point::min(), now}, {"n3"}, {"n4", now, now}}, .udp_port = "405"};
+    auto hints = runtime::link_hints({link}, {"n2", "n3", "n4"}, "", now);
+    REQUIRE(hints.size() == 2);
+    CHECK(hints[0].starts_with("datagrams come from n2 that the key of this node does not fit"));
+    CHECK_THAT(hints[1], Catch::StartsWith("nothing has come from n3") && Catch::Contains("(UDP 405) open"));
 }

@@ -41,6 +41,7 @@ public:
     }
     [[nodiscard]] bytes for_n1_alone(std::string_view text) const { return n2_.seal_for("n1", text).value_or(""); }
     [[nodiscard]] bytes session_of_n1() const { return session_ ? bytes(session_->begin(), session_->end()) : bytes(); }
+    [[nodiscard]] std::vector<runtime::link_status> status() const { return n1_.status(); }
     void send(std::string_view datagram) const { ::send(socket_.get(), datagram.data(), datagram.size(), 0); }
 
     // Waits until n1 has read all that was sent. Returns how many pings it has answered since the last call.

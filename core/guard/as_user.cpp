@@ -1,0 +1,80 @@
+#include "guard/as_user.hpp"
+
+#include <grp.h>
+#include <pwd.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <climits>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+
+#include "guard/script_start.hpp"
+
+namespace mainstay::guard {
+
+result<account> unprivileged_account(const std::string& name) {
+    std::vector<char> texts(65536);
+    passwd entry{};
+    passwd* found = nullptr;
+    int error = ::getpwnam_r(name.c_str(), &entry, texts.data(), texts.size(), &found);
+    if (error != 0) return fail("user " + name + " can't be looked up (" + std::strerror(error) + ")");
+    if (found == nullptr) return fail("there is no user " + name);
+    std::vector<gid_t> groups(NGROUPS_MAX);
+    int count = NGROUPS_MAX;
+    if (::getgrouplist(name.c_str(), entry.pw_gid, groups.data(), &count) < 0)
+        return fail("user " + name + " has too many groups");
+    groups.resize(static_cast<std::size_t>(count));
+    if (entry.pw_uid == 0 || std::count(groups.begin(), groups.end(), 0) > 0)
+        return fail("user " + name + " has the user id or group id of root");
+    return account{entry.pw_uid, entry.pw_gid, entry.pw_dir, std::move(groups)};
+}
+
+bool is_closed_to(const account& user, const std::string& program) {
+    std::error_code none;
+    for (const auto& way : {std::filesystem::path(program), std::filesystem::canonical(program, none)}) {
+        std::filesystem::path here;
+        for (const auto& step : way) {
+            here /= step;
+            struct stat info {};
+            if (::stat(here.c_str(), &info) != 0) break;
+            bool in_group = std::count(user.groups.begin(), user.groups.end(), info.st_gid) > 0;
+            mode_t needed = info.st_uid == user.uid ? S_IXUSR : in_group ? S_IXGRP : S_IXOTH;
+            auto has = [&here](const char* list) { return ::getxattr(here.c_str(), list, nullptr, 0) > 0; };
+            if ((info.st_mode & needed) == 0 && !has("system.posix_acl_access") && !has("system.nfs4_acl")) return true;
+        }
+    }
+    return false;
+}
+
+std::vector<std::string> command_as_user(const std::string& user, std::vector<std::string> argv) {
+    argv.insert(argv.begin(), {"/proc/self/exe", std::string(as_user_option), user});
+    return argv;
+}
+
+int exec_as_user(const char* user, std::vector<std::string> argv) {
+    constexpr int could_not_run = 126;
+    auto found = unprivileged_account(user);
+    if (!found) {
+        std::fprintf(stderr, "service_user: %s\n", found.error().message.c_str());
+        return could_not_run;
+    }
+    bool is_user = ::setgroups(found->groups.size(), found->groups.data()) == 0 && ::setgid(found->gid) == 0 &&
+                   ::setuid(found->uid) == 0;
+    if (is_user && ::setenv("HOME", found->home.c_str(), 1) == 0 && ::setenv("USER", user, 1) == 0 &&
+        ::setenv("LOGNAME", user, 1) == 0) {
+        argv = with_fitting_shell(argv);
+        std::vector<char*> words(argv.size() + 1);
+        std::transform(argv.begin(), argv.end(), words.begin(), [](auto& word) { return word.data(); });
+        ::execv(words[0], words.data());
+    }
+    std::fprintf(stderr, "service_user: can't run %s as %s: %s\n", argv[0].c_str(), user, std::strerror(errno));
+    return could_not_run;
+}
+
+}  // namespace mainstay::guard
