@@ -63,7 +63,8 @@ class Judge:
 
         def rests():
             status = self.site.status()
-            words = [item["state"] for item in status["nodes"] + status["packages"]] if status else []
+            machines = [item for item in status["nodes"] if item["name"] in self.site.names] if status else []
+            words = [item["state"] for item in machines + status["packages"]] if status else []
             # A lost node may stay so; a package that waits for the proof of its end goes on.
             moving = (not words or not status["quorum"]["have"] or any(word in ON_THE_WAY for word in words)
                       or any(item["state"] == "lost" for item in status["packages"])
