@@ -44,6 +44,39 @@ def method_problems():
             yield f"docs/reference/admin-api.md: the method {method} is missing"
 
 
+def code_below(*folders, without=()):
+    return "".join(text_of(name) for name in files(".cpp", ".hpp", under=folders) if not name.startswith(without))
+
+
+def promise_problems():
+    """What the pages name exists, and some code acts on it. This reads text: it can't show that the effect is right."""
+    acting = code_below("core", "plugins", "resources",
+                        without=("core/model/syntax", "core/model/rules", "core/model/serviceguard", "core/sim",
+                                 "core/hactl", "core/model/events.cpp"))
+    for name in events_of_code():
+        if f'"{name}"' not in acting:
+            yield f"docs/reference/events.md: nothing sends the event {name}"
+    rows = code_below("core/model/syntax", "core/model/serviceguard")
+    for member in sorted(set(re.findall(r"\brow<&\w+::(\w+)", rows)) - {"description"}):  # that one is for people
+        if not re.search(rf"(\.|->|::){member}\b", acting):
+            yield f"core/model/syntax: a keyword sets {member}, and no node reads it"
+    for name in re.findall(r"^\| `([a-z]+_[a-z_]+)`", text_of("docs/reference/configuration.md"), re.M):
+        if not re.search(rf"\b{name}\b", rows):
+            yield f"docs/reference/configuration.md: there is no keyword {name}"
+    table = code_below("core/runtime/admin")
+    for name in re.findall(r"`((?:package|node|cluster|plugins|resource|script)\.[a-z_]+)`",
+                           text_of("docs/reference/admin-api.md")):
+        if f'"{name.removeprefix("script.")}"' not in table and name != "cluster.conf":
+            yield f"docs/reference/admin-api.md: there is no method {name}"
+
+
+def password_problems():
+    """Each user can read a command line with ps."""
+    for name in files(".md", ".conf", under=("docs", "examples")):
+        for line in re.findall(r"^.*(?:ipmitool .* -P ?\S|fence_\w+ .*(?: -p |--password[ =])).*$", text_of(name), re.M):
+            yield f"{name}: a password stands on a command line: {line.strip()}"
+
+
 def recipe_problems():
     """Each place that a recipe names is there, and its example stands in no other file of core/."""
     page = "docs/design/house.md"
@@ -65,4 +98,4 @@ def recipe_problems():
 
 
 def problems():
-    return [*event_problems(), *method_problems(), *recipe_problems()]
+    return [*event_problems(), *method_problems(), *promise_problems(), *password_problems(), *recipe_problems()]

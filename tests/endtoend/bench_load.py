@@ -108,7 +108,8 @@ def main(arguments):
     else:
         for name, value in result.items():
             print(f"{name.replace('_', ' '):20} {value}")
-    return 0
+    calm = {"running": count, "elections": 1, "leases_lost": 0, "resets": 0}
+    return 1 if count and not calm.items() <= result.items() else 0
 
 
 if __name__ == "__main__":
