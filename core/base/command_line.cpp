@@ -204,10 +204,25 @@ private:
             if (has_option(program, rest.front())) add(value_of(program, rest));
     }
 
+    // Without `--`, runuser takes the options of its program for its own: runuser -u app /opt/client -u root
+    [[nodiscard]] bool names_root_later(rest_of_command words) const {
+        constexpr std::string_view user = " -u --user ";
+        for (bool has_user = false; !words.empty() && words.front() != "--"; words = words.subspan(1))
+            if (has_option(user, words.front()) && std::exchange(has_user, true) &&
+                !is_other_than_root(value_of(user, words)))
+                return true;
+        return false;
+    }
+
     // su and runuser stay root if they name root, or nobody at all.
     bool switched_to_root(rest_of_command words) {
         constexpr std::string_view with_value =
             " -c --command --session-command -s --shell -g --group -G --supp-group -w --whitelist-environment ";
+        if (names_root_later(words)) {
+            for (const auto& word : words)
+                if (word.find('/') != nowhere) add(word);
+            return true;
+        }
         std::string text;
         std::string shell;
         bool has_user = false;

@@ -14,6 +14,7 @@
 #include <cstring>
 #include <filesystem>
 
+#include "guard/own_path.hpp"
 #include "guard/script_start.hpp"
 
 namespace mainstay::guard {
@@ -36,10 +37,11 @@ result<account> unprivileged_account(const std::string& name) {
 }
 
 bool is_closed_to(const account& user, const std::string& program) {
-    std::error_code none;
-    for (const auto& way : {std::filesystem::path(program), std::filesystem::canonical(program, none)}) {
+    constexpr std::ptrdiff_t depth_max = 64;  // the user may choose where a link leads
+    for (const auto& way : {program, real_path(program)}) {
+        if (std::count(way.begin(), way.end(), '/') > depth_max) continue;
         std::filesystem::path here;
-        for (const auto& step : way) {
+        for (const auto& step : std::filesystem::path(way)) {
             here /= step;
             struct stat info {};
             if (::stat(here.c_str(), &info) != 0) break;

@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <climits>
 #include <cstring>
+#include <filesystem>
 
 namespace mainstay::guard {
 
@@ -27,6 +28,17 @@ std::string take_first(std::string& rest) {
 }
 
 }  // namespace
+
+std::string real_path(const std::string& path) {
+    for (auto end = path.size(); end != 0 && end != std::string::npos; end = path.rfind('/', end - 1)) {
+        const unique_fd file(::open(path.substr(0, end).c_str(), O_PATH | O_CLOEXEC));
+        if (!file) continue;
+        std::error_code wrong;
+        auto real = std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(file.get()), wrong);
+        if (!wrong) return (real += path.substr(end)).lexically_normal();
+    }
+    return std::filesystem::path(path).lexically_normal();
+}
 
 bool may_be_mounted_by_a_user(int file) {
     constexpr long fuse_magic = 0x65735546;

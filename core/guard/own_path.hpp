@@ -24,6 +24,10 @@ struct place {
 // watchdog, where the open alone has an effect. Sets errno if it fails.
 [[nodiscard]] unique_fd open_regular(const std::string& path);
 
+// Returns `path` with all links followed, as far as it exists. The kernel follows them, because a user's chain of
+// links can keep std::filesystem::canonical busy for seconds.
+[[nodiscard]] std::string real_path(const std::string& path);
+
 // True for a file system that a user may have mounted: FUSE with nosuid. It can show any file as root's.
 [[nodiscard]] bool may_be_mounted_by_a_user(int file);
 

@@ -41,7 +41,9 @@ std::set<std::string> writers_on_the_way(const fs::path& path, bool sticky_prote
     std::set<std::string> out;
     std::deque<fs::path> rest(path.begin(), path.end());
     fs::path here;
+    int steps_left = 64;  // behind the first other writer, who could make the way very long
     for (int links_left = 40; !rest.empty() && links_left >= 0;) {  // as many as Linux follows
+        if (!out.empty() && --steps_left < 0) return out;
         auto next = here / rest.front();
         rest.pop_front();
         struct stat info {};
@@ -120,6 +122,8 @@ std::string other_writer_in(surroundings around, const std::string& path) {
         for (const auto& who : writers_on_the_way(files[i]))
             if (!writers_on_the_way(fs::read_symlink("/proc/self/exe", none).parent_path()).contains(who)) return who;
         auto line = interpreter_of(files[i]);
+        // env -S puts the value in its place, and we would not know that file.
+        if (line.find("${PEV_") != std::string::npos) return "a pev_ value in the #! line of " + files[i];
         // The kernel takes the first word as it stands. That program may then read the rest as a shell would.
         if (std::string first; std::istringstream(line) >> first) {
             add(fs::path("/") / first);

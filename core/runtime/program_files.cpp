@@ -92,7 +92,8 @@ program_seen as_script(const std::string& text, program_seen seen) {
     return seen;
 }
 
-program_seen look_at_file(const std::string& path) {
+// A file of another user is not read: that user could make the look slow, and so switch off the check of all packages.
+program_seen look_at_file(const std::string& path, bool is_roots) {
     struct stat info {};
     if (::stat(path.c_str(), &info) != 0) return unreadable(errno);
     if (S_ISDIR(info.st_mode)) return {program_seen::kind::no_file, EISDIR, false, {}};
@@ -102,6 +103,7 @@ program_seen look_at_file(const std::string& path) {
     if (::access(path.c_str(), X_OK) != 0)
         return {program_seen::kind::not_executable, 0, false,
                 std::to_string(info.st_dev) + ':' + std::to_string(info.st_ino)};
+    if (!is_roots) return {.what = program_seen::kind::good, .at_boot = starts_at_boot(path)};
     auto fd = guard::open_regular(path);
     if (!fd) return unreadable(errno);
     program_seen out;
@@ -114,8 +116,7 @@ program_seen look_at_file(const std::string& path) {
 // Returns the directory of ours that lies above or below `path`, or is the same. Empty = none.
 std::string own_directory_at(const std::string& path) {
     auto real = [](const std::string& written) {
-        std::error_code none;
-        return (std::filesystem::weakly_canonical(written, none) / "").string();
+        return (std::filesystem::path(guard::real_path(written)) / "").string();
     };
     const options own;
     const auto place = real(path);
@@ -174,8 +175,9 @@ program_seen look_at_program(const std::string& path) {
                                  [&](const auto& item) { return item.address == *address && !is_of_package(item); });
         return {there ? program_seen::kind::good : program_seen::kind::missing, 0, false, {}};
     }
-    auto seen = look_at_file(path);
-    seen.writer = guard::other_writer(path);
+    auto writer = guard::other_writer(path);
+    auto seen = look_at_file(path, writer.empty());
+    seen.writer = std::move(writer);
     return seen;
 }
 

@@ -96,8 +96,7 @@ struct coming_directories {
 
 bool lies_in_any(const word_list& directories, const std::string& path) {
     if (directories.empty()) return false;
-    std::error_code none;
-    auto real = std::filesystem::weakly_canonical(path, none).string() + '/';  // /var/run is /run
+    auto real = guard::real_path(path) + '/';  // /var/run is /run
     return std::any_of(directories.begin(), directories.end(), [&real](auto& each) { return real.starts_with(each); });
 }
 

@@ -73,7 +73,7 @@ def promise_problems():
 def password_problems():
     """Each user can read a command line with ps."""
     for name in files(".md", ".conf", under=("docs", "examples")):
-        for line in re.findall(r"^.*(?:ipmitool .* -P ?\S|fence_\w+ .*(?: -p |--password[ =])).*$", text_of(name), re.M):
+        for line in re.findall(r"ipmitool .* -P ?\S+|fence_\w+ .*(?: -p |--password[ =])\S+", text_of(name)):
             yield f"{name}: a password stands on a command line: {line.strip()}"
 
 

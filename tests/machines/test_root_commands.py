@@ -101,12 +101,14 @@ class RootCommands(MachinesCase):
         self.on("node1", "mkdir -p /opt/parts/below; install -o postgres /bin/true /opt/parts/below/his")
         self.on("node1", "mkdir /opt/now; ln -s ../parts /opt/now/parts; ln -s /dev/null /var/lib/app/out; "
                          f"ln -s /var/lib/app/out /opt/out; echo '#!/bin/awk -f{HIS}' >s; install s /opt/s")
+        self.machines.write("node1", "/opt/v", "#!/usr/bin/env -S ${PEV_HOME}/server\n", 0o755)
         variables = f"pev_home /var/lib/app\npev_line {HIS} 2>&1\n"
         drop = "/usr/bin/setpriv --reuid postgres --regid postgres --init-groups"
         for line, wanted in ((f"/usr/bin/xargs {HIS}", "could become root"),
                              ("/bin/sh -c 'cd /var/lib/app && perl -Mlib=. -Mserver'", "could become root"),
                              ("/bin/run-parts /opt/now", "may change /opt/now/parts/below/his"),
                              ("/bin/sleep 9 >/opt/out", "could become root"),
+                             ("/opt/v", "runs as root, and"),
                              ("/opt/s", "could become root"),
                              ("/bin/systemctl start --wait forgot", "nobody checks what that runs"),
                              (f"/bin/setpriv --reuid=postgres {HIS}", "stays in the group root"),
@@ -135,6 +137,9 @@ class RootCommands(MachinesCase):
             f"service_name s\nservice_user postgres\nservice_cmd {HIS} >>/var/lib/app/log\nservice_check_interval 1\n"
             "service_check_cmd /bin/echo $(id) $HOME $(grep CapPrm /proc/self/status) >/var/lib/app/who\n"))
         self.on("node1", "hactl package add app.conf")
+        self.on("node1", """cd /var/lib/app; perl -e 'symlink "$ENV{PWD}/" . "./" x 1900 . ($_ + 1), $_ for 1..38'""")
+        chain = "service_name s\nservice_user postgres\nservice_cmd /var/lib/app/1\nexternal_script /typo\n"
+        self.machines.wait("links of a user hide no typo", lambda: "/typo is missing" in self.check(chain))
         wanted = self.on("node1", "echo $(id postgres) ~postgres").strip() + " CapPrm: " + "0" * 16
         self.until("node1", "cat /var/lib/app/who", wanted)
         self.on("node1", "hactl package halt app; ! pgrep -f 'slee[p] 9000'")

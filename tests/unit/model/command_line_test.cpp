@@ -91,6 +91,7 @@ TEST_CASE("a program is found wherever it stands in the line") {
                              "nice -n 5 timeout -k 1 5 /srv/p",
                              "timeout -vk 5 900 /srv/p",
                              "runuser --user=root -- /srv/p",
+                             "runuser -u app /srv/p -u root",
                              "su --command=/srv/p",
                              "env --split-string=/srv/p",
                              "setpriv --securebits +noroot_locked /srv/p",
