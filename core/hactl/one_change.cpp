@@ -71,7 +71,7 @@ void write_own_files(const context& c, const one_change& change, bool changed) {
 bool starts_a_part(const json& change) {
     const auto line = change.is_string() ? change.get<std::string>() : "";
     auto has = [&line](const char* words) { return line.find(words) != std::string::npos; };
-    return has(": starts service ") || has(": mounts file system ") || has(": activates ") ||
+    return has(": starts service ") || has(": mounts file system ") || has(": activates ") || has(": adds address ") ||
            (has(": runs ") && line.ends_with(" start"));
 }
 

@@ -11,10 +11,29 @@ namespace mainstay::hactl {
 
 using json = nlohmann::json;
 
+namespace {
+
+// The alarm about a link may take 45 s. The table shows the silence at once.
+std::vector<std::string> silent_links(const json& status) {
+    std::vector<std::string> found;
+    const auto& alarms = member(status, "alarms");
+    for (const auto& node : member(status, "nodes"))
+        for (const auto& link : member(node, "links")) {
+            auto name = "heartbeat link " + text_of(link, "name");
+            auto tells = [&name](const json& alarm) { return text_of(alarm, "text").starts_with(name + ' '); };
+            bool is_peer = text_of(node, "state") == "running" && text_of(node, "name") != text_of(status, "node");
+            if (is_peer && !is_set(link, "up") && std::none_of(alarms.begin(), alarms.end(), tells))
+                found.push_back("nothing comes from " + text_of(node, "name") + " over " + name);
+        }
+    return found;
+}
+
+}  // namespace
+
 health health_of(const json& status) {
     if (!is_set(status, "formed", true)) return {health::critical, "this node is in no cluster"};
     std::vector<std::string> critical;
-    std::vector<std::string> warnings;
+    auto warnings = silent_links(status);
     if (!is_set(member(status, "quorum"), "have")) critical.emplace_back("no quorum");
     std::size_t running = 0;
     for (const auto& package : member(status, "packages")) {

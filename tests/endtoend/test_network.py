@@ -24,6 +24,12 @@ class OwnLinksDown(NetworkCase):
         return Cluster(nodes=2, packages={"web": lambda lab: echo_package(
             nodes=("node1", "node2"), shared=lab.shared)}, **self.options)
 
+    def test_a_link_that_only_one_node_misses(self):
+        self.lab.cut("node1", "eth0", direction="from")
+        alarms = lambda: str(self.lab.status("node2")["alarms"])
+        self.lab.wait("node2 says that it misses it", lambda: "may be at either end" in alarms())
+        self.assertIn("clients may not reach package web", alarms())
+
     def test_the_other_node_takes_over(self):
         before = self.prober.answered_by()
         boots = {n: self.lab.nodes()[n]["boots"] for n in self.lab.names}
@@ -106,6 +112,7 @@ class Network(NetworkCase):
         self.lab.wait("node2 sees the link down", lambda: any(
             not link["up"] for n in self.lab.status("node2")["nodes"] for link in n["links"]))
         self.assertEqual(self.lab.node_state("node1", "node2"), "running")
+        self.assertIn("heartbeat link eth1", self.lab.hactl("node2", "status", "--check", check=False).stdout)
         said = "heartbeat link eth1 of node node1 is down"
         alarms = lambda: " ".join(item["text"] for item in self.lab.status("node2")["alarms"])
         self.lab.wait("an alarm says so: the next fault would cut the node off", lambda: said in alarms())

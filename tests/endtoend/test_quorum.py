@@ -273,9 +273,10 @@ class PowerLoss(QuorumCase):
 
     def test_a_lost_store_comes_back_as_a_learner_and_votes_again(self):
         folder = self.lab.path("node3", "/var/lib/mainstay")
+        os.truncate(f"{folder}/mainstay.db", 0)
+        self.lab.wait("its status says so", lambda: "or emptied" in str(self.lab.status("node3")["alarms"]))
         for file in os.listdir(folder):
             os.unlink(os.path.join(folder, file))
-        self.lab.wait("its status says so", lambda: "was removed" in str(self.lab.status("node3")["alarms"]))
         self.lab.power_off("node3")
         self.lab.wait("node3 is lost", lambda: self.lab.node_state("node3", "node1") in ("lost", "fenced"))
         self.lab.power_on("node3")

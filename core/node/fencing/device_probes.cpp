@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/limits.hpp"
+#include "model/node_changes.hpp"
 
 namespace mainstay::node {
 
@@ -122,7 +123,8 @@ bool device_probes::answered(const cluster::state& state, const plugin_answer& i
         auto asked = seen.open.find(item.request);
         if (asked == seen.open.end()) continue;
         bool told = item.outcome == call_outcome::on || item.outcome == call_outcome::off;
-        if (!told)
+        // The node may have been removed during this round.
+        if (!told && node_named(state.config.cluster, asked->second) != nullptr)
             seen.troubles[asked->second] = "status of " + asked->second + ": " +
                                            (item.text.empty() ? std::string(to_string(item.outcome)) : item.text);
         auto node = asked->second;

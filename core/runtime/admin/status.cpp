@@ -72,7 +72,7 @@ public:
             if (!is_of_the_absent(subject) && !subject.ends_with(" package_down"))
                 out["alarms"].push_back({{"severity", cluster::is_critical(subject, item) ? "critical" : "warning"},
                                          {"since", item.since.us},
-                                         {"text", item.text}});
+                                         {"text", item.text + either_end(subject)}});
         for (const auto& item : out["packages"])
             if (((item["state"] == "waiting" && item["next"].is_null()) || item["state"] == "lost") && is_fresh() &&
                 !cluster::is_away(state_, item["name"]))
@@ -136,19 +136,33 @@ private:
                                       " --device " + device.name}});
     }
 
+    [[nodiscard]] bool are_two_up() const {
+        auto is_up = [](const auto& node) { return node.second.status == node_status::up; };
+        return std::count_if(state_.nodes.begin(), state_.nodes.end(), is_up) == 2;
+    }
+
+    // The node that hears nothing raises the alarm about a link. But the other one may be unable to send.
+    [[nodiscard]] const char* either_end(const std::string& alarm) const {
+        bool is_link = alarm.find(cluster::link_alarm("", "")) != std::string::npos;
+        return is_link && are_two_up() ? ". With two nodes, the fault may be at either end" : "";
+    }
+
     void add_unreached_packages(json& alarms) const {
         if (state_.alarms.empty() || !is_fresh()) return;
         for (const auto& config : state_.config.packages) {
             auto item = state_.packages.find(config.name);
             if (item == state_.packages.end() || item->second.phase != package_phase::running) continue;
-            auto link = cluster::silent_link_of(state_, config, item->second.owner);
+            std::string link;
+            for (const auto& [id, node] : state_.nodes)
+                if (link.empty() && (id == item->second.owner || are_two_up()))
+                    link = cluster::silent_link_of(state_, config, id);
             if (link.empty()) continue;
             alarms.push_back(
                 {{"severity", "warning"},
                  {"since", nullptr},
-                 {"text", "clients may not reach package " + config.name + ": its address is in the network of link " +
-                              link + ", which is down on " + state_.node_name(item->second.owner) +
-                              ". Try the address; if it is silent: hactl package move " + config.name}});
+                 {"text", "clients may not reach package " + config.name + ", because link " + link +
+                              " in their network is down. Try its address; if that is silent: hactl package move " +
+                              config.name}});
         }
     }
 

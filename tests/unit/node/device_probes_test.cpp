@@ -162,3 +162,12 @@ TEST_CASE("a device that works is asked again after stonith_probe_interval") {
     CHECK(lab.asked(at(91'999)).empty());
     CHECK(lab.asked(at(92'000)).size() == 1);
 }
+
+TEST_CASE("a device is not blamed for a node that was removed while it was asked") {
+    devices_lab lab;
+    auto calls = lab.asked(at(1'000));
+    lab.state.config.cluster.nodes.pop_back();
+    REQUIRE(lab.probes.answered(lab.state, {calls.at(0).request, call_outcome::failed, "no such node"}, {},
+                                {at(1'100), wall_time{1}}));
+    CHECK(lab.probes.all().at("ipmi2").failing.empty());
+}
