@@ -14,6 +14,8 @@ bool is_of_now(const state& now, const std::string& instance, const leaving_part
     return found != now.packages.end() && found->second.active() && found->second.generation == item.generation;
 }
 
+}  // namespace
+
 std::string still_there(const state& now, const std::string& package, const std::string& part) {
     for (const auto& [instance, item] : now.leaving) {
         if (package_of(instance) == package || !item.parts.contains(part) || !is_of_now(now, instance, item)) continue;
@@ -27,8 +29,6 @@ std::string still_there(const state& now, const std::string& package, const std:
     return {};
 }
 
-}  // namespace
-
 void note_leaving_parts(state& current, const configuration& former, log_index entry) {
     std::erase_if(current.leaving, [&](const auto& each) { return !is_of_now(current, each.first, each.second); });
     for (const auto& [instance, item] : current.packages) {
@@ -40,7 +40,7 @@ void note_leaving_parts(state& current, const configuration& former, log_index e
             auto is_same = [&going](const auto& service) { return service.name == going.name; };
             bool stays =
                 going.kind == part_kind::service && std::any_of(to->services.begin(), to->services.end(), is_same);
-            if (!is_exclusive(going.kind) || stays) continue;
+            if ((!is_exclusive(going.kind) && !is_script(going.kind)) || stays) continue;
             auto& list = current.leaving[instance];
             if (list.generation != item.generation) list = {item.generation, {}};
             list.parts[name_of(going)] = entry;

@@ -30,4 +30,7 @@ struct part_in_use {
 };
 [[nodiscard]] std::optional<part_in_use> find_part_in_use(const state& now, const configuration& wanted);
 
+// Says that this part was taken out of another package than `package`, and may still be active. Else empty.
+[[nodiscard]] std::string still_there(const state& now, const std::string& package, const std::string& part);
+
 }  // namespace mainstay::cluster

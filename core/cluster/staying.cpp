@@ -31,6 +31,12 @@ void note_that_it_stops(state& now, node_id node, boot_id life) {
         found->second.status_by.reason = stop_reason;
 }
 
+bool awaits_its_fence(const state& now, node_id node) {
+    auto found = now.nodes.find(node);
+    return found != now.nodes.end() && found->second.status == node_status::up &&
+           (!found->second.fence_asked_by.empty() || now.being_fenced(node));
+}
+
 stay stay_of(const state& now, node_id node) {
     auto found = now.nodes.find(node);
     if (now.is_detached(node)) return stay::detached;

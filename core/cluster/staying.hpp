@@ -26,6 +26,8 @@ enum class stay : std::uint8_t {
 [[nodiscard]] bool has_said_it_stops(const state& now, node_id node);
 // Only decisions may depend on this, not the outcome of other entries: an earlier build does not note it.
 void note_that_it_stops(state& now, node_id node, boot_id life);
+// The node is up, but a fence of it is asked for or under way.
+[[nodiscard]] bool awaits_its_fence(const state& now, node_id node);
 [[nodiscard]] stay stay_of(const state& now, node_id node);
 // The longest stay among the nodes that are up and `could` have a vote now; `stopping` if there is no such node.
 [[nodiscard]] stay longest_stay(const state& now, const std::function<bool(node_id)>& could);

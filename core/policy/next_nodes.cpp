@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "cluster/service_warnings.hpp"
+#include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
 #include "policy/start_in_doubt.hpp"
 
@@ -74,6 +75,17 @@ std::string against_second_copy(const cluster::state& state, const cluster::comm
     return {};
 }
 
+// A detached node breaks no tie, and it can't let go of a package in the middle of a step.
+std::string against_detaching_now(const cluster::state& state, const cluster::node_detach& asked) {
+    for (const auto& [id, node] : state.nodes)
+        if (cluster::awaits_its_fence(state, id)) return "node " + node.name + " is about to be fenced";
+    for (const auto& [name, item] : state.packages)
+        if ((asked.node.empty() || state.node_name(item.owner) == asked.node) &&
+            !cluster::parts_warned_of(state, name, "change_takes_long").empty())
+            return "package " + name + " is in the middle of a change: hactl status says what it waits for";
+    return {};
+}
+
 }  // namespace
 
 node_id next_nodes::of(const std::string& package) {
@@ -90,7 +102,10 @@ node_id next_nodes::of(const std::string& package) {
 
 std::string against_sending(const cluster::state& state, const cluster::command_body& asked) {
     if (auto wrong = against_second_copy(state, asked); !wrong.empty()) return wrong;
+    if (const auto* detach = std::get_if<cluster::node_detach>(&asked)) return against_detaching_now(state, *detach);
     const auto* move = std::get_if<cluster::package_move>(&asked);
+    if (move != nullptr && cluster::awaits_its_fence(state, state.find_node(move->node)))
+        return "node " + move->node + " is about to be fenced";
     if (auto wrong = move == nullptr ? std::string() : against_leaving_down(state, move->package); !wrong.empty())
         return wrong;
     if (auto wrong = move == nullptr ? std::string() : against_start_in_doubt(state, move->package); !wrong.empty())

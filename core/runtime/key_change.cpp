@@ -40,6 +40,7 @@ result<cluster_keys> read_cluster_keys(const std::string& config_dir) {
 
 void key_change::begin(const std::vector<std::string>& nodes, handlers tell) {
     if (asker_) return tell.changed(fail("the key is being changed already"));
+    if (auto stored = store_key_in_use(); !stored) return tell.changed(tl::make_unexpected(stored.error()));
     asker_ = std::move(tell);
     nodes_ = nodes;
     fresh_ = secret::new_key();
@@ -48,7 +49,8 @@ void key_change::begin(const std::vector<std::string>& nodes, handlers tell) {
 
 void key_change::heard(const key_news& item) {
     if (const auto* offered = std::get_if<key_offered>(&item)) {
-        auto kept = secret::write_key_file(next_file(), offered->key);
+        auto kept = store_key_in_use();
+        if (kept) kept = secret::write_key_file(next_file(), offered->key);
         if (!kept) return log_("error", "the cluster's next key is not taken: " + kept.error().message);
         if (auto name = secret::name_of(offered->key); name != offered_) {
             log_("info", offered->from + " offers a new key for the cluster");
@@ -61,7 +63,7 @@ void key_change::heard(const key_news& item) {
     } else if (const auto* used = std::get_if<key_use_end>(&item)) {
         if (auto asker = std::exchange(asker_, {})) asker->followed(with_commas(used->missing));
     } else if (std::holds_alternative<next_key_given_up>(item)) {
-        ::unlink(next_file().c_str());
+        if (store_key_in_use()) ::unlink(next_file().c_str());
     } else if (auto kept = keep(); !kept) {
         if (auto key = secret::read_key_file(next_file())) in_use_ = secret::name_of(*key);
         log_("error", "others use the cluster's new key, and so does this node until it restarts: " +
@@ -93,6 +95,14 @@ void key_change::spread(const key_spread_end& item) {
     asker_ = std::move(asker);
     links_.use_next_key(nodes_);  // the others hear it, and do the same
     done(secret::name_of(fresh_));
+}
+
+// If an earlier change could not replace the key file, key.next is the only copy of the key in use.
+result<void> key_change::store_key_in_use() {
+    auto next = secret::read_key_file(next_file());
+    auto stored = secret::read_key_file(file_);
+    bool is_only_copy = next && secret::name_of(*next) == in_use_ && (!stored || *stored != *next);
+    return is_only_copy ? keep() : result<void>();
 }
 
 // The former key is forgotten with this.

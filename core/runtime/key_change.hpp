@@ -45,6 +45,7 @@ private:
     [[nodiscard]] std::string next_file() const { return file_ + ".next"; }
     void spread(const key_spread_end& item);
     result<void> keep();
+    result<void> store_key_in_use();
 
     std::string file_;
     std::string in_use_;

@@ -171,6 +171,14 @@ class NewKey(Services):
             self.lab.wait("all have the new key", lambda: len(set(self.keys().values()) | {former}) == 2
                           and former not in self.keys().values())
 
+    def the_only_copy_of_the_key_is_not_replaced(self):
+        self.lab.run("node3", "mount", "--bind", "/etc/mainstay/key", "/etc/mainstay/key")
+        self.lab.hactl("node1", "cluster", "key", "new")
+        self.assertIn("can't be written", self.lab.hactl("node3", "cluster", "key", "new", check=False).stderr)
+        self.lab.run("node3", "umount", "/etc/mainstay/key")
+        self.lab.hactl("node1", "cluster", "key", "new")
+        self.lab.wait("all have the same key", lambda: len(set(self.keys().values())) == 1)
+
     def an_old_offer_blocks_nothing(self):
         self.lab.write("node2", "/etc/mainstay/key.next", "ab" * 32 + "\n", 0o600)
         self.lab.run("node2", "touch", "-d", "1 hour ago", "/etc/mainstay/key.next")
@@ -225,6 +233,7 @@ class NewKey(Services):
         self.start(idle)
         self.lab.wait_nodes({n: "running" for n in self.lab.names})
         self.an_old_offer_blocks_nothing()
+        self.the_only_copy_of_the_key_is_not_replaced()
         self.key_file_that_stays()
         self.assertEqual(self.prober.answered_by(), serves)
         self.assertEqual(self.kinds("node1", kind="node_fenced"), [])

@@ -31,9 +31,21 @@ std::vector<node_id> successors(const view& now) {
     std::vector<node_id> list;
     for (const auto& [id, item] : now.state.nodes)
         if (id != now.self.id && item.status == cluster::node_status::up && now.raft.is_voter(id) &&
-            (!configured || cluster::stay_of(now.state, id) < own))
+            !cluster::awaits_its_fence(now.state, id) && (!configured || cluster::stay_of(now.state, id) < own))
             list.push_back(id);
     return list;
+}
+
+// The only nodes that want to stay are about to be switched off. The others must not leave their votes to them.
+bool only_fenced_nodes_stay(const view& now) {
+    bool any = false;
+    for (const auto& [id, item] : now.state.nodes) {
+        if (item.status != cluster::node_status::up || cluster::stay_of(now.state, id) != cluster::stay::in_cluster)
+            continue;
+        if (!cluster::awaits_its_fence(now.state, id)) return false;
+        any = true;
+    }
+    return any;
 }
 
 // The leader chooses the voters by this, and other nodes foresee its choice by it.
@@ -80,6 +92,7 @@ consensus::voter_wish voter_wish(const view& now, const std::map<std::string, ar
     // If the leader goes before the nodes that an administrator has halted, it leaves the cluster to them.
     bool leader_goes =
         (wish.leader == now.self.id ? own_stay(now) : cluster::stay_of(now.state, wish.leader)) > longest;
+    const bool votes_stay = only_fenced_nodes_stay(now);
     for (const auto& [id, item] : now.state.nodes) {
         consensus::candidate_voter member;
         member.who = {id, id == now.self.id ? now.self.store : item.store};
@@ -89,6 +102,7 @@ consensus::voter_wish voter_wish(const view& now, const std::map<std::string, ar
         member.caught_up = id == now.self.id || (present && could(id, item.store));
         bool heir = leader_goes && cluster::stay_of(now.state, id) == longest;
         member.leaving = id == wish.leader ? leader_goes : !heir && cluster::gives_vote_up(now.state, id, longest);
+        if (votes_stay) member.leaving = !base.contains(id);
         // In a halted cluster no node has to go on. The votes stay, so that any majority of the machines may start it
         // again.
         bool rests = (now.state.halted && base.voters.size() > 2) || cluster::all_rest_for_power(now.state);

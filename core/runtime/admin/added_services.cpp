@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cluster/leaving_parts.hpp"
 #include "model/node_changes.hpp"
 #include "model/parts.hpp"
 #include "model/rules/check.hpp"
@@ -63,11 +64,15 @@ problems against_handing_over(const cluster::state& now, const configuration& wa
     }
     given_up.erase("");
     problems found;
+    if (given_up.empty() && now.leaving.empty()) return found;
     for (const auto& package : wanted.packages) {
-        const auto* before = given_up.empty() ? nullptr : now.find_package(package.name);
-        if (before == nullptr) continue;
-        const auto had = parts_of(*before);
-        for (const auto& coming : parts_only_in(package, *before)) {
+        const auto* known = now.find_package(package.name);
+        const auto before = known == nullptr ? package_config() : *known;
+        const auto had = parts_of(before);
+        for (const auto& coming : parts_only_in(package, before)) {
+            if (auto text = cluster::still_there(now, package.name, name_of(coming));
+                is_script(coming.kind) && !text.empty())
+                checking::add_error(found, package.where, "package_name", std::move(text));
             auto from = given_up.find(program_of(coming));
             auto is_same = [&](const part& item) { return program_of(item) == from->first; };
             if (from == given_up.end() || std::any_of(had.begin(), had.end(), is_same)) continue;
