@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <filesystem>
 #include <span>
 
 #include "base/command_line.hpp"
@@ -72,6 +73,10 @@ private:
             auto piece = text.substr(at, end - at);
             auto slash = piece.find('/');
             bool may_be_path = piece.starts_with('~') || (has_read_variables_ && piece.starts_with('$'));
+            // Nobody looks through a directory of the whole system, so there each word counts as a name in it.
+            may_be_path =
+                may_be_path || (piece.find_first_of("-@+![{$") != 0 &&
+                                std::any_of(directories_.begin(), directories_.end(), is_of_the_whole_system));
             if (slash == std::string::npos && !may_be_path) continue;
             if (at > 0 && text.compare(at - 1, 3, "://") == 0 && !piece.starts_with("///"))
                 return;  // the rest is on another machine
@@ -111,6 +116,12 @@ private:
 };
 
 }  // namespace
+
+bool is_of_the_whole_system(const std::string& directory) {
+    constexpr std::string_view known = " / /dev/ /etc/ /proc/ /run/ /sys/ /usr/ /var/ /var/lib/ /var/log/ /var/run/ ";
+    return known.find(' ' + (std::filesystem::path(directory) / "").lexically_normal().string() + ' ') !=
+           std::string_view::npos;
+}
 
 std::set<std::string> paths_named_by(const std::string& line) {
     path_collector all;

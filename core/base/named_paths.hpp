@@ -12,4 +12,7 @@ namespace mainstay {
 // The paths begin with /, with ~USER or with a variable. They may have patterns in them.
 [[nodiscard]] std::set<std::string> paths_named_by(const std::string& line);
 
+// True for /etc, /var/lib and the like. Files of users lie somewhere below these on every machine.
+[[nodiscard]] bool is_of_the_whole_system(const std::string& directory);
+
 }  // namespace mainstay

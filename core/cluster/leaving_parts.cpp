@@ -35,6 +35,11 @@ void note_leaving_parts(state& current, const configuration& former, log_index e
         const auto* from = find_package(former, package_of(instance));
         const auto* to = current.find_package(instance);
         if (from == nullptr || to == nullptr || !item.active()) continue;
+        // A script that is put back may never be stopped, and other packages may share it.
+        if (auto known = current.leaving.find(instance); known != current.leaving.end()) {
+            for (const auto& script : external_scripts_of(*to)) known->second.parts.erase(name_of(script));
+            if (known->second.parts.empty()) current.leaving.erase(known);
+        }
         for (const auto& going : parts_only_in(*from, *to)) {
             // With another command it is still the same service of this package.
             auto is_same = [&going](const auto& service) { return service.name == going.name; };

@@ -142,12 +142,6 @@ bool is_channel(const std::string& file) {
     return fs::is_character_file(seen) || fs::is_socket(seen) || fs::read_symlink(file, none) == "/dev/null";
 }
 
-// Files of users lie somewhere below these on every machine.
-bool is_of_the_whole_system(const fs::path& directory) {
-    constexpr std::string_view known = " / /dev/ /etc/ /proc/ /run/ /sys/ /usr/ /var/ /var/lib/ /var/log/ /var/run/ ";
-    return known.find(' ' + (directory / "").lexically_normal().string() + ' ') != std::string_view::npos;
-}
-
 }  // namespace
 
 std::string other_writer(const std::string& path) { return other_writer_in({}, path); }
@@ -158,7 +152,7 @@ std::string against_trusting(const std::string& path) {
     // Of a path with a variable or a pattern, only the directory before that is known.
     auto unknown = path.find_first_of("$*?[]{}");
     std::vector<std::string> files{unknown == std::string::npos ? path : path.substr(0, path.rfind('/', unknown) + 1)};
-    if (files[0].empty() || (is_of_the_whole_system(files[0]) && path.find('/', unknown) != std::string::npos))
+    if (files[0].empty() || (is_of_the_whole_system(files[0]) && unknown != std::string::npos))
         return "a variable or a pattern hides who may change " + path;
     for (std::size_t i = 0; i < files.size(); ++i) {
         const auto file = files[i];

@@ -170,8 +170,8 @@ std::string package_table(const json& status, const console& to) {
         }
         for (const auto& resource : member(package, "resources"))
             if (auto restarts = number_of(resource, "restarts").value_or(0); restarts > 0)
-                notes += fmt::format("{}: resource {} was restarted {} times\n", name, text_of(resource, "name", "-"),
-                                     restarts);
+                notes +=
+                    fmt::format("{}: restarts of resource {}: {}\n", name, text_of(resource, "name", "-"), restarts);
     }
     if (out.empty()) return "\nNo packages.\n";
     return '\n' + out.text(to) + (notes.empty() ? "" : '\n' + notes);

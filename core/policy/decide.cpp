@@ -9,6 +9,7 @@
 #include "cluster/fence_limit.hpp"
 #include "cluster/fence_test.hpp"
 #include "cluster/staying.hpp"
+#include "cluster/unfit_node.hpp"
 #include "policy/replaced_links.hpp"
 
 namespace mainstay::policy {
@@ -347,7 +348,8 @@ private:
     [[nodiscard]] bool moves_to_unconfirmed_node() const {
         return !seen_.unconfirmed.empty() &&
                std::any_of(plan_->all().begin(), plan_->all().end(), [this](const auto& item) {
-                   return item.may_stay() && item.where != item.here && by_itself(item) &&
+                   return item.may_stay() && item.where != item.here &&
+                          (by_itself(item) || item.now->wish.avoid || state_.nodes.at(item.here).power_away) &&
                           seen_.unconfirmed.contains(item.where);
                });
     }
@@ -373,7 +375,7 @@ private:
         if (starts_ > 0) return;
         auto without = plan_->without(item.where);
         const auto* other = without.find(item.name());
-        if (other->where && may_send(item, other->where))
+        if (other->where && may_send(item, other->where) && !cluster::gets_no_log(state_, other->where))
             detours_ = start_on(item, other->where,
                                 state_.node_name(item.where) + ", where it should be, is just being switched off");
     }

@@ -312,6 +312,8 @@ bool plan::settle_somewhere(std::size_t index) {
     for (auto node : by_policy(index, sorted)) {
         if (!anywhere || node == now.wish.avoid || (node == item.here && !item.may_stay())) continue;
         if (drains && weak(node)) continue;
+        // The node that the package was to leave is better than one where its start would wait.
+        if (!item.here && cluster::gets_no_log(*state_, node) && attempt(index, now.wish.avoid, no_better)) return true;
         // A node that comes back must not break a failover off that is half done.
         if (begun && begun != node && would_fit(index, node) && attempt(index, begun, prepared)) return true;
         if (attempt(index, node, weak(node) ? no_better : by_list)) return true;

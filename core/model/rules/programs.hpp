@@ -64,9 +64,9 @@ inline constexpr std::string_view unit_has_other_writer = "OtherWriter=yes";
 inline constexpr std::string_view subnet_prefix = "subnet:";
 // For a log or a mount point. `digest` is the directory of Mainstay that it would touch once all links are followed.
 inline constexpr std::string_view place_prefix = "place:";
-// Before "NAME", a node answers `good` with "UID:GID" in `digest`. "NAME/PATH" asks whether the user may run that
-// program, and the prefix alone whether the node knows service_user. If not, the answer is `no_file` with the reason.
-// A former build answers `missing`.
+// Three questions. The prefix alone: does the node know service_user? With NAME: does it have that user? With
+// NAME/PATH: may that user run the program? Yes is `good`, for NAME with "UID:GID" in `digest`. No is `no_file` with
+// the reason. A former build answers `missing`.
 inline constexpr std::string_view user_prefix = "user:";
 
 struct named_program {

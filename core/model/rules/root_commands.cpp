@@ -49,6 +49,8 @@ void add_named_paths(const cluster_config& cluster, const package_config& packag
 
 std::string as_it_runs(const package_config& package, const std::string& command) {
     shell_variables variables{{"SGCONF", std::string(serviceguard::conf_directory)}};
+    for (const char* name : {"SG_PACKAGE", "SG_PACKAGE_NAME", "MAINSTAY_PACKAGE"})
+        variables.emplace_back(name, package.name);
     for (const auto& [name, value] : package.variables) variables.emplace_back(environment_name(name), value);
     return with_variables(command, variables);
 }

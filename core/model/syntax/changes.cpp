@@ -152,8 +152,6 @@ hiding_mount hides_mounted(const package_config& from, const package_config& to)
     return {};
 }
 
-bool same_process(const service_config& one, const service_config& other) {
-    return one.name == other.name && one.command == other.command && one.user == other.user;
-}
+bool same_process(const service_config& one, const service_config& other) { return part_of(one) == part_of(other); }
 
 }  // namespace mainstay

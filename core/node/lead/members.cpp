@@ -58,8 +58,9 @@ consensus::voter_wish voter_wish(const view& now, const std::map<std::string, ar
                      now.state.config.cluster.fencing == cluster_config::fencing_mode::required &&
                      base.kind == consensus::tie_break::proof && base.voters.size() % 2 == 0;
     if (as_before && wish.kind == consensus::tie_break::none) wish.kind = base.kind;
-    if (mutated(mutation::absent_node_ends_tie))
-        wish.kind = cluster::kind_of(timings_of(now.state.config.cluster).tie_break);
+    if (mutated(mutation::absent_node_ends_tie) && base.voters.size() == 2 && !now.state.nodes.rbegin()->second.boot &&
+        !founders_come(now))
+        wish.kind = consensus::tie_break::none;
     wish.leader = now.raft.leads() ? now.self.id : now.raft.leader();
     wish.tie_works = wish.kind == consensus::tie_break::proof;
     if (wish.kind == consensus::tie_break::arbitrator && !now.raft.leads()) {

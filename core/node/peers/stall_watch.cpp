@@ -68,7 +68,7 @@ void stall_watch::report(turn& now) {
             if (is_up && lacks && !stall_.decides_nothing && is_still_behind(now, id) && !is_narrow(now, id))
                 tell("alarm", std::string("this node is heard, but the cluster's log does not arrive there in time. "
                                           "Starts and halts there have to wait. ") +
-                                  causes_of_a_stall);
+                                  causes_of_a_stall + " This alarm ends within two minutes of a repair");
         } else if (!is_up) {
             tell("info", "it is not in the cluster now, so nobody sends it the log");
         } else if (!lacks && (!cleared_at_.contains(id) || now.at - cleared_at_[id] >= between_ends)) {

@@ -53,7 +53,7 @@ void require_added_services(const cluster::state& now, std::vector<named_program
 
 problems against_handing_over(const cluster::state& now, const configuration& wanted) {
     auto program_of = [](const part& item) {
-        return item.kind == part_kind::service ? command_of(item).line : is_script(item.kind) ? item.name : "";
+        return item.kind == part_kind::service ? item.detail : is_script(item.kind) ? item.name : "";
     };
     std::map<std::string, std::string> given_up;  // with the package
     for (const auto& [name, item] : now.packages) {

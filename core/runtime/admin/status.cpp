@@ -136,15 +136,21 @@ private:
                                       " --device " + device.name}});
     }
 
-    [[nodiscard]] bool are_two_up() const {
+    [[nodiscard]] std::ptrdiff_t nodes_up() const {
         auto is_up = [](const auto& node) { return node.second.status == node_status::up; };
-        return std::count_if(state_.nodes.begin(), state_.nodes.end(), is_up) == 2;
+        return std::count_if(state_.nodes.begin(), state_.nodes.end(), is_up);
+    }
+
+    [[nodiscard]] bool has_subnet_down(node_id id) const {
+        auto seen = state_.subnets.find(id);
+        return seen != state_.subnets.end() &&
+               std::any_of(seen->second.begin(), seen->second.end(), [](const auto& item) { return !item.second.up; });
     }
 
     // The node that hears nothing raises the alarm about a link. But the other one may be unable to send.
     [[nodiscard]] const char* either_end(const std::string& alarm) const {
         bool is_link = alarm.find(cluster::link_alarm("", "")) != std::string::npos;
-        return is_link && are_two_up() ? ". With two nodes, the fault may be at either end" : "";
+        return is_link && nodes_up() == 2 ? ". With two nodes, the fault may be at either end" : "";
     }
 
     void add_unreached_packages(json& alarms) const {
@@ -154,7 +160,7 @@ private:
             if (item == state_.packages.end() || item->second.phase != package_phase::running) continue;
             std::string link;
             for (const auto& [id, node] : state_.nodes)
-                if (link.empty() && (id == item->second.owner || are_two_up()))
+                if (link.empty() && (id == item->second.owner || (nodes_up() == 2 && !has_subnet_down(id))))
                     link = cluster::silent_link_of(state_, config, id);
             if (link.empty()) continue;
             alarms.push_back(
@@ -368,10 +374,7 @@ private:
                         {"rtt_us", round_trip.count() > 0 ? json(round_trip.count()) : json(nullptr)},
                         {"loss_percent", loss}});
         if (own && link.local_fault) list.back()["text"] = link.text;
-        auto is_up = [](const auto& node) { return node.second.status == node_status::up; };
-        if (own && !up && !link.local_fault && is_fresh() &&
-            std::count_if(state_.nodes.begin(), state_.nodes.end(), is_up) == 1)
-            list.back()["alone"] = true;
+        if (own && !up && !link.local_fault && is_fresh() && nodes_up() == 1) list.back()["alone"] = true;
     }
 
     // D7: for quorum and leases; a slow link only vetoes fencing.
