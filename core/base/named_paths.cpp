@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <filesystem>
 #include <span>
 
 #include "base/command_line.hpp"
@@ -119,8 +118,7 @@ private:
 
 bool is_of_the_whole_system(const std::string& directory) {
     constexpr std::string_view known = " / /dev/ /etc/ /proc/ /run/ /sys/ /usr/ /var/ /var/lib/ /var/log/ /var/run/ ";
-    return known.find(' ' + (std::filesystem::path(directory) / "").lexically_normal().string() + ' ') !=
-           std::string_view::npos;
+    return known.find(' ' + directory + (directory.ends_with('/') ? " " : "/ ")) != std::string_view::npos;
 }
 
 std::set<std::string> paths_named_by(const std::string& line) {

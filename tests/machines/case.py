@@ -18,7 +18,13 @@ class MachinesCase(unittest.TestCase):
 
     def on(self, node, line, check=True):
         """Runs a shell line, and returns all that it printed."""
-        return self.machines.run(node, "bash", "-ec", "exec 2>&1\n" + line, check=check, limit_s=120).stdout
+        try:
+            return self.machines.run(node, "bash", "-ec", "exec 2>&1\n" + line, check=check, limit_s=120).stdout
+        except AssertionError as failure:
+            # Read from outside, because the line may have failed by a fence or a reset.
+            logs = [f"{self.machines.root(name)}/var/log/mainstay/mainstayd.log" for name in self.machines.names]
+            failure.add_note(subprocess.run(["tail", "-n", "20", *logs], capture_output=True, text=True).stdout)
+            raise
 
     def refused(self, node, line):
         """The line must fail. Returns what it printed, as one line."""
