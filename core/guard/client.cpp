@@ -18,6 +18,9 @@ union control_space {
     char raw[CMSG_SPACE(sizeof(int))];
 };
 
+// If the other side has gone with messages unread, Linux says so once, before the messages that it has sent.
+bool may_read_again() { return errno == EINTR || errno == ECONNRESET; }
+
 }  // namespace
 
 socket_channel::socket_channel(unique_fd socket) : socket_(std::move(socket)) {
@@ -48,7 +51,8 @@ bool socket_channel::send_now(const outgoing& item) {
     do {
         sent = sendmsg(socket_.get(), &header, MSG_NOSIGNAL | MSG_DONTWAIT);
     } while (sent < 0 && errno == EINTR);
-    if (sent >= 0) return true;
+    // If the other side has gone, the message is dropped. The channel stays open until its last messages are read.
+    if (sent >= 0 || errno == EPIPE || errno == ECONNRESET) return true;
     if (errno != EAGAIN && errno != EWOULDBLOCK && errno != ENOBUFS) closed_ = true;
     return false;
 }
@@ -69,7 +73,7 @@ bool socket_channel::send_bytes(bytes message, unique_fd attached) {
 std::optional<bytes> socket_channel::receive_bytes(unique_fd& attached) {
     while (!closed_) {
         auto size = recv(socket_.get(), nullptr, 0, MSG_PEEK | MSG_TRUNC | MSG_DONTWAIT);
-        if (size < 0 && errno == EINTR) continue;
+        if (size < 0 && may_read_again()) continue;
         if (size < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) return std::nullopt;
         // No message is empty (a variant takes a byte), so zero is the end of the stream.
         if (size <= 0 || static_cast<std::size_t>(size) > message_bytes_max) break;
@@ -82,7 +86,7 @@ std::optional<bytes> socket_channel::receive_bytes(unique_fd& attached) {
         header.msg_control = control.raw;
         header.msg_controllen = sizeof control.raw;
         auto got = recvmsg(socket_.get(), &header, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
-        if (got < 0 && errno == EINTR) continue;
+        if (got < 0 && may_read_again()) continue;
         if (got != size || (header.msg_flags & MSG_TRUNC) != 0) break;
         for (auto* entry = CMSG_FIRSTHDR(&header); entry != nullptr; entry = CMSG_NXTHDR(&header, entry)) {
             if (entry->cmsg_level != SOL_SOCKET || entry->cmsg_type != SCM_RIGHTS) continue;

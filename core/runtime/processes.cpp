@@ -1,5 +1,7 @@
 #include "runtime/processes.hpp"
 
+#include <poll.h>
+
 #include <utility>
 
 #include "guard/as_user.hpp"
@@ -122,7 +124,14 @@ void processes::arm_watchdog(const std::string& path, duration timeout) {
         client_.send(guard::arm_watchdog{path, timeout});
 }
 void processes::reset(const std::string& reason) { client_.send(guard::reset_node{reason}); }
-void processes::shut_down() { client_.send(guard::shut_down{}); }
+
+// The daemon exits after this. A guard that misses the message resets the machine.
+void processes::shut_down() {
+    constexpr int patience_ms = 10'000;
+    client_.send(guard::shut_down{});
+    pollfd room{fd(), POLLOUT, 0};
+    while (client_.wants_write() && ::poll(&room, 1, patience_ms) != 0) client_.flush();
+}
 
 void processes::ask() {
     ++asked_;

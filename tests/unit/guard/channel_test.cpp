@@ -103,3 +103,18 @@ TEST_CASE("a message that is too large is refused, and the next one arrives") {
     REQUIRE(sockets.theirs->receive(next));
     CHECK(std::get<kill_process>(next.message).request == request_id{7});
 }
+
+TEST_CASE("the last messages of a side that has gone still arrive") {
+    pair sockets;
+    bool leaves_one_unread = GENERATE(false, true);
+    bool is_written_to_afterwards = GENERATE(false, true);
+    if (leaves_one_unread) sockets.theirs->send(call_ended{request_id{1}});
+    sockets.ours->send(shut_down{});
+    sockets.ours.reset();
+    if (is_written_to_afterwards) sockets.theirs->send(call_ended{request_id{2}});
+    daemon_channel::arrived got;
+    REQUIRE(sockets.theirs->receive(got));
+    CHECK(std::holds_alternative<shut_down>(got.message));
+    CHECK_FALSE(sockets.theirs->receive(got));
+    CHECK(sockets.theirs->closed());
+}

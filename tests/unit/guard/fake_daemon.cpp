@@ -1,7 +1,9 @@
 // A mainstayd that does nothing by itself: connects to RUN_DIR/test.sock, says its arguments, and
 // carries messages between the guard and the test. "\xff" + a digit makes it exit with that code,
-// "\xfe" makes it close its end of the guard's socket and live on.
+// "\xfe" makes it close its end of the guard's socket and live on. "\xfc" makes it leave in good order
+// while the guard is held up, with a message of the guard unread.
 #include <poll.h>
+#include <signal.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
@@ -23,6 +25,23 @@ public:
 void carry(relay& from, relay& to) {
     mainstay::guard::unique_fd attached;
     while (auto message = from.receive_bytes(attached)) to.send_bytes(std::move(*message), std::move(attached));
+}
+
+void leave_with_an_answer_unread(relay& channel) {
+    using namespace mainstay::guard;
+    sigset_t all;
+    ::sigfillset(&all);
+    ::sigprocmask(SIG_BLOCK, &all, nullptr);
+    ::kill(::getppid(), SIGTERM);
+    channel.send_bytes(mainstay::encode(to_guard{are_you_there{}}), {});
+    pollfd answer{channel.fd(), POLLIN, 0};
+    (void)::poll(&answer, 1, -1);
+    ::kill(::getppid(), SIGSTOP);
+    channel.send_bytes(mainstay::encode(to_guard{set_lease{}}), {});
+    channel.send_bytes(mainstay::encode(to_guard{shut_down{}}), {});
+    ::close(channel.fd());
+    ::kill(::getppid(), SIGCONT);
+    ::_exit(0);
 }
 
 }  // namespace
@@ -52,6 +71,7 @@ int main(int argc, char** argv) {
         while (auto message = test.receive_bytes(attached)) {
             if (message->front() == '\xff') ::_exit(message->at(1) - '0');
             if (message->front() == '\xfe') guard.reset();
+            if (message->front() == '\xfc') leave_with_an_answer_unread(*guard);
             if (message->front() == '\xfd')  // the rest comes back when all before it has been passed on
                 test.send_bytes(message->substr(1), {});
             else if (guard)

@@ -131,6 +131,15 @@ TEST_CASE("a guard that has to end before the packages are halted resets the nod
     CHECK(reset.called->read_line() == "the service ends, and its packages were not halted");
 }
 
+TEST_CASE("a daemon that leaves in good order resets nothing, even if the guard reads that late") {
+    reset_script reset;
+    real_guard g({"--reset-command", reset.path()});
+    g.connect();
+    g.send(set_lease{boot_now() + std::chrono::hours(1), true});
+    g.send_raw("\xfc");
+    CHECK(g.wait_for_end() == 0);
+}
+
 TEST_CASE("a disk that hangs does not hold a reset back") {
     reset_script reset;
     REQUIRE(::mkfifo((reset.directory + "/last-reset").c_str(), 0600) == 0);  // nobody reads it, so open() waits
