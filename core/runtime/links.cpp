@@ -166,6 +166,7 @@ struct links::worker {
     void note_unreadable(link& from, time_point now);
     [[nodiscard]] bool is_in_audience(const link& on, const std::string& peer) const;
     [[nodiscard]] std::vector<std::uint32_t> audience_on(const link& on) const;
+    [[nodiscard]] duration longest_round_trip() const;
     void greet(link& on, std::uint32_t peer);
     void greet_next(link& on, const bytes* hello);
     void greet_outsider(link& on, const std::string& peer);
@@ -638,7 +639,14 @@ void links::worker::note_unreadable(link& from, time_point now) {
                           " that the key of this node does not fit: /etc/mainstay/key has to be the same on both");
 }
 
+// On a network that is about member_timeout. A serial line may need seconds for a greeting.
+duration links::worker::longest_round_trip() const {
+    bool has_slow_link = std::any_of(list.begin(), list.end(), [](const auto& item) { return item->slow; });
+    return has_slow_link ? duration::max() : 8 * beat_period;
+}
+
 void links::worker::greeted(link& from, std::string_view datagram, time_point now) {
+    sealing.expect_echoes_within(longest_round_trip());
     auto heard = sealing.hear(datagram, now, from.slow);
     if (!heard) return note_unreadable(from, now);
     if (std::find(from.names.begin(), from.names.end(), heard->sender) == from.names.end()) {

@@ -18,7 +18,8 @@ constexpr std::size_t random_bytes = 8;
 // out the challenge for a node that really starts.
 constexpr std::size_t challenged_max = 65536;
 constexpr std::size_t answered_max = 16384;
-constexpr duration echo_patience{5'000'000};  // a serial line is slow
+constexpr duration echo_patience_min{1'000'000};
+constexpr duration echo_patience_max{5'000'000};
 constexpr duration asked_again{50'000};
 constexpr duration slow_answer_pause{5'000'000};
 constexpr std::string_view of_greetings = "greeting";
@@ -112,7 +113,13 @@ bytes short_form(std::string_view sealed) {
 bool is_greeting(std::string_view datagram) { return !datagram.empty() && datagram.front() == greeting_mark; }
 
 seals::seals(const cluster_keys& keys, const session& own, std::string name)
-    : keys_(keys), own_(own), half_(secret::new_half()), name_(std::move(name)) {}
+    : keys_(keys), own_(own), half_(secret::new_half()), name_(std::move(name)) {
+    expect_echoes_within({});
+}
+
+void seals::expect_echoes_within(duration time) {
+    echo_patience_ = std::clamp(time, echo_patience_min, echo_patience_max);
+}
 
 bytes seals::seal(frame_kind kind, bytes body, const std::string& to) {
     bool older = std::any_of(known_.begin(), known_.end(), [&to](const auto& item) {
@@ -125,7 +132,7 @@ bytes seals::seal(frame_kind kind, bytes body, const std::string& to) {
 void seals::time_passes(time_point now) {
     if (now < ages_) return;
     ages_ = now + overtaken_patience;
-    std::erase_if(challenged_, [now](const auto& item) { return now - item.second.made > echo_patience; });
+    std::erase_if(challenged_, [&](const auto& item) { return now - item.second.made > echo_patience_; });
     for (auto& [id, item] : known_) item.overdue_below = std::exchange(item.soon_overdue_below, item.newest);
 }
 
@@ -238,7 +245,7 @@ std::optional<bytes> seals::ask(const seal_key& with, const session_id& who, tim
     if (known_.contains(who)) return std::nullopt;
     if (!challenged_.contains(who) && challenged_.size() >= challenged_max) challenged_.erase(challenged_.begin());
     auto& asked = challenged_[who];
-    if (asked.random.empty() || now - asked.made > echo_patience) {
+    if (asked.random.empty() || now - asked.made > echo_patience_) {
         asked.random.resize(random_bytes);
         randombytes_buf(asked.random.data(), asked.random.size());
         asked.made = now;
@@ -256,12 +263,12 @@ std::optional<bytes> seals::ask(const seal_key& with, const session_id& who, tim
 }
 
 // An answer costs a key agreement, and anybody can send copies of a challenge. Its real sender repeats it slowly, and
-// only for echo_patience.
+// only for echo_patience_max.
 bool seals::is_to_answer(const greeting& asked, time_point now, duration pause) {
     if (asked.asked != view_of(own_.id) && !(coming_ && asked.asked == view_of(coming_->id))) return false;
     if (answered_.size() >= answered_max && !answered_.contains(asked.random)) answered_.erase(answered_.begin());
     auto& known = answered_.try_emplace(asked.random, challenge{{}, now}).first->second;
-    if (now - known.made > echo_patience || known.sent > now - pause) return false;
+    if (now - known.made > echo_patience_max || known.sent > now - pause) return false;
     known.sent = now;
     return true;
 }
@@ -287,7 +294,7 @@ std::optional<bytes> seals::answer(const seal_key& with, const greeting& asked) 
 void seals::trust(const seal_key& with, const greeting& echo, time_point now) {
     auto id = session_from(echo.session);
     auto asked = challenged_.find(*id);
-    if (asked == challenged_.end() || now - asked->second.made > echo_patience) return;
+    if (asked == challenged_.end() || now - asked->second.made > echo_patience_) return;
     if (echo.random != asked->second.random) return;
     auto other = secret::key_from(echo.half);
     auto agreed = other ? secret::agree(with, half_, *other) : std::nullopt;

@@ -77,6 +77,8 @@ public:
     [[nodiscard]] bytes seal(frame_kind kind, bytes body, const std::string& to = {});
     // Call this often. A frame becomes `overdue` half a second to a second after a newer one has overtaken it.
     void time_passes(time_point now);
+    // A challenge ends after a second. Slow links may ask for up to five.
+    void expect_echoes_within(duration time);
     [[nodiscard]] const session_id& session_now() const { return own_.id; }
     // Returns whole datagrams to send to all nodes, one for each of our sessions that they have to know.
     [[nodiscard]] std::vector<bytes> hello() const;
@@ -162,6 +164,7 @@ private:
     time_point goes_over_ = never;
     time_point forgets_ = never;
     time_point ages_ = time_point::min();
+    duration echo_patience_{0};
     time_point slow_links_free_ = time_point::min();
     secret::half half_;
     std::string name_;

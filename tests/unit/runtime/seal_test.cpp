@@ -199,9 +199,12 @@ TEST_CASE("an echo that was held back brings no former session back") {
         CHECK_FALSE(line.n1.open(line.n2.say("x")));
         CHECK(line.n1.open(next.say("x")));
     }
-    SECTION("after a while") {
-        REQUIRE(line.n1.sealing.hear(held, now + duration{6'000'000}));
-        CHECK_FALSE(line.n1.open(line.n2.say("x")));
+    SECTION("after a second, or after five with a serial line") {
+        bool is_serial = GENERATE(false, true);
+        bool is_late = GENERATE(false, true);
+        if (is_serial) line.n1.sealing.expect_echoes_within(duration::max());
+        REQUIRE(line.n1.sealing.hear(held, now + duration{(is_serial ? 5'000'000 : 1'000'000) + (is_late ? 1 : 0)}));
+        CHECK(line.n1.open(line.n2.say("x")).has_value() == !is_late);
     }
 }
 
