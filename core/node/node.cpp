@@ -115,6 +115,7 @@ void node::finish_turn(turn& now) {
     packages_.finish_turn(now);
     fencing_.finish_turn(now);
     requests_.expire(now);
+    questions_.run_recorded(now);
     formation_.finish_turn(now);
     certifier_.answer(now);
     journal_.flush(now.log, out_);

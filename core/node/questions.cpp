@@ -4,7 +4,9 @@
 
 #include "model/rules/validations.hpp"
 #include "model/value.hpp"
+#include "node/requests.hpp"
 #include "node/survey.hpp"
+#include "node/validation.hpp"
 
 namespace mainstay::node {
 
@@ -16,6 +18,8 @@ bool is_in_order(const validation_question& asked) {
     return named && std::all_of(asked.environment.begin(), asked.environment.end(),
                                 [](const auto& item) { return is_validation_variable(item.first); });
 }
+
+std::string subject_of_call(const validation_question& call) { return call.asker + " validates " + call.path; }
 
 }  // namespace
 
@@ -34,7 +38,6 @@ bool questions::receive(turn& now, const wire_body& body) {
             now.out.drop();
         } else {
             validates_for(now, *call);
-            now.out.add(validate_script{call->asker, call->id, call->package, call->path, call->environment});
         }
     } else if (const auto* said = std::get_if<validation_answer>(&body)) {
         now.out.add(validation_told{said->node, said->id, said->seen});
@@ -57,12 +60,29 @@ bool questions::is_told_first(const view& now, const std::string& subject) {
     return told_lately_.emplace(subject, now.at).second;
 }
 
-// Each call stands in this node's log. The history has each script once a minute, so no call hides behind another.
+// The history has each script once a minute, so no call hides behind another. A node without a cluster has no history.
 void questions::validates_for(turn& now, const validation_question& call) {
-    now.out.say("info", call.asker + " asks what " + call.path + " says to validate");
-    if (!now.state.formed() || !is_told_first(now, call.asker + ' ' + call.path)) return;
-    now.submit(cluster::cluster_event{
-        now.self.id, "", "scripts_validated", "info", {{"for", call.asker}, {"script", call.path}}});
+    constexpr std::size_t unrecorded_max = 64;
+    const auto subject = subject_of_call(call);
+    if (unrecorded_.size() >= unrecorded_max) return now.out.drop();
+    if (now.state.formed() && !now.ask.is_open(subject) && is_told_first(now, subject))
+        now.ask.submit_about(
+            now, subject,
+            cluster::cluster_event{
+                now.self.id, "", "scripts_validated", "info", {{"for", call.asker}, {"script", call.path}}});
+    unrecorded_[{call.asker, call.id}] = {call, now.at};
+}
+
+// The script could end this daemon before its line is written. So the line comes first.
+void questions::run_recorded(turn& now) {
+    std::erase_if(unrecorded_, [&now](const auto& item) {
+        const auto& [call, asked_at] = item.second;
+        if (now.at - asked_at > 2 * validation_times.repeat) return true;  // the other node has stopped asking
+        if (now.ask.is_open(subject_of_call(call))) return false;
+        now.out.say("info", call.asker + " asks what " + call.path + " says to validate");
+        now.out.add(validate_script{call.asker, call.id, call.package, call.path, call.environment});
+        return true;
+    });
 }
 
 }  // namespace mainstay::node

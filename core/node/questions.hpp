@@ -13,8 +13,10 @@ class questions {
 public:
     // True if another node checks a configuration. This one then tries its fencing devices again.
     bool receive(turn& now, const wire_body& body);
+    // Calls the scripts that other nodes have asked for, once the history has them.
+    void run_recorded(turn& now);
 
-    MAINSTAY_FIELDS(told_lately_)
+    MAINSTAY_FIELDS(told_lately_, unrecorded_)
 
 private:
     void note_reading(turn& now, const std::string& reader);
@@ -22,6 +24,8 @@ private:
     void validates_for(turn& now, const validation_question& call);
 
     std::map<std::string, time_point> told_lately_;  // requests of other nodes, and when each was reported
+    // By the asker and its number, with the time at which it has asked last.
+    std::map<std::pair<std::string, std::uint64_t>, std::pair<validation_question, time_point>> unrecorded_;
 };
 
 }  // namespace mainstay::node

@@ -119,9 +119,13 @@ public:
     }
     void validate_scripts(const std::vector<script_to_validate>& scripts, validations_handler done) override {
         std::map<std::string, std::string> left_out;
+        const auto now = node_->look(boot_now());
         for (const auto& script : scripts)
-            for (const auto& name : script.nodes)
-                if (!hears(node_->look(boot_now()), name)) left_out[name] = "it is not heard";
+            for (const auto& name : script.nodes) {
+                if (name != now.self.name && now.state.formed() && !is_led(now))
+                    left_out[name] = "without a quorum the history could not record that";
+                if (!hears(now, name)) left_out[name] = "it is not heard";
+            }
         validations_->begin(scripts, left_out, std::move(done));
     }
     [[nodiscard]] std::vector<std::string> machine_troubles() const override {

@@ -307,3 +307,11 @@ TEST_CASE("a node can't put the name of another node into the history") {
     CHECK_FALSE(is_dropped(validation_question{"n2", 1, "web", "/s/check", {}}));
     CHECK(is_dropped(validation_question{"n3", 1, "web", "/s/check", {}}));
 }
+
+TEST_CASE("a node of a cluster calls no script for another node before the history has that") {
+    auto item = fresh_node();
+    item.step(datagram{"ring0", encode(from_n2(validation_question{"n2", 1, "web", "/sbin/poweroff", {}})), "n2"},
+              {time_point{duration{1'010'000}}, wall_time{2}});
+    CHECK(item.dropped() == 0);
+    for (const auto& each : item.take_outputs()) CHECK_FALSE(std::holds_alternative<validate_script>(each));
+}
