@@ -381,6 +381,27 @@ void fault_source::arbitrator_fails() {
 
 // ---- administrators ----------------------------------------------------------------------------------------
 
+void fault_source::flurry(dice random) {
+    static const std::vector<action> meanwhile{
+        &fault_source::ask,         &fault_source::ask,          &fault_source::leave,       &fault_source::detach,
+        &fault_source::reconfigure, &fault_source::service_kill, &fault_source::daemon_crash};
+    random_ = random;
+    world_.count("fault_flurry");
+    if (random_.chance(0.6)) {
+        auto target = somebody();
+        world_.admin(somebody(), cluster::command_body{cluster::fence_node{target}}, duration{20'000'000});
+    } else {
+        reconfigure();
+    }
+    for (auto left = 1 + random_.below(4); left > 0; --left) {
+        auto wait = random_.between(duration{0}, duration{random_.chance(0.5) ? 200'000 : 3'000'000});
+        world_.after(wait, [this, own = dice(random_.next())] {
+            random_ = own;
+            (this->*random_.pick(meanwhile))();
+        });
+    }
+}
+
 void fault_source::ask() {
     world_.count("fault_admin");
     auto name = somebody();

@@ -38,6 +38,8 @@ public:
     void change_members(dice random);
     void pause_guest(dice random);
     void blink(dice random);
+    // An administrator fences a node or changes a package. More commands and failures come before that is done.
+    void flurry(dice random);
     void member_returns(bool links_are_well = false);
     // A disk loses the last writes that it had acknowledged.
     void lose_end(dice random);

@@ -16,6 +16,8 @@ namespace mainstay::sim {
 
 namespace {
 
+constexpr std::uint64_t seeds_of_mutations = 150;
+
 std::vector<std::string> draw_names(dice& random, std::size_t wanted) {
     static const std::vector<std::size_t> sizes{1, 2, 2, 2, 3, 3, 3, 4, 4, 4, 5, 5, 6, 7, 8, 9};
     auto size = random.pick(sizes);
@@ -141,20 +143,37 @@ private:
             result_.last_fault = world_->now() - begin;
             if (world_->trace) world_->trace("-- fault " + std::to_string(result_.faults));
             faults_->strike(dice(plan_.seed * 1'000'003ULL + result_.faults));
-            strike_beside();
-            strike_apart();
-            place_by_hand();
-            change_storage();
-            stop_services();
-            change_links();
-            lose_end();
-            post_much();
-            change_members();
-            pause_guests();
-            blink();
+            strike_extras();
         }
         world_->run_until(std::max(end, world_->now()));
     }
+
+    void strike_extras() {
+        if (beside()) also(&fault_source::strike_beside, run_plan::beside, 0.35, 7'368'787ULL);
+        if (apart()) also(&fault_source::strike_apart, run_plan::apart, 0.3, 2'750'159ULL);
+        if (pinned()) also(&fault_source::place_by_hand, run_plan::placing, 0.4, 3'367'900'313ULL);
+        if (stored()) also(&fault_source::change_storage, run_plan::storing, 0.4, 4'093'082'899ULL);
+        if (stopping()) also(&fault_source::stop_services, run_plan::stopping, 0.4, 5'463'458'053ULL);
+        if (linking()) also(&fault_source::change_links, run_plan::linking, 0.4, 6'700'417ULL);
+        if (forgetting()) also(&fault_source::lose_end, run_plan::forgetting, 0.4, 5'463'458'053ULL);
+        if (noisy()) also(&fault_source::post_much, run_plan::noise, 0.3, 6'700'417'841ULL);
+        if (members_change()) also(&fault_source::change_members, run_plan::members, 0.4, 7'368'787'001ULL);
+        if (guests()) also(&fault_source::pause_guest, run_plan::guests, 0.4, 8'191'003'919ULL);
+        if (blinks()) also(&fault_source::blink, run_plan::blinking, 0.5, 9'576'890'767ULL);
+        if (hurries()) also(&fault_source::flurry, run_plan::flurries, 0.35, 3'267'000'013ULL);
+    }
+
+    // Each kind has dice of its own, so that a new kind changes nothing about the others.
+    void also(void (fault_source::*fault)(dice), std::uint64_t first_number, double chance, std::uint64_t factor) {
+        auto number = first_number + result_.faults;
+        dice own(plan_.seed * factor + number);
+        if (!own.chance(chance) || plan_.without.contains(number)) return;
+        if (world_->trace) world_->trace("-- fault " + std::to_string(number));
+        (*faults_.*fault)(own);
+    }
+
+    [[nodiscard]] bool blinks() const { return plan_.seed % 8 == 2; }
+    [[nodiscard]] bool hurries() const { return plan_.seed > seeds_of_mutations && plan_.seed % 5 == 2; }
 
     // In a quarter of the seeds, none of those with faults beside others.
     [[nodiscard]] bool mixed() const { return plan_.seed % 4 == 1; }
@@ -176,9 +195,8 @@ private:
 
     // In five of 19, but not in the kept seeds, in those of the mutations, or with older versions.
     [[nodiscard]] bool asks_services() const {
-        constexpr std::uint64_t of_mutations = 150;
         constexpr std::array<std::uint64_t, 5> some{5, 10, 12, 15, 16};
-        return plan_.seed > of_mutations && !mixed() && std::count(some.begin(), some.end(), plan_.seed % 19) > 0;
+        return plan_.seed > seeds_of_mutations && !mixed() && std::count(some.begin(), some.end(), plan_.seed % 19) > 0;
     }
 
     static void let_ask(std::string& text) {
@@ -270,24 +288,7 @@ private:
             world_->admin(teller, cluster::command_body{cluster::package_maintenance{name, "", false, "", {}}});
     }
 
-    // Beside every third or so.
-    void strike_beside() {
-        auto number = run_plan::beside + result_.faults;
-        dice own(plan_.seed * 7'368'787ULL + number);
-        if (!beside() || !own.chance(0.35) || plan_.without.contains(number)) return;
-        if (world_->trace) world_->trace("-- fault " + std::to_string(number));
-        faults_->strike_beside(own);
-    }
-
     [[nodiscard]] bool apart() const { return plan_.seed % 4 == 3 || plan_.seed % 8 == 4; }
-
-    void strike_apart() {
-        auto number = run_plan::apart + result_.faults;
-        dice own(plan_.seed * 2'750'159ULL + number);
-        if (!apart() || !own.chance(0.3) || plan_.without.contains(number)) return;
-        if (world_->trace) world_->trace("-- fault " + std::to_string(number));
-        faults_->strike_apart(own);
-    }
 
     // Nobody detaches for ever.
     void attach() {
@@ -298,46 +299,14 @@ private:
             world_->admin(std::string(leader->name()), cluster::command_body{cluster::node_attach{}});
     }
 
-    void place_by_hand() {
-        auto number = run_plan::placing + result_.faults;
-        dice own(plan_.seed * 3'367'900'313ULL + number);
-        if (!pinned() || !own.chance(0.4) || plan_.without.contains(number)) return;
-        if (world_->trace) world_->trace("-- fault " + std::to_string(number));
-        faults_->place_by_hand(own);
-    }
-
-    void change_storage() {
-        auto number = run_plan::storing + result_.faults;
-        dice own(plan_.seed * 4'093'082'899ULL + number);
-        if (!stored() || !own.chance(0.4) || plan_.without.contains(number)) return;
-        if (world_->trace) world_->trace("-- fault " + std::to_string(number));
-        faults_->change_storage(own);
-    }
-
     [[nodiscard]] bool stopping() const {
         auto kind = plan_.seed % 32;
         return kind == 3 || kind == 14 || kind == 16 || kind == 23;
     }
 
-    void stop_services() {
-        auto number = run_plan::stopping + result_.faults;
-        dice own(plan_.seed * 5'463'458'053ULL + number);
-        if (!stopping() || !own.chance(0.4) || plan_.without.contains(number)) return;
-        if (world_->trace) world_->trace("-- fault " + std::to_string(number));
-        faults_->stop_services(own);
-    }
-
     [[nodiscard]] bool linking() const {
         auto kind = plan_.seed % 32;
         return kind == 7 || kind == 12 || kind == 16 || kind == 24;
-    }
-
-    void change_links() {
-        auto number = run_plan::linking + result_.faults;
-        dice own(plan_.seed * 6'700'417ULL + number);
-        if (!linking() || !own.chance(0.4) || plan_.without.contains(number)) return;
-        if (world_->trace) world_->trace("-- fault " + std::to_string(number));
-        faults_->change_links(own);
     }
 
     // Who was away while the links changed finds the others by a cluster.conf that somebody has copied there.
@@ -361,33 +330,9 @@ private:
         }
     }
 
-    void lose_end() {
-        auto number = run_plan::forgetting + result_.faults;
-        dice own(plan_.seed * 5'463'458'053ULL + number);
-        if (!forgetting() || !own.chance(0.4) || plan_.without.contains(number)) return;
-        if (world_->trace) world_->trace("-- fault " + std::to_string(number));
-        faults_->lose_end(own);
-    }
-
-    void post_much() {
-        auto number = run_plan::noise + result_.faults;
-        dice own(plan_.seed * 6'700'417'841ULL + number);
-        if (!noisy() || !own.chance(0.3) || plan_.without.contains(number)) return;
-        if (world_->trace) world_->trace("-- fault " + std::to_string(number));
-        faults_->post_much(own);
-    }
-
     [[nodiscard]] bool members_change() const {
         auto kind = plan_.seed % 32;
         return plan_.membership || kind == 1 || kind == 9 || kind == 14 || kind == 16;
-    }
-
-    void change_members() {
-        auto number = run_plan::members + result_.faults;
-        dice own(plan_.seed * 7'368'787'001ULL + number);
-        if (!members_change() || !own.chance(0.4) || plan_.without.contains(number)) return;
-        if (world_->trace) world_->trace("-- fault " + std::to_string(number));
-        faults_->change_members(own);
     }
 
     // Only where a device proves that a machine is off: no lease ends in time on a clock that stands still.
@@ -396,24 +341,6 @@ private:
         bool some = kind == 5 || kind == 13 || kind == 21 || kind == 28 || kind == 30;
         return some && drawn_.text.find("fencing none") == std::string::npos &&
                drawn_.text.find("watchdog_device") == std::string::npos;
-    }
-
-    void pause_guests() {
-        auto number = run_plan::guests + result_.faults;
-        dice own(plan_.seed * 8'191'003'919ULL + number);
-        if (!guests() || !own.chance(0.4) || plan_.without.contains(number)) return;
-        if (world_->trace) world_->trace("-- fault " + std::to_string(number));
-        faults_->pause_guest(own);
-    }
-
-    void blink() {
-        auto number = run_plan::blinking + result_.faults;
-        dice own(plan_.seed * 9'576'890'767ULL + number);
-        auto kind = plan_.seed % 32;
-        bool some = kind == 2 || kind == 10 || kind == 18 || kind == 26;
-        if (!some || !own.chance(0.5) || plan_.without.contains(number)) return;
-        if (world_->trace) world_->trace("-- fault " + std::to_string(number));
-        faults_->blink(own);
     }
 
     // Invariant 6: when faults stop, everything that may run and can run does run.

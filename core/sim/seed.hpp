@@ -38,6 +38,8 @@ struct run_plan {
     static constexpr std::uint64_t guests = 11'000;
     // A switch that is out for a moment.
     static constexpr std::uint64_t blinking = 12'000;
+    // Commands and failures in the middle of a fence or a change.
+    static constexpr std::uint64_t flurries = 13'000;
     std::set<std::uint64_t> without;  // faults left out, counted from 1
     std::set<std::string> calm;       // kinds of weather left out, as weather_kinds() names them
     duration storm{60'000'000};       // cluster time from formed to healed, if five faults fit
