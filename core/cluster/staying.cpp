@@ -31,6 +31,11 @@ void note_that_it_stops(state& now, node_id node, boot_id life) {
         found->second.status_by.reason = stop_reason;
 }
 
+std::ptrdiff_t nodes_up(const state& now) {
+    return std::count_if(now.nodes.begin(), now.nodes.end(),
+                         [](const auto& item) { return item.second.status == node_status::up; });
+}
+
 bool awaits_its_fence(const state& now, node_id node) {
     auto found = now.nodes.find(node);
     return found != now.nodes.end() && found->second.status == node_status::up &&

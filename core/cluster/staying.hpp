@@ -26,6 +26,7 @@ enum class stay : std::uint8_t {
 [[nodiscard]] bool has_said_it_stops(const state& now, node_id node);
 // Only decisions may depend on this, not the outcome of other entries: an earlier build does not note it.
 void note_that_it_stops(state& now, node_id node, boot_id life);
+[[nodiscard]] std::ptrdiff_t nodes_up(const state& now);
 // The node is up, but a fence of it is asked for or under way.
 [[nodiscard]] bool awaits_its_fence(const state& now, node_id node);
 [[nodiscard]] stay stay_of(const state& now, node_id node);

@@ -36,7 +36,7 @@ mainstay_library(runtime
   unit_files.cpp
   unit_keeper.cpp
   unit_locks.cpp
-  admin/added_services.cpp
+  admin/online_changes.cpp
   admin/explain.cpp
   admin/forecast.cpp
   admin/handlers_access.cpp
@@ -61,6 +61,7 @@ mainstay_library(runtime
   admin/server.cpp
   admin/standing.cpp
   admin/status.cpp
+  admin/status_alarms.cpp
   admin/status_fencing.cpp
   admin/status_hints.cpp
   admin/users.cpp

@@ -4,9 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "cluster/fence_test.hpp"
 #include "cluster/service_warnings.hpp"
-#include "cluster/silent_subnet.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
 #include "model/timing.hpp"
@@ -17,6 +15,7 @@
 #include "policy/next_nodes.hpp"
 #include "policy/protection.hpp"
 #include "runtime/admin/standing.hpp"
+#include "runtime/admin/status_alarms.hpp"
 #include "runtime/admin/status_fencing.hpp"
 #include "runtime/admin/status_hints.hpp"
 #include "runtime/clock.hpp"
@@ -66,48 +65,7 @@ public:
         for (const auto& item : state_.config.packages)
             for (const auto& instance : state_.instances(item))
                 if (state_.packages.contains(instance)) out["packages"].push_back(package(instance, item, plan, next));
-        out["alarms"] = json::array();
-        for (const auto& [subject, item] : state_.alarms)
-            // The second is told below, in the words of this moment.
-            if (!is_of_the_absent(subject) && !subject.ends_with(" package_down"))
-                out["alarms"].push_back({{"severity", cluster::is_critical(subject, item) ? "critical" : "warning"},
-                                         {"since", item.since.us},
-                                         {"text", item.text + either_end(subject)}});
-        for (const auto& item : out["packages"])
-            if (((item["state"] == "waiting" && item["next"].is_null()) || item["state"] == "lost") && is_fresh() &&
-                !cluster::is_away(state_, item["name"]))
-                out["alarms"].push_back({{"severity", "critical"}, {"since", item["since"]}, {"text", item["reason"]}});
-        for (const auto& [one, other] : standing.apart)
-            out["alarms"].push_back({{"severity", "warning"}, {"since", nullptr}, {"text", apart_text(one, other)}});
-        add_stall(out["alarms"]);
-        add_unreached_packages(out["alarms"]);
-        add_failed_fence_tests(out["alarms"]);
-        if (auto trouble = backend_.restart_trouble(); !trouble.empty())
-            out["alarms"].push_back(
-                {{"severity", "warning"}, {"since", nullptr}, {"no_restart", true}, {"text", trouble}});
-        if (auto hint = upgrade_hint(); !hint.empty())
-            out["alarms"].push_back({{"severity", "warning"}, {"since", nullptr}, {"text", hint}});
-        if (auto names = foreign_with_packages(); !names.empty())
-            out["alarms"].push_back({{"severity", "critical"},
-                                     {"since", nullptr},
-                                     {"text", names + " leads another cluster, so packages may run twice"}});
-        for (const auto& source : state_.config.cluster.event_sources)
-            if (is_fresh() && state_.formed() && !state_.reader_of(source))
-                out["alarms"].push_back(
-                    {{"severity", "warning"},
-                     {"since", nullptr},
-                     {"text", "nobody reads " + source.name +
-                                  ": no node that may is up, and what was heard of it may be over"}});
-        for (const auto& [id, item] : state_.detached)
-            if (cluster::is_silent_detached(state_, id) && is_fresh())
-                out["alarms"].push_back({{"severity", "warning"},
-                                         {"since", state_.nodes.at(id).status_by.when.us},
-                                         {"text", silent_text(state_.node_name(id))}});
-        if (state_.formed() && state_.config.cluster.fencing == cluster_config::fencing_mode::none)
-            out["alarms"].push_back({{"severity", "critical"},
-                                     {"since", nullptr},
-                                     {"configured", true},
-                                     {"text", "fencing none: nothing proves that a lost node is dead"}});
+        out["alarms"] = status_alarms(backend_, standing, out["packages"], now_);
         return out;
     }
 
@@ -120,92 +78,6 @@ private:
     [[nodiscard]] bool is_unheard(node_id id) const {
         const auto* known = core_.heard().find(id);
         return (known == nullptr || known->heard == time_point::min()) && !present(id);
-    }
-
-    // The alarm of a failed fence ends when its node boots, but that repairs no device.
-    void add_failed_fence_tests(json& alarms) const {
-        for (const auto& device : state_.config.cluster.stonith)
-            for (const auto& [id, item] : state_.nodes)
-                if (cluster::has_failed_its_test(state_, device.name, id) &&
-                    !state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::fence_failed, item.name)))
-                    alarms.push_back(
-                        {{"severity", "warning"},
-                         {"since", state_.fences.at(id).confirmed.us},
-                         {"text", "fencing device " + device.name + " did not switch " + item.name +
-                                      " off when it was last asked to. Repair it, then: hactl node fence " + item.name +
-                                      " --device " + device.name}});
-    }
-
-    [[nodiscard]] std::ptrdiff_t nodes_up() const {
-        auto is_up = [](const auto& node) { return node.second.status == node_status::up; };
-        return std::count_if(state_.nodes.begin(), state_.nodes.end(), is_up);
-    }
-
-    [[nodiscard]] bool has_subnet_down(node_id id) const {
-        auto seen = state_.subnets.find(id);
-        return seen != state_.subnets.end() &&
-               std::any_of(seen->second.begin(), seen->second.end(), [](const auto& item) { return !item.second.up; });
-    }
-
-    // The node that hears nothing raises the alarm about a link. But the other one may be unable to send.
-    [[nodiscard]] const char* either_end(const std::string& alarm) const {
-        bool is_link = alarm.find(cluster::link_alarm("", "")) != std::string::npos;
-        return is_link && nodes_up() == 2 ? ". With two nodes, the fault may be at either end" : "";
-    }
-
-    void add_unreached_packages(json& alarms) const {
-        if (state_.alarms.empty() || !is_fresh()) return;
-        for (const auto& config : state_.config.packages) {
-            auto item = state_.packages.find(config.name);
-            if (item == state_.packages.end() || item->second.phase != package_phase::running) continue;
-            std::string link;
-            for (const auto& [id, node] : state_.nodes)
-                if (link.empty() && (id == item->second.owner || (nodes_up() == 2 && !has_subnet_down(id))))
-                    link = cluster::silent_link_of(state_, config, id);
-            if (link.empty()) continue;
-            alarms.push_back(
-                {{"severity", "warning"},
-                 {"since", nullptr},
-                 {"text", "clients may not reach package " + config.name + ", because link " + link +
-                              " in their network is down. Try its address; if that is silent: hactl package move " +
-                              config.name}});
-        }
-    }
-
-    void add_stall(json& alarms) const {
-        auto stall = core_.stall(now_);
-        // Where the log has arrived, its own alarm says it.
-        if (!stall.decides_nothing)
-            std::erase_if(stall.behind,
-                          [this](node_id id) { return id != core_.self() && cluster::gets_no_log(state_, id); });
-        if (stall.empty()) return;
-        std::string names;
-        for (node_id id : stall.behind) names += (names.empty() ? "" : ", ") + state_.node_name(id);
-        bool is_old = stall.decides_nothing || std::count(stall.behind.begin(), stall.behind.end(), core_.self()) > 0;
-        auto leader = state_.node_name(core_.log().leader());
-        auto text = names.empty() ? "the leader " + leader + " gets no entry of the log confirmed"
-                                  : "the leader " + leader + " hears " + names + ", but its log does not arrive there";
-        if (stall.decides_nothing) text += ". Nothing is decided meanwhile, not even a failover";
-        if (is_old) text += ". This status may be out of date";
-        text.append(". ").append(node::causes_of_a_stall);
-        alarms.push_back({{"severity", is_old ? "critical" : "warning"}, {"since", nullptr}, {"text", text}});
-    }
-
-    [[nodiscard]] std::string apart_text(node_id one, node_id other) const {
-        return state_.node_name(one) + " and " + state_.node_name(other) +
-               " do not hear each other directly, and depend on a third node: look at their routes and firewalls";
-    }
-    [[nodiscard]] std::string foreign_with_packages() const {
-        for (const auto& name : foreign_nodes(core_.look(now_)))
-            if (core_.heard().elsewhere().at(name).leads_with_packages) return name;
-        return {};
-    }
-
-    static std::string silent_text(const std::string& name) {
-        return "node " + name +
-               " is detached and not heard: its service is stopped there, or the machine is off, and then its packages "
-               "are down. If it is off: hactl node fence " +
-               name + ", or without a fencing device hactl cluster run --certify-down " + name;
     }
 
     // A leader with a quorum is heard: what this node knows of the others is of now.
@@ -238,18 +110,6 @@ private:
             out["freshness"] = nullptr;
         }
         out["halted"] = state_.halted;
-    }
-
-    // That a fencing device does not answer a node says nothing while that node is not there.
-    [[nodiscard]] bool is_of_the_absent(const std::string& alarm) const {
-        return std::any_of(state_.nodes.begin(), state_.nodes.end(), [&](const auto& node) {
-            auto there = node.second.status == node_status::up;
-            return !there && std::any_of(state_.config.cluster.stonith.begin(), state_.config.cluster.stonith.end(),
-                                         [&](const auto& device) {
-                                             auto own = cluster::device_alarm(device.name, node.second.name);
-                                             return alarm == own || alarm.starts_with(own + " for ");
-                                         });
-        });
     }
 
     void add_protection(json& out, const policy::standing& now) const {
@@ -374,7 +234,8 @@ private:
                         {"rtt_us", round_trip.count() > 0 ? json(round_trip.count()) : json(nullptr)},
                         {"loss_percent", loss}});
         if (own && link.local_fault) list.back()["text"] = link.text;
-        if (own && !up && !link.local_fault && is_fresh() && nodes_up() == 1) list.back()["alone"] = true;
+        if (own && !up && !link.local_fault && is_fresh() && cluster::nodes_up(state_) == 1)
+            list.back()["alone"] = true;
     }
 
     // D7: for quorum and leases; a slow link only vetoes fencing.

@@ -1,4 +1,4 @@
-#include "runtime/admin/added_services.hpp"
+#include "runtime/admin/online_changes.hpp"
 
 #include <algorithm>
 #include <set>

@@ -1,5 +1,4 @@
-// A service or a subnet that is added to a running package counts at once. If the node lacks it, the package would
-// fail.
+// What a change of a running package must meet. Its new parts count at once, and its former parts end only later.
 #pragma once
 
 #include <vector>
