@@ -59,6 +59,16 @@ std::string announcer::start(const address& who, int link_index, const mac& hard
     return send_all();
 }
 
+void announcer::renew(const address& who, int link_index, const mac& hardware) {
+    const std::scoped_lock lock(mutex_);
+    frames_ = announcements(who, hardware);
+    link_index_ = link_index;
+    if (!active_) next_ = repetitions.size();
+    active_ = true;
+    changed_.notify_one();
+    [[maybe_unused]] auto problem = send_all();
+}
+
 void announcer::stop() {
     const std::scoped_lock lock(mutex_);
     active_ = false;

@@ -33,6 +33,8 @@ public:
 
     // Sends once, now, and then repeats. The text is what went wrong the first time.
     [[nodiscard]] std::string start(const address& who, int link_index, const mac& hardware);
+    // Sends once, now. A new plugin process also takes up the slow repetitions by this.
+    void renew(const address& who, int link_index, const mac& hardware);
     // After this returned nothing more is sent.
     void stop();
 

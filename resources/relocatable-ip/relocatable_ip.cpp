@@ -73,7 +73,7 @@ public:
             throw sdk::refused("address " + params_.text("address") + " is not in subnet " + params_.text("subnet"));
         if (const char* folder = std::getenv("MAINSTAY_RUN_DIR"))  // NOLINT(concurrency-mt-unsafe): nobody sets one
             note_ = std::string(folder) + "/address-" + ip::to_string(address_);
-        started_ = ::access(note_.c_str(), F_OK) == 0;
+        serves_ = started_ = ::access(note_.c_str(), F_OK) == 0;
         if (!params_.has("gateway")) return;
         gateway_ = ip::parse_address(params_.text("gateway"));
         if (!gateway_ || gateway_->family != address_.family)
@@ -101,12 +101,13 @@ public:
         // An unannounced address still works for hosts that ask for it, so this is only a warning.
         if (auto text = announcer_.start(address_, link->index, link->hardware); !text.empty())
             host_.log(sdk::severity::warning, describe(text));
-        started_ = true;
+        serves_ = started_ = true;
         (void)::mknod(note_.c_str(), S_IFREG | 0600, 0);
         return {sdk::outcome::ok, describe("is on " + link->name), {{"interface", link->name}}};
     }
 
     sdk::answer stop() {
+        serves_ = false;
         announcer_.stop();
         if (gateway_) {
             // Remove the route first. Removing the address would also remove a route that has it as source.
@@ -137,6 +138,8 @@ public:
             if (gateway_ && !kernel_.has_default(make_route(link.index)))
                 return {sdk::outcome::not_running,
                         describe("is here, but its default route via " + ip::to_string(*gateway_) + " is gone")};
+            // Mainstay asks when another node is heard again, which may have drawn the clients to itself.
+            if (serves_) announcer_.renew(address_, link.index, link.hardware);
             return {sdk::outcome::ok, {}, {{"interface", link.name}}};
         }
         return {sdk::outcome::unknown, describe("was on an interface that just went away")};
@@ -233,6 +236,7 @@ private:
     ip::subnet subnet_;
     std::optional<ip::address> gateway_;
     bool started_ = false;  // started and not stopped since, so the address here is the package's
+    bool serves_ = false;   // the same, but an address that was only found here is not announced
     ip::kernel kernel_;
     ip::frame_sender sender_;
     ip::announcer announcer_{sender_};

@@ -52,6 +52,8 @@ void health::tick(situation& now, time_point at, effects& out) {
     }
 }
 
+void health::look_at_all_soon(time_point at) { look_at_all_ = std::min(look_at_all_, at + look_soon_after); }
+
 // A part that comes or goes just now is not asked, nor one that has not answered yet.
 bool health::may_look(const held_part& held) const {
     if (held.how() != run_as::plugin || !held.confirmed || held.restarting || held.in_call) return false;

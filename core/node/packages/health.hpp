@@ -20,6 +20,7 @@ public:
                                                       effects& out);
 
     void look_soon() { look_soon_ = true; }
+    void look_at_all_soon(time_point at);
     // The plugin of this resource has seen it end.
     void resource_ended(situation& now, const std::string& name, time_point at);
     // A package that this one needs restarts a resource on this node. Our resources may fail because of that. Their

@@ -185,7 +185,17 @@ void packages::collect_results(turn& now) {
     for (auto& [name, item] : runners_) runner_says(now, name, item);
 }
 
+// A node that was paused or cut off may have told the clients that our addresses are its own.
+void packages::announce_after_a_return(const view& now) {
+    auto last = last_return_;
+    for (const auto& [id, known] : now.heard.all()) last = std::max(last, known.steady);
+    if (std::exchange(last_return_, last) == last) return;
+    for (auto& [name, item] : runners_) item.announce_addresses(now.at);
+    busy_ = true;
+}
+
 void packages::finish_turn(turn& now) {
+    announce_after_a_return(now);
     bool due = now.at >= due_;
     if (!busy_ && !due) return;
     for (auto& [name, item] : runners_) {

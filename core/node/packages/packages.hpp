@@ -65,10 +65,11 @@ public:
     bool let_go(turn& now);
 
     MAINSTAY_FIELDS(runners_, unbegun_, unreported_, ended_, recovered_, living_, record_lost_, conditions_,
-                    parts_told_, probes_, free_, busy_, waits_to_begin_, reconciled_, due_)
+                    parts_told_, probes_, free_, busy_, waits_to_begin_, reconciled_, due_, last_return_)
 
 private:
     void follow_log(turn& now, const std::string& name, const cluster::package_state& item);
+    void announce_after_a_return(const view& now);
     void tell_repairs(const view& now);
     void tell_parts_gone(turn& now);
     void say_active_twice(turn& now, const std::string& name);
@@ -100,6 +101,7 @@ private:
     bool busy_ = true;
     bool waits_to_begin_ = false;  // a generation waits for the lease, or for this life to be in the log
     log_index reconciled_;
+    time_point last_return_ = time_point::min();  // when a node was last heard after a silence
     time_point due_ = time_point::min();
 };
 

@@ -27,8 +27,9 @@ struct recorded_part {
 };
 
 enum class part_stage : std::uint8_t {
-    idle,   // nothing of it is here
-    begun,  // something of it may be here, so it has to be stopped
+    idle,     // nothing of it is here
+    begun,    // something of it may be here, so it has to be stopped
+    started,  // the plugin of a resource says that it has started; next its status is asked
     up,
     // The stop of a plugin's resource is checked:
     stopped,    // the plugin says that it has stopped; next its status is asked

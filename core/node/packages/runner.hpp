@@ -38,6 +38,10 @@ public:
     // SG cmmodpkg -R: for the service of that name, or for all if it is empty.
     void reset_restarts(const std::string& named) { services_.reset_restarts(now_, named); }
     void check_all_parts(log_index asked) { health_.check_all_parts(asked); }
+    // The plugin announces an address whenever it finds it well.
+    void announce_addresses(time_point at) {
+        if (!now_.config.addresses.empty()) health_.look_at_all_soon(at);
+    }
     // See script_requests.
     bool script_asks(const script_call& asked, std::uint64_t admin, effects& out);
     void script_recorded(const script_call& asked, std::uint64_t admin, effects& out);
@@ -124,6 +128,7 @@ private:
     void step_ended(request_id request, const outcome& end, effects& out);
     void checked(held_part& held, const outcome& end, effects& out);
     void started(held_part& held, const outcome& end, effects& out);
+    void seen_after_start(held_part& held, const outcome& end, effects& out);
     void added(held_part& held, const outcome& end, effects& out);
     void removed(held_part& held, const outcome& end);
     void halted(held_part& held, const outcome& end, effects& out);

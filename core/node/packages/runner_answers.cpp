@@ -132,6 +132,7 @@ void runner::step_ended(request_id request, const outcome& end, effects& out) {
     if (!end.how.empty() && !probe)
         now_.log_step(called(done.what, done.to == verb::start) + ' ' + word_for(done.to) + ": " + end.how, out);
     if (done.to == verb::check) return checked(held, end, out);
+    if (done.to == verb::ask_if_up) return seen_after_start(held, end, out);
     if (done.online && held.restarting) return restart_went_on(held, done.to, end, out);
     if (done.to == verb::start) return done.online ? added(held, end, out) : started(held, end, out);
     if (!done.online) return halted(held, end, out);
@@ -160,7 +161,7 @@ void runner::checked(held_part& held, const outcome& end, effects& out) {
 
 void runner::started(held_part& held, const outcome& end, effects& out) {
     if (end.ok) {
-        held.stage = part_stage::up;
+        held.stage = held.what.kind == part_kind::resource ? part_stage::started : part_stage::up;
         return;
     }
     // SG 4.9: a script that has failed is not told to stop, unless a halt broke it off. A plugin's part is, unless the
@@ -169,6 +170,18 @@ void runner::started(held_part& held, const outcome& end, effects& out) {
     bool storage = held.changes() == while_running::may_come;
     if (script ? !now_.halt_asked : end.down && !storage) held.stage = part_stage::idle;
     start_failed(end.verdict, script ? end.said : words_of(name_of(held.what), end.said), script, out);
+}
+
+// The plugin's word is checked. A server that is not there gets a second look, because it may be on its way.
+void runner::seen_after_start(held_part& held, const outcome& end, effects& out) {
+    if (end.down && gets_stuck(held.what)) return;
+    stuck_.erase(name_of(held.what));
+    held.stage = end.down ? part_stage::begun : part_stage::up;
+    if (end.down)
+        start_failed(report::start_exit_2,
+                     held.what.name + " has started, says its plugin, but its status is " + end.how, false, out);
+    else if (!end.ok)
+        health_.look_soon();  // it warns of a server that is broken or can't be seen
 }
 
 // A part has come while the package runs (SG 3.11).

@@ -21,6 +21,7 @@ step stop_of(const held_part& held) {
 
 std::optional<step> next_of_start(const situation& now, const std::vector<step>& under_way) {
     for (const auto& held : now.parts) {
+        if (held.stage == part_stage::started) return step{verb::ask_if_up, held.what};
         if (held.stage != part_stage::idle || is_begun_by_script(held.what.kind)) continue;
         // All file systems are checked before the first one is mounted.
         for (const auto& other : now.parts)

@@ -12,6 +12,7 @@ namespace mainstay::node {
 enum class verb : std::uint8_t {
     check,  // fsck, or a probe whether another machine has the address
     start,
+    ask_if_up,  // the status of a resource after its start
     stop,
     ask_if_down,  // the status of a resource after its stop
     end_rest,     // ends the processes that it has left

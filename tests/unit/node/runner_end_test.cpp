@@ -176,7 +176,7 @@ TEST_CASE("the package's log tells of start and halt, from log_level 1 on of eac
     lab.asked();
     CHECK(lab.logged ==
           words{"######## Node \"n1\": starting package web, generation 3 ########", "address 10.77.0.100 start: ok",
-                "nginx start: ok", "disk start: failed, said: no such group", "disk stop: ok",
+                "nginx start: ok", "nginx status: ok", "disk start: failed, said: no such group", "disk stop: ok",
                 "disk status: not_running", "nginx stop: ok", "nginx status: not_running",
                 "address 10.77.0.100 stop: ok",
                 std::string("######## Node \"n1\": package start failed: start_exit_2: disk: no such group, ") +

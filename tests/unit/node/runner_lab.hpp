@@ -54,9 +54,11 @@ public:
             auto effect = std::move(effects[next]);
             if (auto* call = std::get_if<call_plugin>(&effect)) {
                 auto name = call->instance.substr(call->instance.find('/') + 1);
-                // What has stopped says so when it is asked.
-                if (call->verb == "status" && stopped.contains(name)) {
-                    REQUIRE(item.plugin_answered({call->request, call_outcome::not_running, ""}, out));
+                // What has started or stopped says so when it is asked.
+                if (call->verb == "status" &&
+                    (stopped.contains(name) || (comes_up && item.phase() == runner_phase::starting))) {
+                    auto said = stopped.contains(name) ? call_outcome::not_running : call_outcome::ok;
+                    REQUIRE(item.plugin_answered({call->request, said, ""}, out));
                     for (auto& more : out.take()) effects.push_back(std::move(more));
                     continue;
                 }
@@ -196,7 +198,8 @@ public:
     std::vector<std::string> undying;
     std::vector<std::string> parts;  // that were looked for; "" = the whole package
     std::set<std::string> stopped;
-    bool stays = false;  // a stop that says OK ends nothing
+    bool comes_up = true;  // false: the test answers the status after a start
+    bool stays = false;    // a stop that says OK ends nothing
     std::vector<std::string> logged;
     bool fail_fast = false;
 };

@@ -328,3 +328,19 @@ TEST_CASE("a control script that only names its step is quoted with what the fai
           "cmmodnet: no subnet of the cluster | ERROR:  No address");
     CHECK(lines_that_say_why("adding it\n\tERROR:  No address\n") == "ERROR:  No address");
 }
+
+TEST_CASE("a start goes on only when the status of a resource has seen it") {
+    runner_lab lab;
+    lab.comes_up = false;
+    lab.item.start(lab.out);
+    REQUIRE(lab.go_on(lab.asked(), "status nginx").back() == "status nginx");
+    CHECK(lab.answer("status nginx", call_outcome::not_running).empty());
+    lab.item.tick(lab.now, lab.out);
+    lab.item.tick(lab.item.deadline(), lab.out);
+    REQUIRE(lab.asked() == words{"status nginx"});
+    SECTION("it was late") { CHECK(lab.answer("status nginx", call_outcome::ok) == words{"start disk"}); }
+    SECTION("it is not there") {
+        CHECK(lab.go_on(lab.answer("status nginx", call_outcome::not_running)) == words{"stop nginx", "stop address"});
+        CHECK(lab.news() == words{"start_exit_2"});
+    }
+}

@@ -197,6 +197,9 @@ while True:
     CHECK(test::eventually([&] { return count("na 255 20 333300000001") >= 6; }));
     // A former owner may wake up and take the clients back. So the announcements go on.
     CHECK(test::eventually([&] { return count("arp 2") >= 7; }));
+    for (int i = 0; i < 30; ++i) CHECK(four.call(verb::status).outcome == outcome::ok);
+    CHECK(four.call(verb::stop).outcome == outcome::ok);
+    CHECK(test::eventually([&] { return count("arp 2") >= 37; }));
 }
 
 TEST_CASE("relocatable-ip: a default route comes and goes with the address") {

@@ -155,6 +155,7 @@ typedef struct mainstay_stonith_functions {
    (no stop follows then); stop answers OK only when surely stopped; status answers OK (active here),
    NOT_RUNNING, FAILED (active and broken) or UNKNOWN. `prepare` may be null: it may look whether start
    would do harm, changes nothing, FAILED = a conflict was seen.
+   After a start Mainstay asks for the status; NOT_RUNNING then, and again 5 s later, fails the start.
    After a stop Mainstay asks for the status; only NOT_RUNNING lets another node start the resource. While the
    package runs status is asked every few seconds; NOT_RUNNING twice or FAILED three times in a row is a failure. */
 typedef struct mainstay_resource_functions {
