@@ -118,7 +118,14 @@ private:
 
 bool is_of_the_whole_system(const std::string& directory) {
     constexpr std::string_view known = " / /dev/ /etc/ /proc/ /run/ /sys/ /usr/ /var/ /var/lib/ /var/log/ /var/run/ ";
-    return known.find(' ' + directory + (directory.ends_with('/') ? " " : "/ ")) != std::string_view::npos;
+    std::string plain = "/";
+    for (std::size_t at = 0, end = 0; at < directory.size(); at = end + 1) {
+        end = std::min(directory.find('/', at), directory.size());
+        const auto name = directory.substr(at, end - at);
+        if (name == ".." && plain.size() > 1) plain.erase(plain.rfind('/', plain.size() - 2) + 1);
+        if (!name.empty() && name != "." && name != "..") plain += name + '/';
+    }
+    return directory.starts_with('/') && known.find(' ' + plain + ' ') != std::string_view::npos;
 }
 
 std::set<std::string> paths_named_by(const std::string& line) {

@@ -59,7 +59,9 @@ reply<std::string> switch_on(const context& c, const package_config& package) {
         return tl::make_unexpected(error);
     }
     auto text = text_of(*started, "text");
-    return text.substr(0, text.find("; its switching is off"));
+    if (auto at = text.find("; its switching is off"); at != std::string::npos)
+        text.erase(at, text.find("; but ", at) - at);
+    return text;
 }
 
 // An add that was interrupted, or whose start was refused, has left the package switched off.

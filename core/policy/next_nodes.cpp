@@ -43,9 +43,10 @@ std::string against_start_in_doubt(const cluster::state& state, const std::strin
 
 std::string against_unable_node(const cluster::state& state, const cluster::package_move& move) {
     auto found = state.packages.find(move.package);
-    if (found == state.packages.end() || !found->second.active() || state.alarms.empty()) return {};
+    if (found == state.packages.end() || !found->second.active()) return {};
     auto owner = found->second.owner;
     auto node = move.node.empty() ? plan(state).without(owner).find(move.package)->where : state.find_node(move.node);
+    if (cluster::awaits_its_fence(state, node)) return "node " + state.node_name(node) + " is about to be fenced";
     if (auto script = cluster::why_halt_fails(state, move.package); node != owner && !script.empty())
         return script + ". Without that script the halt would fail, and the package would run nowhere";
     if (node != owner && cluster::gets_no_log(state, node))
@@ -104,8 +105,6 @@ std::string against_sending(const cluster::state& state, const cluster::command_
     if (auto wrong = against_second_copy(state, asked); !wrong.empty()) return wrong;
     if (const auto* detach = std::get_if<cluster::node_detach>(&asked)) return against_detaching_now(state, *detach);
     const auto* move = std::get_if<cluster::package_move>(&asked);
-    if (move != nullptr && cluster::awaits_its_fence(state, state.find_node(move->node)))
-        return "node " + move->node + " is about to be fenced";
     if (auto wrong = move == nullptr ? std::string() : against_leaving_down(state, move->package); !wrong.empty())
         return wrong;
     if (auto wrong = move == nullptr ? std::string() : against_start_in_doubt(state, move->package); !wrong.empty())

@@ -29,6 +29,16 @@ node_name node2
 service_name rude_s
   service_cmd /etc/mainstay/rude
 """
+NOTIFIERS = """
+notifier_name stuck
+  notifier_plugin notify-exec
+  notifier_param command /bin/sleep 1003
+  notifier_event package_running
+notifier_name quick
+  notifier_plugin notify-exec
+  notifier_param command /bin/true
+  notifier_event package_running
+"""
 CLOSED = ("add table inet t; add chain inet t i { type filter hook input priority 0; }; "
           "add rule inet t i udp dport 405 drop")
 
@@ -41,7 +51,7 @@ class Hangs(MainstayCase):
         self.lab = self.make()
         self.addCleanup(self.finish)
         self.lab.up(power=False)
-        good = self.lab.text
+        good = self.lab.text + NOTIFIERS
         self.lab.write("node1", "/etc/mainstay/cluster.conf", good.replace("member_timeout", "member_timout"))
         for node in self.lab.names:
             self.lab.write(node, "/etc/mainstay/rude", "#!/bin/sh\nkill $PPID\nexec sleep 1002\n", 0o755)
@@ -97,7 +107,15 @@ class Hangs(MainstayCase):
         self.lab.wait_process("node2", "sleep", "1002")
         self.lab.wait_running("rude", "node2")
 
+    def notifier_that_hangs(self):
+        def deliveries():
+            return [entry["kind"] for entry in self.lab.history() if "notifier quick" in str(entry)]
+        self.lab.wait("the other one has told of both starts", lambda: len(deliveries()) >= 2)
+        self.assertEqual(set(deliveries()), {"notified"})
+        self.assertFalse([entry for entry in self.lab.history() if "notifier stuck" in str(entry)])
+
     def test_nobody_is_lost(self):
+        self.notifier_that_hangs()
         self.script_that_ends_its_parent()
         self.few_rights()
         self.emptied_run()

@@ -206,6 +206,9 @@ void judge(const named_program& program, const program_looks& looks, problems& f
         auto text = program.path + " runs as root, and " + who + " may change it on " + listed(nodes) +
                     "; replace it by a copy that root has made, in directories that only root may write (namei -l " +
                     program.path + " shows them)";
+        if (who.starts_with("a pev_ value"))
+            text = program.path + " runs as root, and " + who + " hides what it starts on " + listed(nodes) +
+                   "; write the value itself into that line";
         if (program.keyword.starts_with("service_")) text += ", or run it as that user: service_user USER";
         report(found, program, !program.in_force, std::move(text));
     }

@@ -123,8 +123,15 @@ bool device_probes::answered(const cluster::state& state, const plugin_answer& i
         auto asked = seen.open.find(item.request);
         if (asked == seen.open.end()) continue;
         bool told = item.outcome == call_outcome::on || item.outcome == call_outcome::off;
-        // The node may have been removed during this round.
-        if (!told && node_named(state.config.cluster, asked->second) != nullptr)
+        // The node was removed during this round. That is no failure and no success, so the round begins again.
+        if (!told && node_named(state.config.cluster, asked->second) == nullptr) {
+            seen.open.clear();
+            seen.left.clear();
+            seen.doubted.clear();
+            seen.next = at.now;
+            return true;
+        }
+        if (!told)
             seen.troubles[asked->second] = "status of " + asked->second + ": " +
                                            (item.text.empty() ? std::string(to_string(item.outcome)) : item.text);
         auto node = asked->second;

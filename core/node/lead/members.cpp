@@ -36,14 +36,15 @@ std::vector<node_id> successors(const view& now) {
     return list;
 }
 
-// The only nodes that want to stay are about to be switched off. The others must not leave their votes to them.
+// A node is about to be switched off, and no other one wants to stay. The others must not leave their votes to it.
 bool only_fenced_nodes_stay(const view& now) {
     bool any = false;
     for (const auto& [id, item] : now.state.nodes) {
-        if (item.status != cluster::node_status::up || cluster::stay_of(now.state, id) != cluster::stay::in_cluster)
-            continue;
-        if (!cluster::awaits_its_fence(now.state, id)) return false;
-        any = true;
+        if (cluster::awaits_its_fence(now.state, id))
+            any = true;
+        else if (item.status == cluster::node_status::up &&
+                 cluster::stay_of(now.state, id) == cluster::stay::in_cluster)
+            return false;
     }
     return any;
 }

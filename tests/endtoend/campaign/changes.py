@@ -1,8 +1,7 @@
 """More deeds (see deeds.py): the administrator changes one thing while clients are served, and takes it back."""
 from cluster import PROGRAMS, program
-from lab import LabError
 
-from campaign.deeds import any_package, anyone, command, deed, for_a_while
+from campaign.deeds import any_package, anyone, deed, for_a_while, until_taken
 from campaign.judge import Due
 
 ADDITIONS = ("service_name extra\nservice_user nobody\nservice_cmd /bin/sleep 100000\n",
@@ -15,18 +14,8 @@ ADDITIONS = ("service_name extra\nservice_user nobody\nservice_cmd /bin/sleep 10
 
 
 def insist(site, dice, *words, editor="false"):
-    """A refusal may last for a moment, while a node catches up. The administrator tries again."""
-    said = [""]
-
-    def taken():
-        run = site.run(dice.choice(site.living()), "env", f"EDITOR={editor}", program("hactl"), *words, check=False,
-                       limit_s=200)
-        said[0] = run.stdout + run.stderr
-        return run.returncode == 0
-    try:
-        site.wait(f"hactl {' '.join(words)} works", taken)
-    except LabError as problem:
-        raise LabError(f"hactl says: {said[0]}\n{problem}") from problem
+    line = ["env", f"EDITOR={editor}", program("hactl"), *words]
+    until_taken(site, " ".join(words), lambda: site.run(dice.choice(site.living()), *line, check=False, limit_s=200))
 
 
 def hand_out(site, text):
@@ -89,7 +78,8 @@ def a_second_device_is_added_and_tested(site, dice):
     node = anyone(site, dice)
     moved = site.on(node)
     insist(site, dice, "stonith", "add", "second", "stonith-exec", f"command={PROGRAMS}/power %n %a")
-    command(site, "node", "fence", node, "--device", "second", "--yes", node=min(set(site.names) - {node}))
+    line = ["node", "fence", node, "--device", "second", "--yes"]
+    until_taken(site, "node fence", lambda: site.hactl(min(set(site.names) - {node}), *line, check=False, limit_s=200))
     yield Due(packages=moved, shot=[node])
     insist(site, dice, "edit", "--yes", editor=f"cp {hand_out(site, site.text)}")
     yield Due(shot=[node])

@@ -35,6 +35,22 @@ def command(site, *words, node=None):
     return run.returncode == 0
 
 
+def until_taken(site, what, attempt):
+    """A refusal may last for a moment, while links change or a node catches up. The administrator tries again."""
+    said = [""]
+
+    def taken():
+        run = attempt()
+        said[0] = run.stdout + run.stderr
+        if run.returncode not in (0, 1, 3, 4, 5):  # done, refused, no daemon, no leader, not confirmed
+            raise LabError(f"exit code {run.returncode}")
+        return run.returncode == 0
+    try:
+        site.wait(f"hactl {what} works", taken)
+    except LabError as problem:
+        raise LabError(f"hactl {what} says: {said[0]}\n{problem}") from problem
+
+
 def anyone(site, dice):
     return dice.choice(site.names)
 
@@ -148,17 +164,7 @@ def applied(site, dice, change):
     site.text = change(site.text)
     for each in [node, *dice.sample(site.names, dice.randrange(len(site.names) + 1))]:
         site.write(each, "/etc/mainstay/cluster.conf", site.text)
-    # Refused while a change of links is under way: an administrator tries again.
-    said = [""]
-
-    def taken():
-        done = site.apply(node, check=False)
-        said[0] = done.stderr.strip()
-        return done.returncode == 0
-    try:
-        site.wait("the files are applied", taken)
-    except LabError as problem:
-        raise LabError(f"apply says: {said[0]}\n{problem}") from problem
+    until_taken(site, "cluster apply", lambda: site.apply(node, check=False))
 
 
 @deed(2)

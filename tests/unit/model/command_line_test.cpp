@@ -191,3 +191,8 @@ TEST_CASE("a variable is replaced only where its value is sure") {
     CHECK(mainstay::with_variables("$A/p ${A}x $AB $B ${A:-y} $E$A $", known) == "/srv/p /srvx $AB $B /srv /srv $");
     CHECK(mainstay::with_variables("A=/opt; $A/p ${", known) == "A=/opt; $A/p ${");
 }
+
+TEST_CASE("a directory of the whole system is known in any spelling") {
+    for (const char* path : {"/", "/etc/.", "/var//lib/", "/opt/../etc", "/.."}) CHECK(is_of_the_whole_system(path));
+    for (const char* path : {"etc", "/etc/app", "/etc/../opt"}) CHECK_FALSE(is_of_the_whole_system(path));
+}

@@ -170,4 +170,5 @@ TEST_CASE("a device is not blamed for a node that was removed while it was asked
     REQUIRE(lab.probes.answered(lab.state, {calls.at(0).request, call_outcome::failed, "no such node"}, {},
                                 {at(1'100), wall_time{1}}));
     CHECK(lab.probes.all().at("ipmi2").failing.empty());
+    CHECK_FALSE(lab.probes.all().at("ipmi2").works.has_value());
 }
