@@ -28,8 +28,7 @@ public:
     void line(const std::string& text) {
         ++depth_;
         for (const auto& each : simple_commands_of(text)) {
-            for (const auto& file : each.redirected)
-                if (file.find_first_not_of("0123456789-") != std::string::npos) path(file);
+            for (const auto& file : each.redirected) path(file);
             command(each.words);
         }
         --depth_;

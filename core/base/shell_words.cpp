@@ -63,6 +63,7 @@ private:
         bool redirects = here == '<' || here == '>';
         if (redirects && word_.find_first_not_of("0123456789") == std::string::npos) word_.clear();
         if (!word_.empty()) take_word();
+        if (here == '&' && redirection_ != 0) takes_descriptor_ = true;
         if (here == '(') redirection_ = 0;  // <(COMMAND)
         if (redirects && redirection_ != '>') redirection_ = here;
         if (redirects || here == ' ' || here == '\t' || redirection_ != 0) return;
@@ -73,7 +74,9 @@ private:
     }
 
     void take_word() {
-        (redirection_ == 0 ? words_ : redirected_).push_back(word_);
+        bool is_descriptor = std::exchange(takes_descriptor_, false) && redirection_ != 0 &&
+                             word_.find_first_not_of("0123456789-") == std::string::npos;
+        if (!is_descriptor) (redirection_ == 0 ? words_ : redirected_).push_back(word_);
         if (redirection_ == '<') inputs_.push_back(word_);
         redirection_ = 0;
         word_.clear();
@@ -85,7 +88,8 @@ private:
     std::vector<std::string> redirected_;
     std::string word_;
     char quote_ = 0;
-    char redirection_ = 0;  // the next word stands behind this < or >
+    char redirection_ = 0;           // the next word stands behind this < or >
+    bool takes_descriptor_ = false;  // 2>&1 opens no file, but 2>1 does
 };
 
 bool is_letter_of_variable(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; }

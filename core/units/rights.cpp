@@ -115,7 +115,7 @@ public:
                     is_of_root_ || (key != "ExecStart" && !unit_.one("PermissionsStartOnly").empty()) ||
                     (each.flags && (has_word(*each.flags, "privileged") || has_word(*each.flags, "no-setuid")));
                 if (key.ends_with("ount")) continue;  // ExecMount and the like are systemd's own
-                if (stays_root) look_at_what_runs(each);
+                if (stays_root) look_at_what_runs(each, is_in_root_directory(key, each));
                 if (stays_root || !each.flags) look_at_what_is_named(each);
             }
         // MariaDB's unit makes a directory for its user, for example. No administrator could act on a warning of that.
@@ -175,9 +175,12 @@ private:
             }
         for (const auto& line : lines)
             if (auto sign = line.find('='); sign < line.find_first_of("/-")) {
-                std::erase_if(variables_, [&](const auto& item) { return item.first == line.substr(0, sign); });
-                if (has_word(unit_.all("UnsetEnvironment"), line.substr(0, sign))) continue;
-                variables_.emplace_back(line.substr(0, sign), line.substr(sign + 1));
+                const auto name = line.substr(0, line.find_first_of(" \t="));
+                std::erase_if(variables_, [&name](const auto& item) { return item.first == name; });
+                if (has_word(unit_.all("UnsetEnvironment"), name)) continue;
+                auto value = line.substr(sign + 1);
+                value.erase(value.find_last_not_of(" \t\r") + 1).erase(0, value.find_first_not_of(" \t"));
+                variables_.emplace_back(name, value);
             }
     }
 
@@ -190,11 +193,18 @@ private:
         }
     }
 
-    void look_at_what_runs(const command& each) {
+    [[nodiscard]] bool is_in_root_directory(const std::string& key, const command& each) const {
+        if (unit_.one("RootDirectory").empty() && unit_.one("RootImage").empty()) return false;
+        if (each.flags && has_word(*each.flags, "privileged")) return false;
+        return key == "ExecStart" ||
+               (unit_.one("RootDirectoryStartOnly").empty() && unit_.one("PermissionsStartOnly").empty());
+    }
+
+    void look_at_what_runs(const command& each, bool only_in_root_directory) {
         keeps_root_ = true;
         require_of_root(unit_.one("RootImage"));
-        if (auto root = unit_.one("RootDirectory"); !root.empty()) return require_of_root(root + '/' + each.program);
-        if (!unit_.one("RootImage").empty()) return;
+        if (auto root = unit_.one("RootDirectory"); !root.empty()) require_of_root(root + '/' + each.program);
+        if (only_in_root_directory) return;
         if (!each.program.starts_with('/'))
             for (const auto& folder : unit_.all("ExecSearchPath")) require_of_root(folder + '/' + each.program);
         // Every program obeys these variables. PYTHONPATH and the like may be meant for another command of the unit.

@@ -22,9 +22,10 @@ REFUSED = {
     "search": {"search.service": "[Service]\nExecSearchPath=/var/lib/app\nExecStart=server\n"},
     "state": {"state.service": "[Service]\nExecStart=%S/app/server\n"},
     "jail": {"jail.service": "[Service]\nRootDirectory=/var\nExecStart=/lib/app/server\n"},
+    "outside": {"outside.service": HARMLESS + f"RootDirectory=/opt\nRootDirectoryStartOnly=yes\nExecStartPre={HIS}\n"},
     "file": {"file.service": HARMLESS + "EnvironmentFile=-/var/lib/app/settings\n"},
     "value": {"value.service": f"[Service]\nEnvironmentFile={UNITS}/*.env\nExecStart=/bin/sh $WHAT\n",
-              "value.env": f'WHAT="-e {HIS}"\n'},
+              "value.env": f'WHAT = "-e {HIS}"\n'},
     "later": {"later.service": AS_USER + "RuntimeDirectory=later\nEnvironmentFile=-/var/run/later/settings\n"
                                          "ExecStopPost=+/bin/true\n"},
     "other": {"other.service": "[Unit]\nRequires=maker.service\n" + HARMLESS + "EnvironmentFile=-/run/made/settings\n",
@@ -114,7 +115,7 @@ class RootCommands(MachinesCase):
                              ("cd /var/lib && /bin/run-parts app", "may change /var/lib/app"),
                              ("/opt/s", "could become root"),
                              ("/bin/systemctl start --wait forgot", "nobody checks what that runs"),
-                             (f"/bin/setpriv --reuid=postgres {HIS}", "stays in the group root"),
+                             (f"{drop} /bin/true; /bin/setpriv --reuid=postgres {HIS}", "stays in the group root"),
                              ("/bin/sh -c '. /etc/profile; exec $SERVER'", "hides who may change"),
                              ('/bin/sh -c "$PEV_LINE"', "could become root"),
                              (f"export LD_LIBRARY_PATH=$X:; cd /var/lib/app; {drop} {HIS}", "could become root"),
@@ -129,6 +130,8 @@ class RootCommands(MachinesCase):
                           f"resource_param script /bin/true\nresource_param arguments {HIS}\n"))
         with self.subTest("a log"):
             self.assertIn("is a directory", self.check("script_log_file /opt/parts\n"))
+            self.on("node1", "mkfifo /var/lib/app/pipe")
+            self.assertIn("may change", self.check("script_log_file /var/lib/app/pipe\n"))
 
     def no_part_of_a_line_is_roots_with_a_service_user(self):
         self.on("node1", "useradd -o -u 0 toor; useradd -G root wheel; install -m 700 /bin/true /opt/closed")

@@ -215,12 +215,18 @@ void check_nesting(const configuration& config, const package_config& package, p
                 });
             if (&other == &package || near) continue;
             for (const auto& outer : other.filesystems) {
-                if (outer.directory.empty() || !lies_in(plain_path(item.directory), plain_path(outer.directory)))
-                    continue;
-                add_warning(found, position(item.lines, "fs_directory", item.where), "fs_directory",
-                            item.directory + " lies in " + outer.directory + " of package " + other.name +
-                                ": when that halts, what works here is ended; package " + package.name +
-                                " should depend on it (dependency_location same_node)");
+                const auto place = plain_path(outer.directory);
+                const auto advice =
+                    "; package " + package.name + " should depend on it (dependency_location same_node)";
+                if (lies_in(plain_path(item.directory), place))
+                    add_warning(found, position(item.lines, "fs_directory", item.where), "fs_directory",
+                                item.directory + " lies in " + outer.directory + " of package " + other.name +
+                                    ": when that halts, what works here is ended" + advice);
+                else if (item.server.empty() && item.name.starts_with('/') && place != "/" &&
+                         lies_in(plain_path(item.name) + '/', place))
+                    add_warning(found, item.where, "fs_name",
+                                item.name + " comes from " + outer.directory + " of package " + other.name +
+                                    ", whose halt would fail while this is mounted" + advice);
             }
         }
     }

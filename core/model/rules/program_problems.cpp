@@ -111,12 +111,14 @@ void judge_user(const named_program& item, const program_looks& looks, problems&
     report(found, item, false, text + ": files on a shared disk would belong to somebody else after a failover");
 }
 
-// A log or a key does not run, so another writer is only a warning. Devices and mount points may be anybody's.
+// A log or a key does not run, so another writer is only a warning. Devices may be anybody's.
 void judge_writers_of_data(const named_program& item, const program_looks& looks, problems& found) {
+    // Elsewhere a user could put a pipe in the file's place, and so avoid the warning.
+    const bool is_device = lies_in(plain_path(item.path), "/dev") && !lies_in(plain_path(item.path), "/dev/shm");
     nodes_by_text writers;
     for (const auto& node : item.nodes) {
         const auto* seen = seen_on(looks, node, item);
-        if (seen == nullptr || seen->what == program_seen::kind::no_file) continue;
+        if (seen == nullptr || (seen->what == program_seen::kind::no_file && is_device)) continue;
         if (!seen->writer.empty()) writers[seen->writer].push_back(node);
     }
     for (const auto& [who, nodes] : writers)
@@ -138,6 +140,16 @@ void judge_log(const named_program& item, const program_looks& looks, problems& 
         if (const auto* seen = seen_on(looks, node, item); seen != nullptr && seen->error == EISDIR)
             report(found, item, !item.in_force, item.path + " is a directory on " + node + "; name a file in it");
     judge_writers_of_data(item, looks, found);
+}
+
+void judge_logs_in_programs(const std::vector<named_program>& programs, problems& found) {
+    std::map<std::string, bool> paths;  // true if it is new
+    for (const auto& item : programs)
+        if (item.keyword != log_keyword && (!item.data || item.code)) paths[plain_path(item.path)] |= !item.in_force;
+    for (const auto& item : programs)
+        if (item.keyword == log_keyword && paths.contains(plain_path(item.path)))
+            report(found, item, !item.in_force || paths.at(plain_path(item.path)),
+                   item.path + " is a program that the cluster runs; the log would ruin it");
 }
 
 // The nodes, by what they have found at the path of one program.
@@ -260,6 +272,7 @@ problems judge_programs(const configuration& config, const std::vector<named_pro
             "could not look at the programs of packages on " + node.name + ": " + look->second.silence);
     }
     for (const auto& program : programs) judge(program, looks, found);
+    judge_logs_in_programs(programs, found);
     judge_shared_units(config, programs, looks, found);
     judge_shared_devices(config, programs, looks, found);
     if (found.size() > limits::problems) {

@@ -45,6 +45,28 @@ void add_named_paths(const cluster_config& cluster, const package_config& packag
                 add("resource_param", param.value, param.where);
 }
 
+// Without quotes and signs of the shell. Of a path only its last part is kept.
+std::vector<std::string> bare_words_of(const std::string& command) {
+    std::vector<std::string> words;
+    for (std::size_t at = 0, end = 0; at < command.size(); at = end + 1) {
+        end = std::min(command.find_first_of(" \t'\";&|()=", at), command.size());
+        const auto word = command.substr(at, end - at);
+        if (!word.empty()) words.push_back(word.substr(word.rfind('/') + 1));
+    }
+    return words;
+}
+
+bool keeps_group_root(const std::vector<std::string>& words) {
+    for (auto begin = std::find(words.begin(), words.end(), "setpriv"); begin != words.end();) {
+        const auto end = std::find(begin + 1, words.end(), "setpriv");
+        const auto group = std::find(begin, end, "--regid");
+        bool has_other_group = end - group > 1 && group[1] != "root" && group[1] != "0";
+        if (std::find(begin, end, "--reuid") != end && !has_other_group) return true;
+        begin = end;
+    }
+    return false;
+}
+
 }  // namespace
 
 std::string as_it_runs(const package_config& package, const std::string& command) {
@@ -56,16 +78,13 @@ std::string as_it_runs(const package_config& package, const std::string& command
 }
 
 std::vector<std::string> slips_in_command(const std::string& command) {
-    std::set<std::string> words;  // of a path only its last part
-    for (std::size_t at = 0, end = 0; at < command.size(); at = end + 1) {
-        end = std::min(command.find_first_of(" \t'\";&|()=", at), command.size());
-        const auto word = command.substr(at, end - at);
-        words.insert(word.substr(word.rfind('/') + 1));
-    }
+    const auto list = bare_words_of(command);
+    const std::set<std::string> words(list.begin(), list.end());
     std::vector<std::string> out;
-    if (words.contains("setpriv") && words.contains("--reuid") && !words.contains("--regid"))
+    if (keeps_group_root(list))
         out.emplace_back(
-            "without --regid the program stays in the group root, and can read the logs of all packages; add --regid "
+            "without another group the program stays in the group root, and can read the logs of all packages; add "
+            "--regid "
             "GROUP --init-groups");
     if ((words.contains("systemctl") || words.contains("service") || words.contains("invoke-rc.d")) &&
         (words.contains("start") || words.contains("restart")))

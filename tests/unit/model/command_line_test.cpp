@@ -172,6 +172,7 @@ TEST_CASE("a path that root is given is found, also behind programs and options 
         CAPTURE(line);
         CHECK(mainstay::paths_named_by(line).contains("/srv/p"));
     }
+    CHECK(mainstay::paths_named_by("cd /srv && setpriv --reuid app x >&- 2>1") == std::set<std::string>{"/srv/1"});
     CHECK(mainstay::paths_named_by("x ~app/y ~root/y ~/y") == std::set<std::string>{"~app/y"});
 }
 

@@ -362,6 +362,11 @@ TEST_CASE("a new log may not be a file of the system") {
     CHECK(lab("package_name web\nscript_log_file /etc/cmcluster/web/log\n").judged().empty());
 }
 
+TEST_CASE("a log may not be a script") {
+    CHECK_THAT(lab("package_name web\nscript_log_file /opt//s\nexternal_script /opt/s\n").judged().at(0),
+               Catch::Contains("error: script_log_file: /opt//s is a program"));
+}
+
 TEST_CASE("one disk under two names may not be in two packages") {
     lab two(
         "package_name a\nfs_name UUID=1\nfs_type ext4\nfs_directory /a\n"
