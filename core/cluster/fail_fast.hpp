@@ -10,4 +10,8 @@ namespace mainstay::cluster {
 // 7.2).
 [[nodiscard]] bool resets_node(const package_config& package, bool maintained, report how);
 
+// The package's failover_limit; 0 = none. A multi-node package that fails fast has a fixed one for each node. Else one
+// typo would reset all nodes again and again.
+[[nodiscard]] std::uint32_t failovers_allowed(const package_config& package);
+
 }  // namespace mainstay::cluster

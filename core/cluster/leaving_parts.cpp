@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "model/mount_path.hpp"
 #include "model/syntax/changes.hpp"
 
 namespace mainstay::cluster {
@@ -18,7 +19,12 @@ bool is_of_now(const state& now, const std::string& instance, const leaving_part
 
 std::string still_there(const state& now, const std::string& package, const std::string& part) {
     for (const auto& [instance, item] : now.leaving) {
-        if (package_of(instance) == package || !item.parts.contains(part) || !is_of_now(now, instance, item)) continue;
+        auto is_it = [&part](const auto& each) {
+            return plain_path(each.first) == plain_path(part);
+        };  // a script's name is its path
+        if (package_of(instance) == package || std::none_of(item.parts.begin(), item.parts.end(), is_it) ||
+            !is_of_now(now, instance, item))
+            continue;
         auto owner = now.packages.at(instance).owner;
         auto host = now.nodes.find(owner);
         bool lost = host != now.nodes.end() && host->second.status != node_status::up;

@@ -2,6 +2,7 @@
 // package (SG 5.2). Where packages should be is policy's question.
 #include <algorithm>
 
+#include "cluster/fail_fast.hpp"
 #include "cluster/state.hpp"
 #include "model/weight.hpp"
 
@@ -86,14 +87,14 @@ std::string state::against_start(const std::string& instance, node_id node) cons
 }
 
 std::optional<wall_time> state::failover_waits_until(const package_config& package, const package_state& item) const {
-    auto limit = package.failover_limit;
+    auto limit = failovers_allowed(package);
     bool asked = item.wish.to_run();
     if (limit == 0 || !item.failed || asked || item.failovers.size() < limit) return {};
     return wall_time{item.failovers[item.failovers.size() - limit].us + package.failover_limit_time.count()};
 }
 
 bool state::has_spent_failovers(const package_config& package, const package_state& item, wall_time now) {
-    auto limit = package.failover_limit;
+    auto limit = failovers_allowed(package);
     if (limit == 0 || item.failovers.size() < limit) return false;
     auto passed = now.us - item.failovers[item.failovers.size() - limit].us;
     return passed >= 0 && passed < package.failover_limit_time.count();

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "cluster/fail_fast.hpp"
 #include "cluster/fence_limit.hpp"
 #include "cluster/fence_test.hpp"
 #include "cluster/staying.hpp"
@@ -317,25 +318,29 @@ private:
     bool brake() {
         bool changes = false;
         for (const auto& config : state_.config.packages) {
-            if (config.failover_limit == 0) continue;  // most packages have no limit, so skip the lookup
-            auto item = state_.packages.find(config.name);
-            if (item == state_.packages.end() || !wanted(state_, item->second)) continue;
-            auto until = state_.failover_waits_until(config, item->second);
-            if (!until) continue;
-            auto left = duration{until->us - seen_.wall.us};
-            // A failure that lies in the future was written by a clock that was wrong then.
-            bool holds = left.count() > 0 && left <= config.failover_limit_time;
-            if (holds) at(seen_.now + left);
-            if (holds == state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::failover_limit, config.name)))
-                continue;
-            add(cluster::cluster_event{seen_.self,
-                                       config.name,
-                                       "failover_limit",
-                                       holds ? "alarm" : "info",
-                                       {{"why", holds ? "it stays down" : "its time is over"}}});
-            changes = true;
+            if (cluster::failovers_allowed(config) == 0) continue;  // most packages have no limit, so skip the lookup
+            for (const auto& name : state_.instances(config)) changes = brake(config, name) || changes;
         }
         return changes;
+    }
+
+    bool brake(const package_config& config, const std::string& name) {
+        auto item = state_.packages.find(name);
+        if (item == state_.packages.end() || !wanted(state_, item->second)) return false;
+        auto until = state_.failover_waits_until(config, item->second);
+        if (!until) return false;
+        auto left = duration{until->us - seen_.wall.us};
+        // A failure that lies in the future was written by a clock that was wrong then.
+        bool holds = left.count() > 0 && left <= config.failover_limit_time;
+        if (holds) at(seen_.now + left);
+        if (holds == state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::failover_limit, name)))
+            return false;
+        add(cluster::cluster_event{seen_.self,
+                                   name,
+                                   "failover_limit",
+                                   holds ? "alarm" : "info",
+                                   {{"why", holds ? "it stays down" : "its time is over"}}});
+        return true;
     }
 
     // A node that an administrator has named gets the start even if it is late with the log.

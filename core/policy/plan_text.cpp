@@ -1,6 +1,7 @@
 // What a plan found, in sentences.
 #include <algorithm>
 
+#include "cluster/fail_fast.hpp"
 #include "cluster/silent_subnet.hpp"
 #include "cluster/unfit_node.hpp"
 #include "model/value.hpp"
@@ -51,9 +52,10 @@ std::string plan::reason(const subject& item) const {
         case subject::choice::taken_along:
             return "taken along by " + all_[item.taken_by].name() + ", which needs it and is more important";
         case subject::choice::limited:
-            return "it has failed over " + std::to_string(item.config->failover_limit) + " times within " +
+            return (item.of->everywhere ? "it was started again after a failure " : "it has failed over ") +
+                   std::to_string(cluster::failovers_allowed(*item.config)) + " times within " +
                    duration_text(item.config->failover_limit_time) +
-                   " (failover_limit): see why, then hactl package enable " + item.name() +
+                   " (failover_limit): see why, then hactl package enable " + item.config->name +
                    " starts it; else it starts when the first of them is older than that time";
         default:
             return nowhere_text(item);

@@ -38,6 +38,19 @@ bool has_address_in(const plugin_instance& item, const ip_subnet& subnet) {
                                            [&](const auto& own) { return any(own.second); });
 }
 
+// Two devices that switch a node through the same BMC fail together.
+bool have_one_host(const stonith_device& one, const stonith_device& other, const std::string& node) {
+    auto host_of = [&node](const stonith_device& device) {
+        if (auto own = device.node_params.find(node); own != device.node_params.end())
+            for (const auto& param : own->second)
+                if (param.name == "host") return param.value;
+        for (const auto& param : device.params)
+            if (param.name == "host") return param.value;
+        return std::string();
+    };
+    return !host_of(one).empty() && host_of(one) == host_of(other);
+}
+
 // The things that the fault under study would take away; empty = nothing of that kind.
 struct missing {
     std::string stonith;
@@ -347,7 +360,12 @@ private:
         auto levels = fence_levels(cluster, name);
         return std::any_of(levels.begin(), levels.end(), [&](const auto& level) {
             return std::none_of(level.begin(), level.end(), [&](const auto* device) {
-                return without_.takes(*device, without_.stonith) || !works_against(*device, id);
+                auto goes_with_it = [&](const auto& other) {
+                    return other.name == without_.stonith && have_one_host(other, *device, name);
+                };
+                return without_.takes(*device, without_.stonith) ||
+                       std::any_of(cluster.stonith.begin(), cluster.stonith.end(), goes_with_it) ||
+                       !works_against(*device, id);
             });
         });
     }

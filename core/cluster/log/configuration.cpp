@@ -36,9 +36,26 @@ bool may_be_corrected(const std::vector<stonith_device>& devices, const stonith_
     return true;
 }
 
+// Other devices would switch a node off now, or the same ones in another order. They may be slower.
+bool has_other_fence_levels(const state& now, const cluster_config& former) {
+    auto names_in = [](const cluster_config& cluster, const std::string& node) {
+        std::string names;
+        for (const auto& level : fence_levels(cluster, node)) {
+            for (const auto* device : level) names += device->name + ' ';
+            names += '\n';
+        }
+        return names;
+    };
+    return std::any_of(former.nodes.begin(), former.nodes.end(), [&](const auto& node) {
+        return now.nodes.contains(now.find_node(node.name)) &&
+               names_in(former, node.name) != names_in(now.config.cluster, node.name);
+    });
+}
+
 // An earlier fence says nothing about a device that has been changed since. So the fence result loses the name of the
 // device, and the device no longer counts as seen to work.
 void forget_what_it_did(state& state, const configuration& former) {
+    if (has_other_fence_levels(state, former.cluster)) state.off_times = {};
     const auto& notifiers = state.config.cluster.notifiers;
     for (const auto& one : former.cluster.notifiers)
         if (std::none_of(notifiers.begin(), notifiers.end(),

@@ -1,6 +1,7 @@
 // What the leader decides about a package, and what its node reports (SG 4.9).
 #include <algorithm>
 
+#include "cluster/fail_fast.hpp"
 #include "cluster/failed_starts.hpp"
 #include "cluster/log/fold.hpp"
 #include "cluster/staying.hpp"
@@ -16,7 +17,7 @@ void count_failover(package_state& item, const package_config& config, wall_time
     item.failed = false;
     auto span = config.failover_limit_time.count();
     std::erase_if(item.failovers, [&](const auto& former) { return when.us - former.us >= span || former > when; });
-    auto kept = std::min<std::size_t>(item.failovers.size(), config.failover_limit);
+    auto kept = std::min<std::size_t>(item.failovers.size(), failovers_allowed(config));
     item.failovers.erase(item.failovers.begin(), item.failovers.end() - static_cast<std::ptrdiff_t>(kept));
 }
 

@@ -83,6 +83,7 @@ void run_everywhere(fold& at, const package_start_asked& body) {
         if (id) {
             item.wish.node = id;
             item.wish.by = at.entry.actor;
+            forgive(at.state, name, item);
             any = true;
         } else {
             wrong = std::exchange(at.outcome.refusal, {});

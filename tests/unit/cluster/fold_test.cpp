@@ -256,7 +256,11 @@ TEST_CASE("the time of switching off outlasts a change of the nodes, and not a c
     };
     CHECK(time_with(text("1", fourth)) == 700'000);
     CHECK(time_with(text("1", "")) == 700'000);
-    CHECK(time_with(text("2", "")) == 0);
+    SECTION("another outlet") { CHECK(time_with(text("2", "")) == 0); }
+    SECTION("a new device, which may be slower") {
+        CHECK(time_with(text("1", fourth + "stonith_name slow\n  stonith_plugin stonith-exec\n  stonith_level 1\n")) ==
+              0);
+    }
 }
 
 // Invariant 4; a node that ran the former one would take the first starts of the new one for old.

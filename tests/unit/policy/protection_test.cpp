@@ -120,6 +120,12 @@ TEST_CASE("two devices that act together are one") {
     CHECK(told.find("strip: the only one of n1, n2, n3\nother: the only one of n1, n2, n3\n") != std::string::npos);
 }
 
+TEST_CASE("two devices with the same BMC are one") {
+    const std::string host = "  stonith_node_param n2 host 10.9.0.2\n";
+    auto told = situation(text(strip + host + "stonith_name other\n  stonith_plugin stonith-exec\n" + host)).told();
+    CHECK(told.find("strip: the only one of n2\nother: the only one of n2\n") != std::string::npos);
+}
+
 TEST_CASE("one node is off already") {
     situation s(text(two_strips));
     s.gone(n3);
