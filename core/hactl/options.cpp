@@ -128,7 +128,7 @@ po::options_description describe(invocation& out, raw_values& raw) {
     add("files", po::value(&out.files)->value_name("FILE...")->multitoken(),
         "simulate a new cluster of these files, without mainstayd");
     add("into", po::value(&out.into)->value_name("DIR"), "write the new files into this directory (./mainstay)");
-    add("help", po::bool_switch(&out.help), "show this help");
+    add("help,h", po::bool_switch(&out.help), "show this help");
     add("version", po::bool_switch(&out.version), "show the version of hactl");
     return all;
 }

@@ -59,6 +59,8 @@ health health_of(const json& status) {
         bool chosen = is_set(alarm, "configured");
         (text_of(alarm, "severity") == "critical" && !chosen ? critical : warnings).push_back(text_of(alarm, "text"));
     }
+    if (auto troubles = joined(member(status, "machine_troubles"), "; "); !troubles.empty())
+        warnings.push_back(troubles);
     auto level = !critical.empty() ? health::critical : !warnings.empty() ? health::warning : health::ok;
     if (level == health::ok)
         return {level, fmt::format("nodes up: {}, packages running: {}", member(status, "nodes").size(), running)};

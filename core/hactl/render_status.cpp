@@ -308,8 +308,8 @@ std::string more_protection(const json& status, bool gaps) {
         missing.emplace_back("a test of the fencing, for a faster failover (hactl node fence NODE)");
     if (gaps && std::any_of(nodes.begin(), nodes.end(), [](const json& node) {
             const auto& devices = member(node, "stonith");
-            auto works = [](const json& device) { return text_of(device, "state") != "failed"; };
-            return std::count_if(devices.begin(), devices.end(), works) == 1 && !member(node, "watchdog").is_object();
+            return devices.size() == 1 && text_of(devices.front(), "state") != "failed" &&
+                   !member(node, "watchdog").is_object();
         }))
         missing.emplace_back("a second fencing device (hactl stonith add)");
     return missing.empty() ? "" : fmt::format("For more: {}\n", fmt::join(missing, ", "));

@@ -28,7 +28,9 @@
 #include "guard/reset_note.hpp"
 #include "guard/script_start.hpp"
 #include "machine/host_name.hpp"
+#include "model/node_changes.hpp"
 #include "model/serviceguard/translate.hpp"
+#include "model/timing.hpp"
 #include "runtime/admin/server.hpp"
 #include "runtime/beside.hpp"
 #include "runtime/clock.hpp"
@@ -132,6 +134,12 @@ public:
         std::vector<std::string> all;
         if (machine_->is_service_disabled())
             all.emplace_back("this node would not come back after a boot or a fence: systemctl enable mainstay");
+        const auto& cluster = node_->state().config.cluster;
+        const auto* own = is_virtual_ ? node_named(cluster, options_.node) : nullptr;
+        if (own != nullptr && !own->watchdog_device.empty() && fence_levels(cluster, own->name).empty())
+            all.emplace_back(
+                "this node is a virtual machine, and only its watchdog proves its death. If the machine is paused, the "
+                "watchdog stops too, and packages may run twice: add a fencing device");
         if (!files_.trouble().empty())
             all.push_back("the files of this node are not what is in force: " + files_.trouble());
         if (!units_.trouble().empty())
@@ -678,6 +686,7 @@ private:
     asio::posix::stream_descriptor guard_socket_;
     asio::signal_set signals_;
     bool flushing_ = false;
+    bool is_virtual_ = is_virtual_machine();
     node::set_lease lease_;  // as the guard was told last
     silent_part silent_guard_;
     silent_part silent_store_;

@@ -108,6 +108,7 @@ struct links::link {
     time_point in_vain_since = time_point{};
     int in_vain = 0;  // it woke the thread so often since then, and gave nothing
     bool told_in_vain = false;
+    int slow_ticks = 0;  // in a row
     std::map<std::string, peer_record> peers;
 };
 
@@ -167,6 +168,7 @@ struct links::worker {
     [[nodiscard]] bool is_in_audience(const link& on, const std::string& peer) const;
     [[nodiscard]] std::vector<std::uint32_t> audience_on(const link& on) const;
     [[nodiscard]] duration longest_round_trip() const;
+    time_point tick(link& item, time_point now);
     void greet(link& on, std::uint32_t peer);
     void greet_next(link& on, const bytes* hello);
     void greet_outsider(link& on, const std::string& peer);
@@ -352,7 +354,7 @@ void links::run() {
         std::vector<pollfd> fds{{event_fd_, POLLIN, 0}};
         for (auto& item : me.list) {
             if (now >= item->next_tick || item->transport.wants_write())
-                item->next_tick = std::max(item->transport.tick(now), now + shortest_pause);
+                item->next_tick = std::max(me.tick(*item, now), now + shortest_pause);
             due = std::min(due, item->next_tick);
             // poll() leaves out what is negative.
             bool rests = now < item->rests_until;
@@ -506,6 +508,19 @@ void links::worker::everywhere(const std::string& to, plugin::heartbeat_link::se
 void links::worker::beats_every(duration period, time_point now) {
     beat_period = period;
     next_beat = std::min(next_beat, now + period);
+}
+
+// All links share this thread. One slow call may be the machine's fault, but not several in a row.
+time_point links::worker::tick(link& item, time_point now) {
+    constexpr duration slow{20'000};
+    const auto begun = boot_now();
+    const auto next = item.transport.tick(now);
+    const auto took = boot_now() - begun;
+    item.slow_ticks = took > slow ? item.slow_ticks + 1 : 0;
+    if (item.slow_ticks == 3)
+        tell.log("error", "link " + item.config.name + ": its plugin blocks for " +
+                              std::to_string(took.count() / 1000) + " ms, and so delays the heartbeats of all links");
+    return next;
 }
 
 // One beat, the same bytes on every link that is due.

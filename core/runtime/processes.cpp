@@ -36,7 +36,9 @@ void processes::readable() {
             if (former_hosts_.erase(gone->request) > 0) {
                 pass_hello_on();
             } else if (hosts_.erase(gone->request) > 0) {
-                events_.host_ended(gone->request, gone->tail);
+                auto how = gone->signal != 0 ? "by signal " + std::to_string(gone->signal)
+                                             : "with exit code " + std::to_string(gone->exit_code);
+                events_.host_ended(gone->request, gone->tail.empty() ? "its process ended " + how : gone->tail);
             } else {
                 auto code = gone->signal != 0 ? -gone->signal : gone->exit_code;
                 tell_exit({gone->request, code, gone->timed_out, gone->tail});

@@ -16,13 +16,6 @@ namespace {
 constexpr duration compare_every{250'000};
 constexpr std::int64_t told_from_seconds = 2;  // two whole seconds apart: surely more than one
 
-bool is_virtual_machine() {
-    std::ifstream processors("/proc/cpuinfo");
-    for (std::string line; std::getline(processors, line);)
-        if (line.starts_with("flags")) return line.find(" hypervisor") != std::string::npos;
-    return false;
-}
-
 std::optional<std::int64_t> seconds_in(int file) {
     std::array<char, 32> text{};
     auto size = ::pread(file, text.data(), text.size(), 0);
@@ -32,6 +25,13 @@ std::optional<std::int64_t> seconds_in(int file) {
 }
 
 }  // namespace
+
+bool is_virtual_machine() {
+    std::ifstream processors("/proc/cpuinfo");
+    for (std::string line; std::getline(processors, line);)
+        if (line.starts_with("flags")) return line.find(" hypervisor") != std::string::npos;
+    return false;
+}
 
 duration standstill::look(std::int64_t hardware_seconds, time_point own) {
     auto before = std::exchange(hardware_, hardware_seconds);

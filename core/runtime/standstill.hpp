@@ -11,6 +11,9 @@
 
 namespace mainstay::runtime {
 
+// Only x86 processors tell that.
+[[nodiscard]] bool is_virtual_machine();
+
 // Compares two clocks from one look to the next. The hardware clock has whole seconds.
 class standstill {
 public:

@@ -324,6 +324,7 @@ class SystemdUnit(MachinesCase):
         self.refused("node2", f"{INSTALL}; systemctl start nginx; pgrep nginx")
         self.on("node2", "systemctl disable nginx mainstay")
         self.until("node2", "hactl status", "systemctl enable mainstay")
+        self.assertIn("systemctl enable mainstay", self.refused("node2", "hactl status --check"))
         # In maintenance an administrator starts the server by hand, and so on a detached node.
         self.on("node1", "hactl package disable web; hactl package halt web")
         self.on("node1", "hactl package maintenance on web --node node1; hactl package start web --to address")

@@ -135,6 +135,7 @@ bool fencer::answered(const cluster::state& state, const plugin_answer& answer, 
     }
     item.unknown = item.unknown || answer.outcome != call_outcome::failed;
     item.failure = name + ": " + (answer.text.empty() ? to_string(answer.outcome) : answer.text);
+    if (answer.outcome == call_outcome::ok) item.failure += " (its plugin has answered ok, but only off is a proof)";
     if (wanted(item.request)) {
         failed(state, number, name, now, out);
     } else {

@@ -89,6 +89,16 @@ duration wait_for_turn(const view& now, const consensus::tie_wanted& wanted, con
     return before * tie_delay(now, devices, wanted.kind);
 }
 
+// When the leadership is handed on, the election looks like a tie until the other voters have answered.
+void tell_of_tie(turn& now, const consensus::tie_wanted& wanted) {
+    auto others = now.state.node_names(wanted.silent);
+    auto is_silent = [&now](node_id id) { return now.heard.silent(id, {}, now.at, now.times.member_timeout / 2); };
+    if (std::none_of(wanted.silent.begin(), wanted.silent.end(), is_silent))
+        return now.out.say("info", "waits for the vote of " + others);
+    now.out.say("warning", "exactly half of the voters are here (" + now.state.node_names(wanted.half) +
+                               "), the others are silent: " + others);
+}
+
 void ask_arbitrators(turn& now, tie_attempt& attempt) {
     const auto& wanted = attempt.wanted;
     std::string half;
@@ -189,8 +199,7 @@ std::vector<cluster::fence_request> ties::pursue(turn& now, const device_probes&
         if (found == ties_.end()) {
             ties_.push_back({wanted, now.at, time_point::min(), {}, false});
             found = ties_.end() - 1;
-            now.out.say("warning", "exactly half of the voters are here (" + now.state.node_names(wanted.half) +
-                                       "), the others are silent: " + now.state.node_names(wanted.silent));
+            tell_of_tie(now, wanted);
         }
         found->again = std::max({found->again, found->since + wait_for_turn(now, wanted, devices, seen.subnets_down()),
                                  half_stands_at(now, wanted)});

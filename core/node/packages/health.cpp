@@ -20,9 +20,10 @@ void health::tick(situation& now, time_point at, effects& out) {
     bool any =
         std::any_of(now.parts.begin(), now.parts.end(), [](const auto& held) { return held.how() == run_as::plugin; });
     if (!any || !now.runs() || now.failed) {
-        look_at_ = look_at_all_ = never;
+        look_at_ = look_at_all_ = look_at_addresses_ = never;
         return seen_.clear();
     }
+    if (at >= look_at_addresses_) look_at_addresses(now, out);
     auto period = now.config.resources.empty() ? look_period : now.config.resource_check_interval;
     if (look_at_ == never) {
         // An address may have gone while nobody watched.
@@ -52,7 +53,16 @@ void health::tick(situation& now, time_point at, effects& out) {
     }
 }
 
-void health::look_at_all_soon(time_point at) { look_at_all_ = std::min(look_at_all_, at + look_soon_after); }
+void health::look_at_addresses_soon(time_point at) {
+    look_at_addresses_ = std::min(look_at_addresses_, at + look_soon_after);
+}
+
+void health::look_at_addresses(situation& now, effects& out) {
+    look_at_addresses_ = never;
+    for (const auto& held : now.parts)
+        if ((held.what.kind == part_kind::address || held.what.kind == part_kind::script_address) && may_look(held))
+            looks_[now.call(held, "status", out)] = name_of(held.what);
+}
 
 // A part that comes or goes just now is not asked, nor one that has not answered yet.
 bool health::may_look(const held_part& held) const {

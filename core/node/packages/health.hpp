@@ -12,7 +12,7 @@ namespace mainstay::node {
 class health {
 public:
     void tick(situation& now, time_point at, effects& out);
-    [[nodiscard]] time_point deadline() const { return look_at_; }
+    [[nodiscard]] time_point deadline() const { return std::min(look_at_, look_at_addresses_); }
     [[nodiscard]] bool has_asked(request_id call) const { return looks_.contains(call); }
     // Returns why the package has failed, or nothing. It may mark a resource as `restarting` instead, unless the runner
     // is `busy` with another change.
@@ -20,7 +20,7 @@ public:
                                                       effects& out);
 
     void look_soon() { look_soon_ = true; }
-    void look_at_all_soon(time_point at);
+    void look_at_addresses_soon(time_point at);
     // The plugin of this resource has seen it end.
     void resource_ended(situation& now, const std::string& name, time_point at);
     // A package that this one needs restarts a resource on this node. Our resources may fail because of that. Their
@@ -40,7 +40,7 @@ public:
     void restarts_counted(const situation& now, const std::map<std::string, std::uint32_t>& counts);
 
     MAINSTAY_FIELDS(looks_, seen_, look_at_, look_at_resources_, look_at_all_, look_soon_, unwatched_, check_asked_by_,
-                    look_told_, looked_unsteady_, needed_repairs_)
+                    look_told_, looked_unsteady_, needed_repairs_, look_at_addresses_)
 
 private:
     struct seen_part {
@@ -51,6 +51,7 @@ private:
         MAINSTAY_FIELDS(gone, doubt, broken, restarts)
     };
 
+    void look_at_addresses(situation& now, effects& out);
     [[nodiscard]] bool may_look(const held_part& held) const;
     bool restart(situation& now, held_part& held, const std::string& why, bool busy, effects& out);
 
@@ -58,7 +59,8 @@ private:
     std::map<std::string, seen_part> seen_;
     time_point look_at_ = never;  // the next look at any part
     time_point look_at_resources_ = never;
-    time_point look_at_all_ = never;  // at addresses and storage too
+    time_point look_at_all_ = never;        // at addresses and storage too
+    time_point look_at_addresses_ = never;  // an extra look at them alone
     bool look_soon_ = false;
     bool unwatched_ = false;  // adopted, and not looked at since
     log_index check_asked_by_;

@@ -10,6 +10,7 @@
 #include "model/events.hpp"
 #include "model/rules/validations.hpp"
 #include "node/packages/lease.hpp"
+#include "node/peers/hearing.hpp"
 #include "node/requests.hpp"
 #include "policy/next_nodes.hpp"
 #include "policy/plan.hpp"
@@ -117,9 +118,11 @@ void packages::cleared(turn& now, const package_cleared& answer) {
 
 bool packages::takes_event(const view& now, const plugin_event& event) {
     auto slash = event.instance.find('/');  // the instance of a resource is PACKAGE/NAME
-    if (event.event != "resource_ended" || slash == std::string::npos) return false;
+    if (slash == std::string::npos) return false;
     auto found = runners_.find(event.instance.substr(0, slash));
-    if (found != runners_.end()) found->second.resource_ended(event.instance.substr(slash + 1), now.at);
+    if (found == runners_.end()) return true;  // a plugin's process outlives the halt of its package
+    if (event.event != "resource_ended") return false;
+    found->second.resource_ended(event.instance.substr(slash + 1), now.at);
     return true;
 }
 
@@ -189,7 +192,8 @@ void packages::collect_results(turn& now) {
 void packages::announce_after_a_return(const view& now) {
     auto last = last_return_;
     for (const auto& [id, known] : now.heard.all()) last = std::max(last, known.steady);
-    if (std::exchange(last_return_, last) == last) return;
+    if (last == last_return_ || !is_led(now)) return;  // without a leader, this node may be that one
+    last_return_ = last;
     for (auto& [name, item] : runners_) item.announce_addresses(now.at);
     busy_ = true;
 }

@@ -24,7 +24,7 @@ public:
     void plugin_answered(turn& now, const plugin_answer& answer);
     void probe_answered(const view& now, const plugin_answer& answer);
     void cleared(turn& now, const package_cleared& answer);
-    // True if the event says that a resource has ended. That is news for its runner alone.
+    // True if the event is not for the log: a resource has ended, or its package is not here.
     bool takes_event(const view& now, const plugin_event& event);
     void stored(turn& now, const begin_package& due);
     void stored(turn& now, const go_on_with_package& due);

@@ -39,9 +39,7 @@ public:
     void reset_restarts(const std::string& named) { services_.reset_restarts(now_, named); }
     void check_all_parts(log_index asked) { health_.check_all_parts(asked); }
     // The plugin announces an address whenever it finds it well.
-    void announce_addresses(time_point at) {
-        if (!now_.config.addresses.empty()) health_.look_at_all_soon(at);
-    }
+    void announce_addresses(time_point at) { health_.look_at_addresses_soon(at); }
     // See script_requests.
     bool script_asks(const script_call& asked, std::uint64_t admin, effects& out);
     void script_recorded(const script_call& asked, std::uint64_t admin, effects& out);

@@ -306,8 +306,8 @@ void parse_candidate(const shared_candidate& c, const result<plugin_list>& insta
             for (auto& item : plugins_of(out.checked.config, dir)) out.programs.push_back(std::move(item));
         spare_unchanged(out.programs, now->config, out.checked.config);
         for (auto& item : against_handing_over(*now, out.checked.config)) {
+            if (item.severity == problem::level::error) out.checked.canonical.clear();
             out.checked.found.push_back(std::move(item));
-            out.checked.canonical.clear();
         }
         require_added_services(*now, out.programs);
         for (auto& item : added_subnets(*now, out.checked.config)) out.programs.push_back(std::move(item));

@@ -142,8 +142,10 @@ void plugins_info(admin_request& r) {
         auto told = plugin_json(installed, self.state().config, name);
         if (!told.empty()) return self.answer(json::parse(told));
         std::vector<std::string_view> words;
-        for (const auto& item : installed)
+        for (const auto& item : installed) {
             if (item.info) words.push_back(item.info->name);
+            if (!item.info && item.file.stem() == name) return self.error(failed, item.info.error().message);
+        }
         self.error(not_found, "there is no plugin " + name + " in " + self.backend().plugin_dir(),
                    {{"nearest", nearest_word(name, words)}});
     });

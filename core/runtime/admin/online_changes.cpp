@@ -4,6 +4,7 @@
 #include <set>
 
 #include "cluster/leaving_parts.hpp"
+#include "model/mount_path.hpp"
 #include "model/node_changes.hpp"
 #include "model/parts.hpp"
 #include "model/rules/check.hpp"
@@ -23,6 +24,20 @@ std::map<std::string, source_position> subnets_of_added_addresses(const package_
             found.emplace(item.subnet, item.where);
     for (const auto& item : after.monitored_subnets) found.erase(item.subnet);
     return found;
+}
+
+// The log knows only the name of a service that is still ending, not its command.
+void warn_of_ending_services(const cluster::state& now, const package_config& package, const part& coming,
+                             problems& found) {
+    for (const auto& [instance, leaving] : now.leaving)
+        for (const auto& [name, entry] : leaving.parts)
+            if (name.starts_with(cluster::service_part("")) && name != name_of(coming) &&
+                !cluster::still_there(now, package.name, name).empty())
+                return checking::add_warning(
+                    found, package.where, "package_name",
+                    name + " of package " + cluster::package_of(instance) + " may not have ended yet. If " +
+                        name_of(coming) +
+                        " is the same server, it would run twice: wait for package_changed in hactl history");
 }
 
 }  // namespace
@@ -53,7 +68,7 @@ void require_added_services(const cluster::state& now, std::vector<named_program
 
 problems against_handing_over(const cluster::state& now, const configuration& wanted) {
     auto program_of = [](const part& item) {
-        return item.kind == part_kind::service ? item.detail : is_script(item.kind) ? item.name : "";
+        return item.kind == part_kind::service ? item.detail : is_script(item.kind) ? plain_path(item.name) : "";
     };
     std::map<std::string, std::string> given_up;  // with the package
     for (const auto& [name, item] : now.packages) {
@@ -73,6 +88,7 @@ problems against_handing_over(const cluster::state& now, const configuration& wa
             if (auto text = cluster::still_there(now, package.name, name_of(coming));
                 is_script(coming.kind) && !text.empty())
                 checking::add_error(found, package.where, "package_name", std::move(text));
+            if (coming.kind == part_kind::service) warn_of_ending_services(now, package, coming, found);
             auto from = given_up.find(program_of(coming));
             auto is_same = [&](const part& item) { return program_of(item) == from->first; };
             if (from == given_up.end() || std::any_of(had.begin(), had.end(), is_same)) continue;

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "cluster/fail_fast.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
@@ -53,6 +54,7 @@ public:
         auto waiting = core_.waiting_for(now_);
         out["waiting"] = or_null(waiting);
         out["hints"] = status_hints(backend_, links_, waiting, now_);
+        if (auto troubles = backend_.machine_troubles(); !troubles.empty()) out["machine_troubles"] = troubles;
         add_quorum(out);
         out["fencing"] = fencing_status(core_, now_);
         const auto standing = standing_of(core_, links_, now_);
@@ -278,10 +280,11 @@ private:
 
     // Of failover_limit, now; null without one.
     static json failovers(const package_config& config, const cluster::package_state& item) {
-        if (config.failover_limit == 0) return nullptr;
+        const auto limit = cluster::failovers_allowed(config);
+        if (limit == 0) return nullptr;
         auto span = config.failover_limit_time.count();
         auto now = wall_now().us;
-        json out{{"used", 0}, {"limit", config.failover_limit}, {"resets", nullptr}};
+        json out{{"used", 0}, {"limit", limit}, {"resets", nullptr}};
         for (const auto& when : item.failovers) {
             if (now - when.us >= span || when.us > now) continue;
             if (out["resets"].is_null()) out["resets"] = when.us + span;

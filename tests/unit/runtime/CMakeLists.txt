@@ -5,6 +5,7 @@ add_executable(test_runtime
   forecast_json_test.cpp
   host_addresses_test.cpp
   instance_configs_test.cpp
+  online_changes_test.cpp
   own_files_test.cpp
   plugin_hosts_test.cpp
   program_surveys_test.cpp

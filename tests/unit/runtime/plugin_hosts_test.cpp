@@ -152,6 +152,7 @@ TEST_CASE("a process that can't be ended holds up the steps of its package, but 
     lab.call(103, "off", "bmc probe", duration{10'000});
     lab.wait_for_answer(101);
     lab.wait_for_answer(103);
+    lab.turn();
     CHECK(lab.hosts_begun == 4);  // the second fence has a host of its own
     CHECK_FALSE(lab.answers.contains(100));
 }

@@ -20,7 +20,8 @@
  *     do. When a call is ended from outside, all processes in that tree are ended too. So is every
  *     process with the MAINSTAY_CALL of that call in its environment.
  *   - Every table carries its size and grows at its end only. A reader never reads past the size it
- *     was given; a function beyond that size does not exist.
+ *     was given; a function beyond that size does not exist. Before version 1.0 of this interface, a plugin
+ *     with a shorter table is refused: build it again.
  */
 #ifndef MAINSTAY_PLUGIN_H
 #define MAINSTAY_PLUGIN_H
@@ -120,7 +121,7 @@ typedef struct mainstay_node {
 
 typedef struct mainstay_config {
     uint32_t struct_size;
-    mainstay_string instance; /* ring0, strip, ups, the name of a resource */
+    mainstay_string instance; /* ring0, strip, PACKAGE/RESOURCE. It may get a suffix, and is no file name. */
     mainstay_string own_node; /* need not be one of `nodes` (a strip that switches others) */
     mainstay_fields params;
     const mainstay_node* nodes;

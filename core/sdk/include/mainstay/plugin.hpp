@@ -13,6 +13,10 @@
 // exception from a call gives the outcome `unknown` (for a heartbeat: a failed call).
 #pragma once
 
+#if __cplusplus < 202002L
+#error "mainstay/plugin.hpp needs C++20: compile with -std=c++20"
+#endif
+
 #include <mainstay/plugin.h>
 #include <mainstay/setup.hpp>
 #include <mainstay/values.hpp>
@@ -116,7 +120,13 @@ concept can_prepare = requires(Class& object) {
 };
 
 template <class Class>
+concept has_prepare = requires {
+    &Class::prepare;
+};
+
+template <class Class>
 struct resource_thunks {
+    static_assert(can_prepare<Class> || !has_prepare<Class>, "prepare() takes no parameters");
     static constexpr std::uint32_t kind = MAINSTAY_KIND_RESOURCE;
     static std::uint32_t start(void* instance, const mainstay_sink* sink) {
         return answered(sink, [&] { return self<Class>(instance).start(); });
