@@ -214,10 +214,17 @@ private:
         return false;
     }
 
+    // A pattern may match a file with the name -uroot, and a command may print that word.
+    static bool may_get_more_options(rest_of_command words) {
+        return std::any_of(words.begin(), std::find(words.begin(), words.end(), "--"),
+                           [](const auto& word) { return word.find_first_of("*?[") == 0 || word == "$"; });
+    }
+
     // su and runuser stay root if they name root, or nobody at all.
     bool switched_to_root(rest_of_command words) {
         constexpr std::string_view with_value =
             " -c --command --session-command -s --shell -g --group -G --supp-group -w --whitelist-environment ";
+        if (must_be_sure_ && may_get_more_options(words)) return true;
         if (names_root_later(words)) {
             for (const auto& word : words)
                 if (word.find('/') != nowhere) add(word);

@@ -159,7 +159,8 @@ void check_probes(const service_config& service, problems& found) {
     auto command = [&](const char* keyword, const std::string& text) {
         if (text.empty()) return;
         auto where = position(service.lines, keyword, service.where);
-        for (auto& slip : slips_in_command(text)) add_warning(found, where, keyword, std::move(slip));
+        for (auto& slip : slips_in_command(text, service.user.empty()))
+            add_warning(found, where, keyword, std::move(slip));
         if (service.by_script()) {
             add_error(found, where, keyword, "service " + service.name + " has no service_cmd",
                       "a service_cmd line: a service that cmrunserv starts is not asked");
@@ -203,7 +204,7 @@ void check_service(const package_config& package, const service_config& service,
     check_probes(service, found);
     check_service_user(service, found);
     if (service.by_script()) return check_scripted(package, service, found);
-    for (auto& slip : slips_in_command(service.command))
+    for (auto& slip : slips_in_command(service.command, service.user.empty()))
         add_warning(found, position(service.lines, "service_cmd", service.where), "service_cmd", std::move(slip));
     if (service.command.front() != '/' && !service.command.starts_with("$SGSBIN/")) {
         add_warning(found, position(service.lines, "service_cmd", service.where), "service_cmd",

@@ -1,6 +1,7 @@
 #include "model/rules/root_commands.hpp"
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include "base/command_line.hpp"
@@ -67,6 +68,34 @@ bool keeps_group_root(const std::vector<std::string>& words) {
     return false;
 }
 
+// USER stands for a plain name other than root.
+bool begins_with_form(const std::vector<std::string>& words, const char* form) {
+    const auto wanted = bare_words_of(form);
+    auto fits = [](const std::string& asked, const std::string& word) {
+        if (asked != "USER") return word == asked;
+        return word != "root" && word.find_first_of("-+#0") != 0 && word.find_first_of("$*?[`\\") == std::string::npos;
+    };
+    return words.size() > wanted.size() && std::equal(wanted.begin(), wanted.end(), words.begin(), fits) &&
+           !words[wanted.size()].starts_with('-');
+}
+
+// There are too many ways to go wrong to list them. So this lists the forms that are right.
+bool changes_user_plainly(const std::string& command) {
+    const auto all = simple_commands_of(command);
+    auto is_null = [](const std::string& file) { return file == "/dev/null"; };
+    if (all.size() != 1 || !std::all_of(all[0].redirected.begin(), all[0].redirected.end(), is_null) ||
+        !gives_up_root(all[0].words))
+        return false;
+    auto words = bare_words_of(command);
+    std::erase_if(words, [](const auto& word) { return word == "--reset-env" || word == "--no-new-privs"; });
+    // su takes options behind its command too.
+    const auto count = all[0].words.size();
+    return begins_with_form(words, "setpriv --reuid USER --regid USER --init-groups") ||
+           begins_with_form(words, "setpriv --reuid USER --regid USER --clear-groups") ||
+           begins_with_form(words, "runuser -u USER --") || (count == 4 && begins_with_form(words, "su USER -c")) ||
+           (count == 5 && begins_with_form(words, "su - USER -c"));
+}
+
 }  // namespace
 
 std::string as_it_runs(const package_config& package, const std::string& command) {
@@ -77,7 +106,7 @@ std::string as_it_runs(const package_config& package, const std::string& command
     return with_variables(command, variables);
 }
 
-std::vector<std::string> slips_in_command(const std::string& command) {
+std::vector<std::string> slips_in_command(const std::string& command, bool by_root) {
     const auto list = bare_words_of(command);
     const std::set<std::string> words(list.begin(), list.end());
     std::vector<std::string> out;
@@ -86,6 +115,15 @@ std::vector<std::string> slips_in_command(const std::string& command) {
             "without another group the program stays in the group root, and can read the logs of all packages; add "
             "--regid "
             "GROUP --init-groups");
+    constexpr std::array change_user{"su",        "runuser", "setpriv",    "sudo",      "gosu",       "chpst",
+                                     "setuidgid", "--chuid", "--userspec", "daemonize", "systemd-run"};
+    bool mixes = by_root && std::any_of(change_user.begin(), change_user.end(),
+                                        [&words](const char* word) { return words.contains(word); });
+    if (mixes && out.empty() && !changes_user_plainly(command))
+        out.emplace_back(
+            "root runs a part of this line and may hand the rest to a user. Mainstay can't tell whether that user "
+            "could become root; write service_user USER, or the whole line as /usr/sbin/runuser -u USER -- PROGRAM "
+            "ARGUMENTS");
     if ((words.contains("systemctl") || words.contains("service") || words.contains("invoke-rc.d")) &&
         (words.contains("start") || words.contains("restart")))
         out.emplace_back(

@@ -21,7 +21,7 @@ inline constexpr std::string_view commands_prefix = "commands:";  // before a un
 [[nodiscard]] std::string as_it_runs(const package_config& package, const std::string& command);
 
 // Returns the warnings that the words of a command deserve, whatever files the nodes have.
-[[nodiscard]] std::vector<std::string> slips_in_command(const std::string& command);
+[[nodiscard]] std::vector<std::string> slips_in_command(const std::string& command, bool by_root);
 
 // True if the line calls setpriv, su or runuser with the name of a user.
 [[nodiscard]] bool needs_root_to_change_user(const std::string& command);

@@ -6,6 +6,7 @@
 
 #include "base/named_paths.hpp"
 #include "base/shell_words.hpp"
+#include "model/rules/root_commands.hpp"
 
 namespace {
 
@@ -154,6 +155,7 @@ TEST_CASE("a path that root is given is found, also behind programs and options 
                              "x srv/p",
                              "su $UNSET -c /srv/p",
                              "su --comm 'exec /srv/p'",
+                             "cd /srv/p && runuser -u app x *",
                              "PATH=/srv/p /usr/bin/env su app",
                              "start-stop-daemon -S -c app --output /srv/p -x y",
                              "cd /srv/p && flock lock su app",
@@ -196,4 +198,22 @@ TEST_CASE("a variable is replaced only where its value is sure") {
 TEST_CASE("a directory of the whole system is known in any spelling") {
     for (const char* path : {"/", "/etc/.", "/var//lib/", "/opt/../etc", "/.."}) CHECK(is_of_the_whole_system(path));
     for (const char* path : {"etc", "/etc/app", "/etc/../opt"}) CHECK_FALSE(is_of_the_whole_system(path));
+}
+
+TEST_CASE("only a plain change of the user gets no warning") {
+    for (const char* line : {"/bin/x -u app", "/sbin/runuser -u app -- /opt/x -u root * >/dev/null 2>&1",
+                             "/bin/su - app -c 'cd /; x * >y'", "/bin/su app -c /opt/x",
+                             "/bin/setpriv --reset-env --reuid=app --regid=1001 --init-groups /opt/x -v"}) {
+        CAPTURE(line);
+        CHECK(mainstay::slips_in_command(line, true).empty());
+    }
+    for (const char* line :
+         {"/bin/sh -c 'cd /opt && exec runuser -u app x *'", "/bin/su app -c x -Groot", "/bin/su $WHO -c x",
+          "/sbin/runuser -u app -g root -- x", "/sbin/runuser -u app -- x $(y)", "/sbin/runuser -u app -- x 2>1",
+          "/sbin/runuser -u app -- x | sh", "/bin/setpriv --reuid app --regid app --init-groups --ambient-caps +all x",
+          "/bin/sudo -u app x"}) {
+        CAPTURE(line);
+        CHECK(mainstay::slips_in_command(line, true).size() == 1);
+        CHECK(mainstay::slips_in_command(line, false).empty());
+    }
 }
