@@ -48,6 +48,8 @@ result<unique_fd> open_directory(int from, const std::filesystem::path& path, in
 
 named_text read_if_roots(const std::string& path) {
     auto wrong = against_own_file(path);
+    if (std::error_code none; wrong.empty() && std::filesystem::is_fifo(path, none))
+        wrong = "is a pipe; a file was expected";
     return wrong.empty() ? read_text(path) : named_text{path, {}, std::move(wrong)};
 }
 

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "guard/writers.hpp"
+#include "runtime/unit_locks.hpp"
 
 namespace mainstay::runtime {
 
@@ -120,6 +121,21 @@ std::vector<std::string> named_by(const std::string& unit, const std::set<std::s
     for (const auto& file : entries_in(unit, ".d"))
         if (file.extension() == ".conf") read_units(file, unit, keys, out);
     return out;
+}
+
+bool is_tied_to_mainstay(const std::string& unit) {
+    auto named = named_by(
+        unit, {"Requires", "Requisite", "BindsTo", "PartOf", "Conflicts", "StopPropagatedFrom", "PropagatesStopTo"});
+    return std::count(named.begin(), named.end(), "mainstay.service") > 0;
+}
+
+// An empty condition takes all earlier ones away.
+bool undoes_its_lock(const std::string& unit) {
+    for (const auto& file : entries_in(unit, ".d"))
+        if (file.extension() == ".conf" && file.filename() > lock_name)
+            for (const auto& line : lines_of_unit_file(file))
+                if (line.starts_with("Condition") && line.find('=') == line.find_last_not_of(" \t\r")) return true;
+    return false;
 }
 
 // The mount units that systemd starts to reach these paths: srv.mount and srv-data.mount for /srv/data.
@@ -332,6 +348,8 @@ program_seen look_at_unit(const std::string& unit) {
     for (const char* key : {"RefuseManualStart", "RefuseManualStop", "Persistent"})
         if (auto words = named_by(own, {key}); !words.empty() && is_yes(words.back()))
             out.digest.append(key).append("=yes ");
+    if (std::any_of(family.begin(), family.end(), is_tied_to_mainstay)) out.digest += "TiedToMainstay=yes ";
+    if (std::any_of(family.begin(), family.end(), undoes_its_lock)) out.digest += "UndoesLock=yes ";
     if (has_other_writer(unit))
         out.digest.append(unit_has_other_writer) += ' ';
     else if (auto other = any_unit_of_a_user(); !other.empty())

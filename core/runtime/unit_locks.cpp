@@ -20,9 +20,6 @@ namespace mainstay::runtime {
 
 namespace {
 
-// systemd reads it last, because an empty condition in a later drop-in would take ours away.
-constexpr const char* lock_name = "zz-mainstay-lock.conf";
-
 // The name goes into a path and into a unit file. A lock on a template would stop all its instances.
 bool can_be_locked(const std::string& unit) {
     auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || (c != 0 && std::strchr(":_.-@\\", c)); };

@@ -13,6 +13,9 @@
 
 namespace mainstay::runtime {
 
+// systemd reads it last, because an empty condition in a later drop-in would take ours away.
+inline constexpr const char* lock_name = "zz-mainstay-lock.conf";
+
 struct lock_places {
     std::string units = "/etc/systemd/system";
     std::string permits = unit_permits;

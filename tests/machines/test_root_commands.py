@@ -69,6 +69,7 @@ class RootCommands(MachinesCase):
         self.on("node1", "install -d -o postgres /var/lib/app")
         self.machines.write("node1", HIS, SERVER, 0o755)
         self.units_are_judged_as_systemd_reads_them()
+        self.units_that_work_against_the_cluster()
         self.lines_are_judged_whatever_program_they_begin_with()
         self.no_part_of_a_line_is_roots_with_a_service_user()
         self.a_unit_that_changes_after_the_check_is_not_started()
@@ -93,6 +94,13 @@ class RootCommands(MachinesCase):
                 said = self.machines.wait("systemd has answered the check", lambda unit=unit: self.answered(unit))
                 self.assertEqual("may change" in said, unit not in GOOD, said)
                 self.assertEqual("accepted" in said, unit not in REFUSED, said)
+
+    def units_that_work_against_the_cluster(self):
+        for name, line, wanted in (("a", "Requires=mainstay.service", "is tied to"),
+                                   ("a", "Conflicts=mainstay.service", "is tied to"),
+                                   ("zz-own", "ConditionPathExists=", "undoes")):
+            self.machines.write("node1", f"{UNITS}/usual.service.d/{name}.conf", f"[Unit]\n{line}\n")
+            self.assertRegex(self.check_unit("usual"), f"error: .* {wanted}")
 
     def answered(self, unit):
         said = self.check_unit(unit)

@@ -68,6 +68,19 @@ void judge_refusals_of_unit(const named_program& item, const program_looks& look
     }
 }
 
+void judge_unit_beside_mainstay(const named_program& item, const program_looks& looks, problems& found) {
+    const auto unit = item.path.substr(unit_prefix.size());
+    if (auto nodes = nodes_that_say("TiedToMainstay=yes", item, looks); !nodes.empty())
+        report(found, item, item.required,
+               unit + " or a part of it is tied to mainstay.service on " + listed(nodes) +
+                   " (Requires=, PartOf=, Conflicts= or the like). An upgrade of Mainstay would stop the unit, or the "
+                   "unit would stop the node; take that line out");
+    if (auto nodes = nodes_that_say("UndoesLock=yes", item, looks); !nodes.empty())
+        report(found, item, item.required,
+               "a drop-in of " + unit + " or of a part of it has an empty condition on " + listed(nodes) +
+                   ", which undoes Mainstay's lock; give it a name that sorts before zz-mainstay-lock.conf");
+}
+
 void judge_timer(const named_program& item, const program_looks& looks, problems& found) {
     if (item.nodes.size() < 2 || nodes_that_say("Persistent=yes", item, looks).empty()) return;
     report(found, item, false,
@@ -86,6 +99,7 @@ void judge_unit(const named_program& item, const program_looks& looks, problems&
                                        "unit of your server");
     judge_refusals_of_unit(item, looks, found);
     judge_writers_of_unit(item, looks, found);
+    judge_unit_beside_mainstay(item, looks, found);
     judge_timer(item, looks, found);
     std::vector<std::string> missing;
     nodes_by_text active;   // nodes, by the part that runs; empty = the unit

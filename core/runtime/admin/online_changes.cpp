@@ -40,6 +40,19 @@ void warn_of_ending_services(const cluster::state& now, const package_config& pa
                         " is the same server, it would run twice: wait for package_changed in hactl history");
 }
 
+// A script that is taken out is stopped with the new variables. Without its own, it may leave running what it has
+// started.
+void refuse_stop_with_other_variables(const package_config& before, const package_config& after, problems& found) {
+    for (const auto& going : parts_only_in(before, after))
+        for (const auto& variable : before.variables)
+            if (is_script(going.kind) && std::count(after.variables.begin(), after.variables.end(), variable) == 0)
+                return checking::add_error(found, after.where, "package_name",
+                                           name_of(going) + " would be stopped without the value of pev_" +
+                                               variable.first + " that it has now",
+                                           "two steps: take the script out, wait for package_changed in hactl history, "
+                                           "then change the variable");
+}
+
 }  // namespace
 
 void require_added_services(const cluster::state& now, std::vector<named_program>& programs) {
@@ -71,14 +84,16 @@ problems against_handing_over(const cluster::state& now, const configuration& wa
         return item.kind == part_kind::service ? item.detail : is_script(item.kind) ? plain_path(item.name) : "";
     };
     std::map<std::string, std::string> given_up;  // with the package
+    std::set<std::string> seen;
+    problems found;
     for (const auto& [name, item] : now.packages) {
         const auto* before = now.find_package(name);
         const auto* after = find_package(wanted, cluster::package_of(name));
-        if (!item.active() || before == nullptr || after == nullptr) continue;
+        if (!item.active() || before == nullptr || after == nullptr || !seen.insert(after->name).second) continue;
+        refuse_stop_with_other_variables(*before, *after, found);
         for (const auto& going : parts_only_in(*before, *after)) given_up[program_of(going)] = after->name;
     }
     given_up.erase("");
-    problems found;
     if (given_up.empty() && now.leaving.empty()) return found;
     for (const auto& package : wanted.packages) {
         const auto* known = now.find_package(package.name);

@@ -12,7 +12,8 @@ namespace mainstay::runtime {
 void require_added_services(const cluster::state& now, std::vector<named_program>& programs);
 
 // Returns an error for each script or command that one change takes from an active package and gives to another one.
-// Warns of a new service while one of another package is still ending.
+// Also for a script that goes together with a variable. Warns of a new service while one of another package is still
+// ending.
 [[nodiscard]] problems against_handing_over(const cluster::state& now, const configuration& wanted);
 
 // The subnets that running packages would begin to monitor or to use, to be looked for on the nodes that run them.

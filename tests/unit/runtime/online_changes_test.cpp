@@ -22,3 +22,16 @@ TEST_CASE("what a running package gives up does not go to another one unnoticed"
     CHECK_THAT(said_of("service_name two\nservice_cmd /opt/server\n"),
                Catch::Contains("warning") && Catch::Contains("run twice"));
 }
+
+TEST_CASE("a script does not go together with a variable that its stop may need") {
+    const auto head = small::configuration_text() + "package_name a\n";
+    small::cluster_lab lab(head + "external_script /opt/s\npev_a 1\n");
+    auto is_refused = [&](const std::string& lines) {
+        return has_errors(runtime::against_handing_over(lab.state, cluster::parse_canonical(head + lines).value()));
+    };
+    CHECK_FALSE(is_refused(""));
+    lab.run("a", small::n1);
+    CHECK(is_refused(""));
+    CHECK(is_refused("pev_a 2\n"));
+    CHECK_FALSE(is_refused("pev_a 1\npev_b 2\n"));
+}
