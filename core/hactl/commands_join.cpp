@@ -94,8 +94,8 @@ result<void> come_in(const context& c, const std::string& advice = {}) {
             c.to.err("hactl: still waiting: " + (told = why) + advice + '\n');
         if (waited > 60s)
             return fail(
-                "this machine has the key and the configuration, but it is not in the cluster yet. It keeps "
-                "trying by itself; hactl status says what it waits for");
+                "this machine is not in the cluster yet. It keeps trying by itself; hactl status says what it waits "
+                "for");
     }
 }
 
@@ -115,7 +115,8 @@ exit_code join_again(const context& c, const std::string& found) {
                                      cluster.name.empty() ? "a cluster" : "cluster " + cluster.name, how_to_leave(c)));
     if (auto wrong = against_other_bmc(cluster, c.around.node, c.given.bmc); !wrong.empty()) return refuse(c, wrong);
     auto advice =
-        ". This machine still has the files and the store of an earlier join. If it was removed since, this join waits "
+        ". This machine still has the files and the store of an earlier join. If the key was changed since, copy "
+        "/etc/mainstay/key from another node and restart the service. If it was removed since, this join waits "
         "in vain. " +
         how_to_leave(c);
     if (auto in = come_in(c, advice); !in) return refuse(c, in.error().message + ". " + how_to_leave(c));

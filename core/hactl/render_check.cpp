@@ -59,8 +59,9 @@ health health_of(const json& status) {
         bool chosen = is_set(alarm, "configured");
         (text_of(alarm, "severity") == "critical" && !chosen ? critical : warnings).push_back(text_of(alarm, "text"));
     }
-    if (auto troubles = joined(member(status, "machine_troubles"), "; "); !troubles.empty())
-        warnings.push_back(troubles);
+    // Without a quorum the hints may know the cause, such as a wrong key.
+    const char* causes = is_set(member(status, "quorum"), "have") ? "machine_troubles" : "hints";
+    if (auto troubles = joined(member(status, causes), "; "); !troubles.empty()) warnings.push_back(troubles);
     auto level = !critical.empty() ? health::critical : !warnings.empty() ? health::warning : health::ok;
     if (level == health::ok)
         return {level, fmt::format("nodes up: {}, packages running: {}", member(status, "nodes").size(), running)};

@@ -87,8 +87,8 @@ void key_change::spread(const key_spread_end& item) {
         return done(
             fail(as_before + item.busy + " changes it as well; look at hactl history, and try again in half a minute"));
     if (!item.missing.empty())
-        return done(
-            fail(as_before + "no word came from " + with_commas(item.missing) + " in 15 s that it has the new one"));
+        return done(fail(as_before + "no word came from " + with_commas(item.missing) +
+                         " in 15 s that it has the new one. To leave a node out: --without NODE"));
     auto kept = secret::write_key_file(next_file(), fresh_);
     if (kept) kept = keep();
     if (!kept) return done(tl::make_unexpected(kept.error()));

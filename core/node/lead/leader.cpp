@@ -289,7 +289,10 @@ void leader::switch_on_again(turn& now, fencing& fences) {
 void leader::fence_ended(const view& now, const cluster::fence_result& result) {
     for (const auto& [target, fence] : now.state.fences) {
         if (fence.request.id != result.id) continue;
-        if (result.outcome == cluster::fence_outcome::off_confirmed) continue;
+        if (result.outcome == cluster::fence_outcome::off_confirmed) {
+            fence_tries_.erase(target);
+            continue;
+        }
         constexpr duration first_wait{500'000};
         constexpr duration longest_wait{10'000'000};
         auto tries = ++fence_tries_[target];

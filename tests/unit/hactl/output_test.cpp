@@ -32,6 +32,10 @@ TEST_CASE("the health of a cluster, and what it is busy with") {
     auto stuck = status;
     stuck["packages"][0]["no_standby"] = true;
     CHECK(health_of(stuck).level == health::warning);
+    auto alone = status;
+    alone["quorum"]["have"] = false;
+    alone["hints"] = {"the key does not fit"};
+    CHECK(health_of(alone).text == "no quorum; the key does not fit");
     auto unfenced = status;
     unfenced["alarms"] = nlohmann::json::parse(R"([{"severity":"critical","configured":true,"text":"fencing none"}])");
     CHECK(health_of(unfenced).level == health::warning);
