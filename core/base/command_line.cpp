@@ -216,8 +216,10 @@ private:
 
     // A pattern may match a file with the name -uroot, and a command may print that word.
     static bool may_get_more_options(rest_of_command words) {
-        return std::any_of(words.begin(), std::find(words.begin(), words.end(), "--"),
-                           [](const auto& word) { return word.find_first_of("*?[") == 0 || word == "$"; });
+        return std::any_of(words.begin(), std::find(words.begin(), words.end(), "--"), [](const auto& word) {
+            return (word.find_first_of("*?[") == 0 && !word.starts_with("[ ") && !word.starts_with("[[ ")) ||
+                   word == "$";
+        });
     }
 
     // su and runuser stay root if they name root, or nobody at all.

@@ -310,7 +310,7 @@ constexpr std::array table_of_commands{
     command{"cluster invite", "", "let one more machine join within an hour, and print the command to type there", 0, 0,
             "port", cluster_invite, ""},
     command{"cluster join", "HOST", "add this machine to the cluster of HOST", 1, 1,
-            "token bmc port force yes exit-code", cluster_join, "10.77.0.1 --token 7k2p-9xwq-3m4t-h8rs"},
+            "token bmc port force yes exit-code", cluster_join, "10.77.0.1"},
     command{"cluster check", "[FILE...]", "look for errors in configuration files", 0, 1024,
             "offline plugin-dir remove", cluster_check, "cluster.conf web.conf"},
     command{"cluster apply", "[FILE...]",

@@ -125,8 +125,10 @@ json invitation_of(const context& c, const cluster_config& cluster, std::uint16_
     auto addresses = own == nullptr ? std::vector<std::string>() : heartbeat_addresses(*own);
     auto host = addresses.empty() ? c.around.node : addresses.front();
     auto token = new_token();
-    auto text = fmt::format("On the next machine, within an hour:\n\n    hactl cluster join {} --token {}{}\n", host,
-                            token, port == invitation_port ? "" : fmt::format(" --port {}", port));
+    // The token is not part of the line, because each user of that machine can read a command line.
+    auto text = fmt::format(
+        "On the next machine, within an hour:\n\n    hactl cluster join {}{}\n\nIt asks for this token: {}\n", host,
+        port == invitation_port ? "" : fmt::format(" --port {}", port), token);
     return {{"host", host}, {"token", token}, {"text", text}};
 }
 

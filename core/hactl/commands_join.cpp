@@ -135,8 +135,10 @@ exit_code cluster_join(context& c) {
         c.given.token == "-" ? runtime::read_text("/dev/stdin").text : option_or_answer(c, c.given.token, "Token", "");
     auto token = key_of_token(written.substr(0, written.find('\n')));
     if (!token)
-        return report(
-            c, {exit_code::usage, "--token needs what hactl cluster invite shows, like 7k2p-9xwq-3m4t-h8rs", {}});
+        return report(c, {exit_code::usage,
+                          "this needs the token that hactl cluster invite shows, like 7k2p-9xwq-3m4t-h8rs. Without a "
+                          "terminal, --token - reads it from standard input",
+                          {}});
     const auto& dir = c.around.config_dir;
     for (const auto& file : {dir + "/cluster.conf", dir + "/key", c.given.state_dir + "/mainstay.db"})
         if (is_there(file)) return join_again(c, file);

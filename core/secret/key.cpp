@@ -53,7 +53,8 @@ result<key> read_key_file(const std::string& path) {
     if (known && !S_ISREG(info.st_mode)) return wrong("not a regular file");
     if (size < 0) return wrong(std::strerror(errno));
     if (info.st_uid != 0 && info.st_uid != ::geteuid()) return wrong("belongs to another user; chown root " + path);
-    if ((info.st_mode & 077) != 0) return wrong("readable by others; chmod 600 " + path);
+    if ((info.st_mode & 077) != 0)
+        return wrong("readable by others; chmod 600 " + path + ", and change the key if somebody may have read it");
     auto read = parse_key({text.data(), static_cast<std::size_t>(size)});
     sodium_memzero(text.data(), text.size());
     if (!read) return wrong(read.error().message);

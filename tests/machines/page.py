@@ -7,7 +7,7 @@ import subprocess
 
 from machines import ROOT
 
-TOKEN = re.compile(r"--token [\w-]+")
+TOKEN = re.compile(r"(?<=token: )\w{4}(?:-\w{4}){3}")
 # A command goes on in the next line after a backslash, and to the end of a here-document.
 COMMAND = re.compile(r"^( *)(node\d)# (.*<< ?'?(\w+)'?.*\n(?:.*\n)*?\1\4$|(?:.*\\\n)*.*)", re.MULTILINE)
 
@@ -31,8 +31,6 @@ class Page:
 
     def type(self, machines, node, command):
         """Returns the output of the command, which must succeed. Only a token is replaced, by the last one printed."""
-        if self._token:
-            command = TOKEN.sub(self._token, command)
         if command.startswith("hactl cluster"):
             output = self._at_a_terminal(machines.inside(node, "bash", "-c", command))
         else:
@@ -51,7 +49,7 @@ class Page:
                 output += more.decode()
                 question = re.escape(output.split("\n")[-1])
                 if output.endswith(": ") and (answer := re.search(f"(?m)^ *{question}(.*\n)", self.text)):
-                    os.write(keyboard, answer[1].encode())
+                    os.write(keyboard, (f"{self._token}\n" if output.endswith("Token: ") else answer[1]).encode())
                     output += "\n"
             os.close(keyboard)
             os.close(terminal)

@@ -3,7 +3,7 @@ import json
 import re
 
 from case import INSTALL, MachinesCase
-from page import Page
+from page import TOKEN, Page
 
 INIT = "hactl cluster init portal --yes --bmc 10.77.0.11 --bmc-user admin --bmc-password-file password --exit-code"
 
@@ -31,7 +31,10 @@ class Forming(MachinesCase):
         self.assertEqual(self.on(node, "find /etc /var/lib -path '*/mainstay/*' -type f"), "")
 
     def join_line(self, command="hactl cluster invite"):
-        return re.search("hactl cluster join .*", self.on("node1", command))[0]
+        said = self.on("node1", command)
+        line, token = re.search("hactl cluster join .*", said)[0], TOKEN.search(said)[0]
+        self.assertNotIn(token, line)  # other users could read it there
+        return f"{line} --token {token}"
 
     def test_each_mistake_is_named_and_leaves_what_was_there(self):
         self.boot(3)
@@ -118,7 +121,7 @@ class Forming(MachinesCase):
         self.on("node1", "EDITOR='sed -i s/portal/shop/' hactl edit --yes; cp /bin/sleep /opt/serve")
         self.on("node1", r"printf 'package_name app\nnode_name *\nservice_name s\nservice_cmd /opt/serve 999\n' >a")
         self.on("node1", "hactl package add a")
-        line = self.on("node1", "hactl cluster invite | grep 'cluster join'").strip()
+        line = self.join_line()
         # The address in the cluster's network is not the first one of its interface.
         self.on("node3", "ip address flush dev eth0; for n in 9 0; do ip address add 10.77.$n.3/24 dev eth0; done")
         self.on("node3", f"{INSTALL}; {line} --bmc 10.77.0.13")

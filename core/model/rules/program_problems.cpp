@@ -204,7 +204,13 @@ void judge(const named_program& program, const program_looks& looks, problems& f
     const auto [wrong, versions, good, at_boot, writers] = sort_nodes(program, looks);
     for (const auto& [how, nodes] : wrong) {
         program_seen seen{.what = std::get<0>(how), .error = std::get<1>(how), .digest = std::get<2>(how)};
-        auto text = program.path + ' ' + wrong_text(seen) + " on " + listed(nodes) + remedy(seen, program, good);
+        auto text = program.path + ' ' + wrong_text(seen) + " on " + listed(nodes);
+        // Root would follow that user's link, and might open the key to everybody.
+        auto is_a_users = [&](const std::string& node) { return !seen_on(looks, node, program)->writer.empty(); };
+        text += std::any_of(nodes.begin(), nodes.end(), is_a_users) && !program.path.starts_with("/dev/")
+                    ? "; a user may change that path, and may have put a link there (namei -l shows it). So repair it "
+                      "as that user, not as root"
+                    : remedy(seen, program, good);
         bool on_no_node = program.alone && nodes.size() == program.nodes.size();
         report(found, program, (program.required || on_no_node) && seen.what != program_seen::kind::unreadable,
                std::move(text));

@@ -201,9 +201,10 @@ TEST_CASE("a directory of the whole system is known in any spelling") {
 }
 
 TEST_CASE("only a plain change of the user gets no warning") {
-    for (const char* line : {"/bin/x -u app", "/sbin/runuser -u app -- /opt/x -u root * >/dev/null 2>&1",
-                             "/bin/su - app -c 'cd /; x * >y'", "/bin/su app -c /opt/x",
-                             "/bin/setpriv --reset-env --reuid=app --regid=1001 --init-groups /opt/x -v"}) {
+    for (const char* line :
+         {"/bin/x -u app", "/sbin/runuser -u app -- /opt/x -u root * >/dev/null 2>&1",
+          "/bin/su - app -c 'cd /; x * >y'", "/bin/su app -c /opt/x", "/bin/su app -c '[ -S /opt/x ]'",
+          "/bin/setpriv --reset-env --reuid=app --regid=1001 --init-groups /opt/x -v"}) {
         CAPTURE(line);
         CHECK(mainstay::slips_in_command(line, true).empty());
     }

@@ -400,6 +400,12 @@ TEST_CASE("a service_user may own its program, unless root runs that too") {
     CHECK(all.judged().size() == (root_too ? 1 : 0));
 }
 
+TEST_CASE("root is not advised to change a path of a user") {
+    lab all("package_name p\nservice_name a\nservice_user app\nservice_cmd /s/his\n");
+    all.looks["n1"].seen["/s/his"] = {.what = kind::not_executable, .writer = "uid 1001"};
+    CHECK_THAT(all.judged().at(0), Catch::Contains("as that user") && !Catch::Contains("chmod"));
+}
+
 TEST_CASE("each node is asked for a service_user") {
     lab all("package_name p\nservice_name a\nservice_user app\nservice_cmd /s/his\n");
     all.looks["n1"].seen["user:app"] = all.looks["n1"].seen["user:"] = wrong(kind::missing);
