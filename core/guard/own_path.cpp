@@ -90,6 +90,8 @@ result<unique_fd> open_to_append(const place& where) {
     if (::fstat(file.get(), &held) != 0 || !S_ISREG(held.st_mode)) return fail("not a regular file");
     if (!is_ours(held)) return fail("it belongs to another user");
     if (held.st_nlink > 1) return fail("the file has another name as well");
+    // These bits stay when root writes. The output of a user's service would become a program that runs as root.
+    if ((held.st_mode & (S_ISUID | S_ISGID)) != 0) return fail("the file is set-user-id or set-group-id");
     return file;
 }
 

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "guard/log_file.hpp"
+#include "guard/own_path.hpp"
 
 using namespace mainstay::guard;
 
@@ -113,4 +114,16 @@ TEST_CASE("the tail is the last bytes, from a whole line on") {
     CHECK(tail.text() == "line 98\nline 99\n");
     tail.append(std::string(1'000, 'x'));
     CHECK(tail.text() == std::string(20, 'x'));
+}
+
+TEST_CASE("a set-id file in the place of a log is not written") {
+    char folder[] = "/tmp/mainstay-log-XXXXXX";
+    REQUIRE(::mkdtemp(folder) != nullptr);
+    const auto path = std::string(folder) + "/app.log";
+    std::ofstream(path) << "a program";
+    for (mode_t mode : {04755U, 02755U, 0755U}) {
+        CHECK(::chmod(path.c_str(), mode) == 0);
+        CHECK(open_to_append(place_of(path).value()).has_value() == (mode == 0755U));
+    }
+    std::filesystem::remove_all(folder);
 }
