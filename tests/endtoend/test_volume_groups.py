@@ -16,7 +16,7 @@ fs_name /dev/vg01/data
 WITHOUT_TOOLS = """set -e
 mkdir /var/lib/misc/sbin
 mount --bind /usr/sbin /var/lib/misc/sbin
-mount -t tmpfs none /usr/sbin
+mount -t tmpfs -o mode=755 none /usr/sbin
 ln -s /var/lib/misc/sbin/* /usr/sbin/
 rm -f /usr/sbin/vg* /usr/sbin/lv*
 """
