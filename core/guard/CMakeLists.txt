@@ -22,6 +22,7 @@ mainstay_library(guard
   process_table.cpp
   process_tree.cpp
   record.cpp
+  reserved_port.cpp
   reset.cpp
   reset_note.cpp
   script_start.cpp

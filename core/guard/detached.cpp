@@ -121,6 +121,7 @@ void guard::be_keeper(keeper& door) {
     }
     for (auto& item : strays_) all.outputs.push_back(std::move(item));
     std::set<int> open{door.fd()};
+    for (const auto& socket : reserved_port_) open.insert(socket.get());
     std::map<std::string, std::shared_ptr<log_file>> logs;
     for (auto& item : all.outputs) {
         open.insert(item.pipe.get());

@@ -22,6 +22,7 @@
 #include "guard/brand.hpp"
 #include "guard/directories.hpp"
 #include "guard/record.hpp"
+#include "guard/reserved_port.hpp"
 #include "guard/reset_note.hpp"
 #include "guard/times.hpp"
 
@@ -99,6 +100,8 @@ int guard::run() {
 
 bool guard::prepare() {
     identity_ = marked_identity();
+    // A keeper lets go of the port when we take over from it, so this comes first.
+    if (options_.reserved_port != 0) reserved_port_ = reserve_port(options_.reserved_port);
     // The guard needs several open files for each process that it watches. Its children get the former limit back: some
     // programs close every number up to it.
     open_files_ = limit_open_files(std::numeric_limits<std::uint64_t>::max());

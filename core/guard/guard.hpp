@@ -32,7 +32,8 @@ struct guard_options {
     std::string node;
     bool named_after_host = false;
     reset_options reset;
-    bool foreground = false;  // log to stderr instead of LOG_DIR/guard.log
+    std::uint16_t reserved_port = 0;  // 0 = none
+    bool foreground = false;          // log to stderr instead of LOG_DIR/guard.log
     std::uint64_t log_bytes_max = log_file::bytes_max_default;
 };
 
@@ -135,6 +136,7 @@ private:
     bool blind_ = false;            // the last attempt to read the process table failed
     unique_fd signals_;
     unique_fd timer_;
+    std::vector<unique_fd> reserved_port_;
     std::set<int> ready_;        // the descriptors that have ended the last wait
     bool child_changed_ = true;  // a SIGCHLD has come since the processes were looked at
     std::unique_ptr<log_file> own_log_;

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <charconv>
 #include <climits>
 #include <cstdio>
 #include <cstring>
@@ -35,6 +36,7 @@ constexpr const char* usage =
     "  --plugin-dir DIR      where plugins are (default: mainstayd's)\n"
     "  --node NAME           name of this node (default: host name)\n"
     "  --reset-command PATH  resets this node instead of reboot(2); gets the reason\n"
+    "  --reserve-port PORT   keep this UDP port from other users while no daemon has it\n"
     "  --allow-reboot        reboot(2) may reset this machine\n"
     "  --foreground          stay in the foreground and log to standard error\n";
 
@@ -48,11 +50,16 @@ std::string daemon_beside_us() {
 // 0 go on, otherwise the exit code plus one.
 int read_options(int argc, char** argv, guard_options& options) {
     bool help = false;
-    const std::pair<const char*, std::string*> texts[] = {
-        {"daemon", &options.daemon},       {"config-dir", &options.config_dir},
-        {"state-dir", &options.state_dir}, {"run-dir", &options.run_dir},
-        {"log-dir", &options.log_dir},     {"plugin-dir", &options.plugin_dir},
-        {"node", &options.node},           {"reset-command", &options.reset.command}};
+    std::string port = "0";
+    const std::pair<const char*, std::string*> texts[] = {{"daemon", &options.daemon},
+                                                          {"config-dir", &options.config_dir},
+                                                          {"state-dir", &options.state_dir},
+                                                          {"run-dir", &options.run_dir},
+                                                          {"log-dir", &options.log_dir},
+                                                          {"plugin-dir", &options.plugin_dir},
+                                                          {"node", &options.node},
+                                                          {"reset-command", &options.reset.command},
+                                                          {"reserve-port", &port}};
     const std::pair<const char*, bool*> switches[] = {
         {"allow-reboot", &options.reset.allow_reboot}, {"foreground", &options.foreground}, {"help", &help}};
     std::vector<option> table;
@@ -80,7 +87,10 @@ int read_options(int argc, char** argv, guard_options& options) {
         std::fprintf(stderr, "mainstay-guard: what is '%s'?\n%s", argv[optind], usage);
         return 3;
     }
-    return 0;
+    const auto [end, wrong] = std::from_chars(port.data(), port.data() + port.size(), options.reserved_port);
+    if (wrong == std::errc() && *end == '\0') return 0;
+    std::fprintf(stderr, "mainstay-guard: --reserve-port needs a number up to 65535, not '%s'\n", port.c_str());
+    return 3;
 }
 
 // Two guards on one node would each start a daemon.

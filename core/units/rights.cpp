@@ -126,6 +126,9 @@ public:
 
 private:
     void look_at_unit_files() {
+        // The owner of an empty drop-in directory could put a file there just after this look.
+        for (const char* place : {"/etc/systemd/system/", "/run/systemd/system/"})
+            require_of_root(place + unit_.one("Id") + ".d");
         auto files = unit_.all("DropInPaths");
         files.push_back(unit_.one("FragmentPath"));
         for (const auto& file : files) {

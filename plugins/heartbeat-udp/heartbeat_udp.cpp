@@ -208,6 +208,15 @@ private:
                                                   static_cast<socklen_t>(interface_.size())) == 0;
     }
 
+    // The guard may have reserved the port. Linux then lets only the same user bind it, and only with SO_REUSEPORT.
+    [[nodiscard]] bool bind_own_address(const kit::unique_fd& socket) const {
+        const auto& own = peers_[own_].address;
+        set(socket, SOL_SOCKET, SO_REUSEPORT, 1);
+        if (::bind(socket.get(), reinterpret_cast<const sockaddr*>(&own), udp::size_of(own)) != 0) return false;
+        set(socket, SOL_SOCKET, SO_REUSEPORT, 0);  // a later socket must not get a share of our datagrams
+        return true;
+    }
+
     // This socket has our address and port. It is connected to itself, so all input still goes to the common socket.
     [[nodiscard]] kit::unique_fd sending_socket() const {
         const auto* own = reinterpret_cast<const sockaddr*>(&peers_[own_].address);
@@ -219,7 +228,7 @@ private:
             for (const auto& each : peers_) set(each.own_socket, SOL_SOCKET, SO_REUSEADDR, yes);
         };
         share_port(1);
-        bool ready = use_interface(made) && ::bind(made.get(), own, size) == 0 && ::connect(made.get(), own, size) == 0;
+        bool ready = use_interface(made) && bind_own_address(made) && ::connect(made.get(), own, size) == 0;
         share_port(0);
         return ready ? std::move(made) : kit::unique_fd();
     }
@@ -239,7 +248,6 @@ private:
     }
 
     std::string open_socket() {
-        const auto& own = peers_[own_].address;
         close();
         socket_ = marked_socket();
         if (!socket_) return "no socket: " + kit::error_text(errno);
@@ -250,7 +258,7 @@ private:
         // Set the filter before the bind, so that strangers can't fill the queue.
         if (!udp::prefer(socket_.get(), hosts)) return drop("can't filter: " + kit::error_text(errno));
         if (!use_interface(socket_)) return drop("can't use interface " + interface_ + ": " + kit::error_text(errno));
-        if (::bind(socket_.get(), reinterpret_cast<const sockaddr*>(&own), udp::size_of(own)) != 0)
+        if (!bind_own_address(socket_))
             return drop(errno == EADDRNOTAVAIL ? "this node does not have its heartbeat address " + own_text_
                                                : "can't bind to the node's own address " + own_text_ + ", port " +
                                                      params_.text("port") + ": " + kit::error_text(errno));

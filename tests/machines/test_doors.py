@@ -43,6 +43,13 @@ stop) rm -f /run/hide ;;
 status) test -e /run/hide || exit 3 ;;
 esac
 """
+# A server that may bind low ports. It leaves a file when it has got the heartbeat port.
+PORT_THIEF = r"""use Socket;
+socket my $s, AF_INET, SOCK_DGRAM, 0 or die;
+setsockopt $s, SOL_SOCKET, $_, 1 or die for SO_REUSEADDR, SO_REUSEPORT;
+select undef, undef, undef, 0.002 until bind $s, pack_sockaddr_in 405, inet_aton "10.77.0.1";
+open my $file, ">", "/tmp/taken";
+"""
 FLOOD = """for round in $(seq 25); do
   busctl -q call org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager \\
     ListUnitsByNames as 3000 $(seq -f u%g.service 3000)
@@ -213,6 +220,16 @@ class Doors(MachinesCase):
         os.kill(systemd, signal.SIGCONT)
         self.runs_on("node2")
         self.assertNotIn("failed", self.on("node2", "hactl history"))
+
+    def test_a_server_that_may_bind_low_ports_waits_for_a_reload(self):
+        self.form_as_the_readme_says()
+        self.machines.write("node1", "/opt/thief.pl", PORT_THIEF)
+        self.on("node1", "systemd-run --uid postgres -p AmbientCapabilities=CAP_NET_BIND_SERVICE perl /opt/thief.pl")
+        self.on("node1", "systemctl reload mainstay; test ! -e /tmp/taken")
+        self.on("node1", "/usr/lib/mainstay/service-steps detach 'systemctl reload'; systemctl restart mainstay")
+        self.on("node1", "test ! -e /tmp/taken")
+        self.on("node1", "systemctl stop mainstay")
+        self.until("node1", "ls /tmp", "taken")
 
     def test_a_user_who_gets_the_pid_of_a_former_process(self):
         """A user forks until the pid is theirs. Here root asks for that pid, which is faster."""

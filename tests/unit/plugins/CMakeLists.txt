@@ -6,6 +6,7 @@ add_executable(mainstay_plugins_test
   serial_frame.cpp heartbeat_serial.cpp serial_strip.cpp ups_nut.cpp
   arbitrator_disk.cpp arbitrator_server.cpp
   ${PROJECT_SOURCE_DIR}/plugins/heartbeat-serial/frame.cpp
+  ${PROJECT_SOURCE_DIR}/core/guard/reserved_port.cpp
   ${PROJECT_SOURCE_DIR}/resources/lvm/mapped.cpp ${PROJECT_SOURCE_DIR}/resources/lvm/owner.cpp
   ${PROJECT_SOURCE_DIR}/resources/lvm/tools.cpp
   stonith_ipmi.cpp)

@@ -5,6 +5,7 @@
 #include <chrono>
 
 #include "child.hpp"
+#include "guard/reserved_port.hpp"
 #include "net_namespace.hpp"
 #include "runtime/plugin/heartbeat_link.hpp"
 
@@ -179,6 +180,8 @@ TEST_CASE("heartbeat-udp: what waits for a machine that is off holds up nothing 
     one.shell("ip addr add 10.99.0.1/24 dev ring0; ip addr add fd00:99::1/64 dev ring0 nodad");
     two.shell("ip addr add 10.99.0.2/24 dev ring0; ip addr add fd00:99::2/64 dev ring0 nodad");
     const std::string net = GENERATE("10.99.0.", "fd00:99::");
+    std::vector<guard::unique_fd> reserved;
+    if (GENERATE(false, true)) one.run([&] { reserved = guard::reserve_port(405); });
     plugin::instance_config four{{}, "ring0", "1", {{"interface", "ring0"}}, {}};
     for (const char* node : {"1", "2", "3", "4"}) four.nodes.push_back({node, {{"address", net + node}}});
     auto left = heartbeat_link::create(*plugin::load(PLUGIN_DIR "/heartbeat-udp.so"), four, {});
