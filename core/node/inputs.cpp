@@ -60,6 +60,7 @@ void node::take(turn& now, const input& item) {
                                 "this machine stood still for about " +
                                     std::to_string(paused.pause.count() / 1'000'000) +
                                     " s, or its hardware clock was set: what it was told before counts no more");
+                       packages_.woke_up(now, paused.pause);
                        if (!mutated(mutation::sleep_unnoticed))
                            lease_.dates().stood_still(now.at, paused.pause, now.times.member_timeout);
                    },

@@ -180,6 +180,7 @@ void world::check_request_answered(const node::admin_done& item) {
 
 // Invariant 1: active on one machine at most. Only a process or a resource that begins can break it: checked there.
 void world::check_single_owner() {
+    if (allows_two_owners) return;
     std::map<std::string, std::string> owners;
     auto claim = [&](const std::string& package, const std::string& name) {
         auto [found, fresh] = owners.emplace(package, name);

@@ -184,6 +184,7 @@ public:
     std::uint64_t snapshot_every = 60;  // entries
     // Administrators sign with the number of their request, so that its place in the log can be checked.
     bool number_admins = false;
+    bool allows_two_owners = false;  // for a transcript of what is said when that has happened
 
 private:
     struct machine;

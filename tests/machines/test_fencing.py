@@ -1,4 +1,6 @@
 """Two nodes and their BMCs: no healthy machine loses its power."""
+import json
+
 from case import INSTALL, MachinesCase
 
 SWAP = "EDITOR='sed -i -e s/0.11/0.12/ -e t -e s/0.12/0.11/' hactl edit --yes"
@@ -50,6 +52,8 @@ class Fencing(MachinesCase):
     def test_the_standby_loses_its_way_to_the_bmcs(self):
         self.form_as_the_readme_says(networks=2)
         self.until("node2", "hactl status", "any one of 2 nodes")
+        self.machines.wait("simulate counts the BMC's real time, not its timeout", lambda: 2e6 < json.loads(
+            self.on("node2", "hactl simulate --fail-node node1 --json"))["packages"][0]["outage"]["known_us"] < 20e6)
         self.on("node2", "ip link set eth0 down")
         self.until("node2", "hactl status", "fencing FAILED")
         self.on("node2", "ip link set eth0 up")

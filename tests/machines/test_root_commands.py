@@ -165,6 +165,10 @@ class RootCommands(MachinesCase):
     def a_unit_that_changes_after_the_check_is_not_started(self):
         self.check_unit("slash")
         self.on("node1", "hactl package add app.conf; hactl package halt app")
+        self.on("node1", f"install -d -o postgres {UNITS}/slash.service.d")
+        self.assertIn("slash.service.d decides what root runs", self.refused("node1", "hactl package start app"))
+        self.on("node1", f"chown root {UNITS}/slash.service.d; hactl package enable app --node node1")
+        self.on("node1", "hactl package halt app", check=False)
         self.on("node1", f"sed -i /User=/d {UNITS}/slash.service; systemctl daemon-reload")
         self.assertIn("is not run as root", self.refused("node1", "hactl package start app"))
         self.on("node1", "test ! -e /etc/made; systemctl reload mainstay")  # a new daemon looks at once

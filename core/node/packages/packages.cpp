@@ -261,6 +261,7 @@ bool packages::reconcile(turn& now) {
             say_active_twice(now, name);
         runner.halt(now.out);
     }
+    look_back_at_pause(now);
     tell_repairs(now);
     tell_parts_gone(now);
     tell_conditions(now);
@@ -341,7 +342,31 @@ void packages::say_active_twice(turn& now, const std::string& name) {
     const auto& item = runners_.at(name);
     const auto& other = now.state.packages.at(name);
     if (!now.settled() || item.phase() != runner_phase::running || other.owner == now.self.id) return;
+    ran_until_.erase(name);
     now.submit(cluster::active_twice(now.state, now.self.id, name));
+}
+
+// The wall clock has stood still too. The lease lasts for one more member_timeout.
+void packages::woke_up(const view& now, duration pause) {
+    for (const auto& [name, runner] : runners_)
+        if (runner.phase() != runner_phase::over)
+            ran_until_[name] = {runner.generation(), {now.wall.us + (pause + now.times.member_timeout).count()}};
+}
+
+// A machine that hears nobody after its pause halts its packages first. It learns only later who had taken them over.
+void packages::look_back_at_pause(turn& now) {
+    if (!now.settled()) return;
+    std::erase_if(ran_until_, [&](const auto& ran) {
+        auto found = now.state.packages.find(ran.first);
+        if (found == now.state.packages.end()) return true;
+        const auto& item = found->second;
+        if (item.generation <= ran.second.first) return false;
+        bool rests_on_time =
+            item.proof == cluster::proof_kind::assumed || item.proof == cluster::proof_kind::lease_expired;
+        if (rests_on_time && item.owner != now.self.id && item.start_by.when < ran.second.second)
+            now.submit(cluster::active_twice(now.state, now.self.id, ran.first));
+        return true;
+    });
 }
 
 bool packages::is_over(const std::string& name, generation number) const {
