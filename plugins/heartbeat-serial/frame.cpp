@@ -42,6 +42,26 @@ std::uint8_t length_check(std::uint32_t length) {
     return static_cast<std::uint8_t>(0x5AU ^ (length & 0xFFU) ^ (length >> 8U) * 29U);
 }
 
+enum class frame_state { incomplete, wrong, good };
+
+// `seen` begins with the sync byte.
+frame_state state_of(std::string_view seen) {
+    if (seen.size() < frame_overhead) return frame_state::incomplete;
+    const auto length = little_endian(seen.substr(1, 2));
+    if (length > datagram_limit || static_cast<std::uint8_t>(seen[3]) != length_check(length))
+        return frame_state::wrong;
+    if (seen.size() < frame_overhead + length) return frame_state::incomplete;
+    const bool fits = little_endian(seen.substr(4, 4)) == crc32(seen.substr(1, 2), seen.substr(frame_overhead, length));
+    return fits ? frame_state::good : frame_state::wrong;
+}
+
+std::size_t start_of_good_frame(std::string_view seen) {
+    auto at = seen.find(sync_byte);
+    while (at != std::string_view::npos && state_of(seen.substr(at)) != frame_state::good)
+        at = seen.find(sync_byte, at + 1);
+    return at;
+}
+
 }  // namespace
 
 std::string make_frame(std::span<const std::uint8_t> datagram) {
@@ -56,9 +76,8 @@ std::string make_frame(std::span<const std::uint8_t> datagram) {
     return frame;
 }
 
-void frame_reader::feed(std::span<const std::uint8_t> data, std::int64_t now) {
+void frame_reader::feed(std::span<const std::uint8_t> data) {
     buffer_.append(reinterpret_cast<const char*>(data.data()), data.size());
-    if (!data.empty()) last_byte_ = now;
 }
 
 void frame_reader::skip(std::size_t count) {
@@ -66,32 +85,21 @@ void frame_reader::skip(std::size_t count) {
     skipped_bytes_ += count;
 }
 
-std::optional<std::string> frame_reader::next(std::int64_t now, std::int64_t stale_after) {
+std::optional<std::string> frame_reader::next() {
     while (true) {
         auto start = buffer_.find(sync_byte);
         if (start != 0) skip(start == std::string::npos ? buffer_.size() : start);
         if (buffer_.empty()) return std::nullopt;
-        const std::string_view seen = buffer_;
-        if (seen.size() >= frame_overhead) {
-            const auto length = little_endian(seen.substr(1, 2));
-            const bool plausible =
-                length <= datagram_limit && static_cast<std::uint8_t>(seen[3]) == length_check(length);
-            if (plausible && seen.size() >= frame_overhead + length) {
-                auto datagram = std::string(seen.substr(frame_overhead, length));
-                if (little_endian(seen.substr(4, 4)) == crc32(seen.substr(1, 2), datagram)) {
-                    buffer_.erase(0, frame_overhead + length);
-                    return datagram;
-                }
-            }
-            if (!plausible || seen.size() >= frame_overhead + length) {
-                ++bad_frames_;
-                skip(1);
-                continue;
-            }
+        const auto state = state_of(buffer_);
+        if (state == frame_state::good) {
+            auto datagram = buffer_.substr(frame_overhead, little_endian(buffer_.substr(1, 2)));
+            buffer_.erase(0, frame_overhead + datagram.size());
+            return datagram;
         }
-        if (now - last_byte_ < stale_after) return std::nullopt;
+        const auto bad_bytes = state == frame_state::wrong ? 1 : start_of_good_frame(buffer_);
+        if (bad_bytes == std::string::npos) return std::nullopt;
         ++bad_frames_;
-        skip(1);
+        skip(bad_bytes);
     }
 }
 

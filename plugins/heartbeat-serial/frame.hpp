@@ -18,10 +18,10 @@ inline constexpr std::size_t datagram_limit = 1024;
 
 class frame_reader {
 public:
-    void feed(std::span<const std::uint8_t> data, std::int64_t now);
-    // `stale_after`: after this many microseconds of silence, an incomplete frame is dropped. Otherwise a corrupted
-    // length would hold back the frames behind it.
-    [[nodiscard]] std::optional<std::string> next(std::int64_t now, std::int64_t stale_after);
+    void feed(std::span<const std::uint8_t> data);
+    // An incomplete frame is dropped when a good one has arrived behind it. A pause drops nothing, because it may be
+    // a stall of this machine. Datagrams are encrypted, so none has a good frame inside it.
+    [[nodiscard]] std::optional<std::string> next();
     void clear() { buffer_.clear(); }
 
     [[nodiscard]] std::uint64_t bad_frames() const { return bad_frames_; }  // CRC or length wrong
@@ -31,7 +31,6 @@ private:
     void skip(std::size_t count);
 
     std::string buffer_;
-    std::int64_t last_byte_ = 0;
     std::uint64_t bad_frames_ = 0;
     std::uint64_t skipped_bytes_ = 0;
 };

@@ -199,9 +199,8 @@ private:
         return true;
     }
 
-    void take_datagrams(std::int64_t now) {
-        // A relay or a USB adapter may hold back bytes for some milliseconds.
-        while (auto datagram = reader_.next(now, 250'000 + time_of(32))) {
+    void take_datagrams() {
+        while (auto datagram = reader_.next()) {
             ++received_count_;
             received_.push_back(std::move(*datagram));
             if (received_.size() > received_limit) received_.pop_front();
@@ -210,7 +209,6 @@ private:
 
     void read_all(std::int64_t now) {
         std::array<std::uint8_t, 4096> buffer{};
-        take_datagrams(now);  // do this first, because new bytes hide how long the line was silent
         while (port_) {
             auto size = ::read(port_.get(), buffer.data(), buffer.size());
             if (size < 0 && errno == EINTR) continue;
@@ -219,10 +217,10 @@ private:
                 fail(now, size == 0 ? device_ + ": hung up" : device_ + ": can't be read: " + kit::error_text(errno));
                 return;
             }
-            reader_.feed(std::span(buffer).first(static_cast<std::size_t>(size)), now);
+            reader_.feed(std::span(buffer).first(static_cast<std::size_t>(size)));
             if (size < static_cast<ssize_t>(buffer.size())) break;
         }
-        take_datagrams(now);
+        take_datagrams();
     }
 
     sdk::host host_;

@@ -26,15 +26,15 @@ std::span<const std::uint8_t> octets(std::string_view text) {
 void serial_frames(std::string_view text) {
     heartbeat_serial::frame_reader reader;
     for (const auto& noise : fuzz::messages_of(text)) {
-        reader.feed(octets(noise), 0);
-        while (auto frame = reader.next(0, 10)) must(frame->size() <= heartbeat_serial::datagram_limit);
+        reader.feed(octets(noise));
+        while (auto frame = reader.next()) must(frame->size() <= heartbeat_serial::datagram_limit);
     }
     const auto good = "+" + std::string(text.substr(0, 100));
-    reader.feed(octets(heartbeat_serial::make_frame(octets(good))), 0);
+    reader.feed(octets(heartbeat_serial::make_frame(octets(good))));
     // The fuzzer can forge the checksum of a frame that begins in the noise. Then that frame may come out instead.
     std::string last;
     bool forged = false;
-    while (auto frame = reader.next(100, 10)) {
+    while (auto frame = reader.next()) {
         last = *frame;
         forged = forged || (last != good && text.find(heartbeat_serial::make_frame(octets(last)).substr(0, 8)) !=
                                                 std::string_view::npos);

@@ -139,6 +139,20 @@ TEST_CASE("heartbeat-serial: beats overtake the log, a full queue drops it") {
     CHECK(got.at(1) == "beat");
 }
 
+TEST_CASE("heartbeat-serial: a machine that stalls in the middle of a frame does not lose it") {
+    cable line("2400");
+    auto a = line.open("a");
+    auto b = line.open("b");
+    const std::string sent(100, 'l');
+    REQUIRE(a.send(now(), 1, send_kind::log, sent));
+    std::array<char, 2048> buffer{};
+    auto late = now();
+    CHECK(test::eventually([&] {
+        late = late + duration{1'000'000};
+        return b.receive(late, buffer) == sent;
+    }));
+}
+
 TEST_CASE("heartbeat-serial: lost and flipped bytes cost frames, never truth") {
     cable line("115200", {"--loss", "0.003", "--flip", "0.003", "--seed", "7"});
     auto a = line.open("a");

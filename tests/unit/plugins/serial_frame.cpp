@@ -7,8 +7,6 @@
 using namespace mainstay::heartbeat_serial;
 
 namespace {
-constexpr std::int64_t stale = 1000;
-
 std::span<const std::uint8_t> octets(const std::string& text) {
     return {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()};
 }
@@ -22,8 +20,8 @@ TEST_CASE("serial frame: comes back whole, however it is cut, and whatever it ho
         frame_reader reader;
         std::vector<std::string> seen;
         for (std::size_t at = 0; at < stream.size(); at += step) {
-            reader.feed(octets(stream.substr(at, step)), 0);
-            while (auto datagram = reader.next(0, stale)) seen.push_back(*datagram);
+            reader.feed(octets(stream.substr(at, step)));
+            while (auto datagram = reader.next()) seen.push_back(*datagram);
         }
         CHECK(seen == std::vector<std::string>{"beat", tricky, ""});
         CHECK(reader.bad_frames() == 0);
@@ -42,11 +40,9 @@ TEST_CASE("serial frame: any one flipped bit or lost byte costs its own frame on
                 broken[at] = static_cast<char>(broken[at] ^ 1 << bit);
             }
             frame_reader reader;
-            reader.feed(octets(broken + good), 0);
+            reader.feed(octets(broken + good));
             std::vector<std::string> seen;
-            // Later: what waits for bytes that will never come is given up.
-            for (auto now : {std::int64_t{0}, stale})
-                while (auto datagram = reader.next(now, stale)) seen.push_back(*datagram);
+            while (auto datagram = reader.next()) seen.push_back(*datagram);
             CHECK(seen == std::vector<std::string>{"the next one"});
         }
     }
@@ -59,8 +55,8 @@ TEST_CASE("serial frame: noise never becomes a datagram") {
     for (std::int64_t round = 0; round < 3000; ++round) {
         std::string noise(random() % 200, '\0');
         for (auto& c : noise) c = random() % 8 == 0 ? static_cast<char>(0xA7) : static_cast<char>(random());
-        reader.feed(octets(noise), round);
-        while (reader.next(round, stale)) ++found;
+        reader.feed(octets(noise));
+        while (reader.next()) ++found;
     }
     CHECK(found == 0);
 }
