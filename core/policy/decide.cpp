@@ -346,16 +346,16 @@ private:
     // A node that an administrator has named gets the start even if it is late with the log.
     [[nodiscard]] bool may_send(const subject& item, node_id node) const {
         bool is_late = seen_.unconfirmed.contains(node) && item.now->wish.node != node;
-        return !is_set(seen_.silent, node) && !seen_.deaf.contains(node) && !is_late;
+        return !is_set(seen_.silent, node) && !seen_.unheard.contains(node) && !seen_.deaf.contains(node) && !is_late;
     }
 
-    // The plan changes if that node gets the alarm log_stalled. So nothing is halted for this plan yet.
+    // The plan changes if that node is lost, or gets the alarm log_stalled. So nothing is halted for this plan yet.
     [[nodiscard]] bool moves_to_unconfirmed_node() const {
-        return !seen_.unconfirmed.empty() &&
+        return (!seen_.unconfirmed.empty() || !seen_.unheard.empty()) &&
                std::any_of(plan_->all().begin(), plan_->all().end(), [this](const auto& item) {
                    return item.may_stay() && item.where != item.here &&
                           (by_itself(item) || item.now->wish.avoid || state_.nodes.at(item.here).power_away) &&
-                          seen_.unconfirmed.contains(item.where);
+                          (seen_.unconfirmed.contains(item.where) || seen_.unheard.contains(item.where));
                });
     }
 
@@ -385,9 +385,17 @@ private:
                                 state_.node_name(item.where) + ", where it should be, is just being switched off");
     }
 
+    [[nodiscard]] bool is_met_only_on_unheard_node(const need& link, node_id node) const {
+        return std::any_of(link.targets.begin(), link.targets.end(), [&](std::size_t target) {
+            const auto& other = plan_->all()[target];
+            return seen_.unheard.contains(other.here) && !state_.is_detached(other.here) &&
+                   !plan_->met_now(link, node, &other);
+        });
+    }
+
     bool start_on(const subject& item, node_id node, std::string reason) {
         for (const auto& link : item.of->needs)
-            if (!plan_->met_now(link, node)) return false;
+            if (!plan_->met_now(link, node) || is_met_only_on_unheard_node(link, node)) return false;
         if (detours_ || !plan_->in_the_way_now(item, node).empty()) return false;
         if (used_now_->too_heavy(node, *item.of)) return false;
         used_now_->add(node, *item.of);
@@ -601,9 +609,10 @@ private:
 
 bool view::same_but_later(const view& other) const {
     return self == other.self && silent == other.silent && heard_again == other.heard_again && deaf == other.deaf &&
-           unconfirmed == other.unconfirmed && lost_for_sure == other.lost_for_sure && heard_dead == other.heard_dead &&
-           dead_after == other.dead_after && fence_again == other.fence_again && fence_tries == other.fence_tries &&
-           heard_by_majority == other.heard_by_majority && cut_off == other.cut_off && unreached == other.unreached &&
+           unconfirmed == other.unconfirmed && unheard == other.unheard && lost_for_sure == other.lost_for_sure &&
+           heard_dead == other.heard_dead && dead_after == other.dead_after && fence_again == other.fence_again &&
+           fence_tries == other.fence_tries && heard_by_majority == other.heard_by_majority &&
+           cut_off == other.cut_off && unreached == other.unreached &&
            founders_come_until == other.founders_come_until && unheard_since_asked == other.unheard_since_asked;
 }
 
