@@ -3,6 +3,7 @@
 
 #include "cluster/configuration.hpp"
 #include "cluster/fail_fast.hpp"
+#include "cluster/failed_starts.hpp"
 #include "cluster/fence_test.hpp"
 #include "cluster/tie_preference.hpp"
 #include "cluster/unfit_node.hpp"
@@ -91,6 +92,10 @@ void forecaster::work(const std::string& name, const cluster::package_state& ite
             next.when = later(item.start_took, "start " + name);
             if (auto doubt = doubtful_.find(name); doubt != doubtful_.end())
                 tell("package " + name + ' ' + doubt->second + ": this start may fail, here and on each other node",
+                     "package_failed", "warning", item.owner);
+            if (cluster::has_failed_start(state_, name, item.owner))
+                tell("last start of " + name + " on " + state_.node_name(item.owner) +
+                         " has failed: this one may fail too",
                      "package_failed", "warning", item.owner);
         } else {
             if (!config.run_script_timeout) return;

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/assert.hpp"
+#include "cluster/failed_starts.hpp"
 #include "cluster/silent_subnet.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
@@ -461,6 +462,7 @@ bool plan::may_fail_back(std::size_t index) const {
     // A package that serves is not halted for a start that is known to fail.
     if (item.here && item.here != item.of->list.front() &&
         (cluster::is_unfit(*state_, item.name(), item.of->list.front()) ||
+         cluster::has_failed_start(*state_, item.name(), item.of->list.front()) ||
          !start_in_doubt(*state_, item.name()).empty()))
         return false;
     return std::all_of(item.of->dependents.begin(), item.of->dependents.end(), [&](std::size_t other) {
