@@ -118,9 +118,7 @@ std::string other_writer_in(surroundings around, const std::string& path) {
             files.push_back(std::move(file));
     };
     for (std::size_t i = 0; i < std::min(files.size(), files_max) && path.starts_with('/'); ++i) {
-        std::error_code none;
-        for (const auto& who : writers_on_the_way(files[i]))
-            if (!writers_on_the_way(fs::read_symlink("/proc/self/exe", none).parent_path()).contains(who)) return who;
+        if (auto who = other_writer_of_file(files[i]); !who.empty()) return who;
         auto line = interpreter_of(files[i]);
         // env -S puts the value in its place, and we would not know that file.
         if (line.find("${PEV_") != std::string::npos) return "a pev_ value in the #! line of " + files[i];
@@ -143,6 +141,13 @@ bool is_channel(const std::string& file) {
 }
 
 }  // namespace
+
+std::string other_writer_of_file(const std::string& path) {
+    std::error_code none;
+    for (const auto& who : writers_on_the_way(path))
+        if (!writers_on_the_way(fs::read_symlink("/proc/self/exe", none).parent_path()).contains(who)) return who;
+    return {};
+}
 
 std::string other_writer(const std::string& path) { return other_writer_in({}, path); }
 

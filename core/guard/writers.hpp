@@ -12,6 +12,8 @@ namespace mainstay::guard {
 // interpreter in its first line. A user who can change Mainstay's own program is not named: that user is as good as
 // root.
 [[nodiscard]] std::string other_writer(const std::string& path);
+// The same for a file that has no interpreter. The file is not read.
+[[nodiscard]] std::string other_writer_of_file(const std::string& path);
 
 // For a path of paths_named_by(). Returns "uid 1001 may change /opt/app/lib/x.py", or empty. In a directory it also
 // looks at the first few hundred files.

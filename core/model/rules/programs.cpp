@@ -225,6 +225,7 @@ std::vector<named_program> plugins_of(const configuration& config, const std::st
             if (!seen.insert(plugin).second) continue;
             auto path = std::string(plugin_dir).append("/").append(plugin).append(".so");
             out.push_back({std::move(path), package.name, plugin_keyword, package.where, nodes, false, false, true});
+            out.back().code = true;
         }
     }
     return out;

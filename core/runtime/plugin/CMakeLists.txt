@@ -9,7 +9,7 @@ mainstay_library(plugin
   heartbeat_link.cpp
   host_client.cpp
   user_door.cpp
-  LINK mainstay_model mainstay_sdk Boost::headers ${CMAKE_DL_LIBS})
+  LINK mainstay_model mainstay_paths mainstay_sdk Boost::headers ${CMAKE_DL_LIBS})
 
 mainstay_program(mainstay-plugin-host host.cpp host_main.cpp
   LINK mainstay_plugin Threads::Threads)

@@ -2,6 +2,7 @@
 #include "runtime/plugin/loader.hpp"
 
 #include <fmt/core.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -9,6 +10,7 @@
 #include <fstream>
 #include <string_view>
 
+#include "guard/writers.hpp"
 #include "mainstay/values.hpp"
 
 namespace mainstay::plugin {
@@ -20,6 +22,11 @@ namespace fs = std::filesystem;
 // Refusals before the library is run: dlopen's own words for these are of little help.
 std::string file_problem(const fs::path& file) {
     std::error_code code;
+    // This comes first, because that user could make each look at the file hang.
+    if (auto who = ::geteuid() == 0 ? guard::other_writer_of_file(fs::absolute(file, code)) : ""; !who.empty())
+        return "is not loaded as root, because " + who +
+               " may change it. Replace it by a copy that root has made, in directories that only root may write "
+               "(namei -l shows them)";
     auto status = fs::status(file, code);
     if (!fs::exists(status)) return "no such file";
     if (!fs::is_regular_file(status)) return "is not a file";

@@ -1,6 +1,8 @@
 #include "runtime/plugin/loader.hpp"
 #include "runtime/plugin/describe.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <fstream>
@@ -59,13 +61,34 @@ TEST_CASE("every flaw is refused with its own reason") {
 }
 
 TEST_CASE("what is no library is refused before it is opened") {
-    auto file = std::filesystem::temp_directory_path() / "mainstay-no-library.so";
+    auto file = folder.parent_path() / "mainstay-no-library.so";
     std::ofstream(file) << "#!/bin/sh\n";
     CHECK_THAT(plugin::load(file).error().message, Contains("no ELF header"));
     std::ofstream(file, std::ios::trunc) << "x";
     CHECK_THAT(plugin::load(file).error().message, Contains("too short"));
     std::filesystem::remove(file);
     CHECK_THAT(plugin::load(folder).error().message, Contains("is not a file"));
+}
+
+TEST_CASE("root loads no plugin that a user may change") {
+    namespace fs = std::filesystem;
+    std::string name = fs::temp_directory_path() / "mainstay-test-XXXXXX";
+    const fs::path place = ::mkdtemp(name.data());
+    const auto file = place / "test-lamp.so";
+    fs::copy_file(folder / "test-lamp.so", file);
+    CHECK(plugin::load(file).has_value());
+    SECTION("the file") { CHECK(::chown(file.c_str(), 4711, 0) == 0); }
+    SECTION("its directory") { CHECK(::chown(place.c_str(), 4711, 0) == 0); }
+    SECTION("the file behind a link") {
+        fs::rename(file, place / "his");
+        fs::create_symlink("his", file);
+        CHECK(::chown(file.c_str(), 4711, 0) == 0);
+    }
+    for (const auto& path : {file, fs::relative(place) / "test-lamp.so"}) {
+        auto loaded = plugin::load(path);
+        CHECK_THAT(loaded ? "loaded" : loaded.error().message, Contains("uid 4711 may change it"));
+    }
+    fs::remove_all(place);
 }
 
 TEST_CASE("a directory is listed with what is good and what is not") {
