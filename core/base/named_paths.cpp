@@ -1,6 +1,7 @@
 #include "base/named_paths.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <span>
 
@@ -22,6 +23,25 @@ bool only_changes_user(std::span<const std::string> words) {
     }
     return gives_up_root(words);
 }
+
+// Mainstay sets these variables, or its cmcluster.conf does. Those without a value here name no file of a user.
+constexpr std::array<std::pair<const char*, const char*>, 17> own_variables{{{"SGCONF", "/etc/cmcluster"},
+                                                                             {"SGRUN", "/var/lib/cmcluster"},
+                                                                             {"SGLOG", "/var/log/mainstay"},
+                                                                             {"SGROOT", "/usr"},
+                                                                             {"SGSBIN", "/usr/sbin"},
+                                                                             {"SGBIN", "/usr/sbin"},
+                                                                             {"SGLBIN", "/usr/sbin"},
+                                                                             {"SGLIB", "/usr/lib"},
+                                                                             {"SGCONFFILE", ""},
+                                                                             {"SGAUTOSTART", ""},
+                                                                             {"SG_UTILS", ""},
+                                                                             {"SG_SCRIPT_LOG_FILE", ""},
+                                                                             {"SG_PACKAGE", ""},
+                                                                             {"SG_PACKAGE_NAME", ""},
+                                                                             {"SG_NODE", ""},
+                                                                             {"SG_CLUSTER", ""},
+                                                                             {"SG_LOG_LEVEL", ""}}};
 
 class path_collector {
 public:
@@ -66,6 +86,11 @@ private:
             if (text.starts_with('/')) add(text);
             return line(text);
         }
+        // A colon or a comma may also belong to the name of a directory.
+        auto whole = text.starts_with('/') ? text : text.substr(text.find('=') + 1);
+        if (whole.starts_with('/') && whole.find_first_of("$*?[{") == std::string::npos &&
+            whole.find(":/") == std::string::npos)
+            add(std::move(whole));
         for (std::size_t at = 0, end = 0; at < text.size(); at = end + 1) {
             end = std::min(text.find_first_of("=:,", at), text.size());
             auto piece = text.substr(at, end - at);
@@ -92,12 +117,12 @@ private:
     }
 
     void add(std::string text) {
+        if (text.starts_with('$'))
+            text = with_variables(std::move(text), shell_variables(own_variables.begin(), own_variables.end()));
         while (text.ends_with('/')) text.pop_back();
         bool is_home = text.starts_with('~') && std::isalpha(static_cast<unsigned char>(text[1])) != 0 &&
                        text.substr(0, text.find('/')) != "~root";
-        // Mainstay sets the variables $SGSBIN and the like to its own directories.
-        bool is_unknown = text.starts_with('$') && !text.starts_with("$SG") && !text.starts_with("${SG") &&
-                          std::isdigit(static_cast<unsigned char>(text[1])) == 0;
+        bool is_unknown = text.starts_with('$') && std::isdigit(static_cast<unsigned char>(text[1])) == 0;
         // These mean something else to each process.
         bool is_own =
             text.starts_with("/dev/std") || text.starts_with("/dev/fd/") || text.starts_with("/proc/self/fd/");

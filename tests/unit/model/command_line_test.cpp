@@ -175,6 +175,11 @@ TEST_CASE("a path that root is given is found, also behind programs and options 
         CHECK(mainstay::paths_named_by(line).contains("/srv/p"));
     }
     CHECK(mainstay::paths_named_by("cd /srv && setpriv --reuid app x >&- 2>1") == std::set<std::string>{"/srv/1"});
+    CHECK(mainstay::paths_named_by("x $SGE_ROOT/y").contains("$SGE_ROOT/y"));
+    CHECK(mainstay::paths_named_by("x ${SG_HOME}/y").contains("${SG_HOME}/y"));
+    CHECK(mainstay::paths_named_by("x ${SGSBIN}/y").contains("/usr/sbin/y"));
+    CHECK(mainstay::paths_named_by("x /srv/a:1/y").contains("/srv/a:1/y"));
+    CHECK(mainstay::paths_named_by("x --from=/srv/a,b/y").contains("/srv/a,b/y"));
     CHECK(mainstay::paths_named_by("x ~app/y ~root/y ~/y") == std::set<std::string>{"~app/y"});
 }
 
