@@ -100,7 +100,12 @@ bmc::reply bmc::power(const std::string& action, clock::time_point deadline) {
         end = run(action, deadline);
     }
     bool no_login = says(end, no_session) || end.what == kit::command_end::how::not_started;
-    return {end.output, end.exited_with(0) ? std::string() : explain(end), no_login};
+    auto problem = end.exited_with(0) ? std::string() : explain(end);
+    // IPMI does not sign a refusal.
+    if (says(end, no_session) && !says(end, no_answer) && guids_.is_known())
+        problem +=
+            ". A login there has worked before. If nothing was changed since, somebody may be forging the answers";
+    return {end.output, std::move(problem), no_login};
 }
 
 kit::command_end bmc::run(const std::string& action, clock::time_point deadline) const {

@@ -39,6 +39,8 @@ void known_guids::remember(const std::string& guid) const {
     if (file) (void)!::write(file.get(), guid.data(), guid.size());
 }
 
+bool known_guids::is_known() const { return !guid_in(file_).empty(); }
+
 bool known_guids::fits(const std::string& guid) const {
     auto known = guid_in(file_);
     return known.empty() || known == guid;

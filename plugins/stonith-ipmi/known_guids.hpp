@@ -13,6 +13,7 @@ public:
     known_guids(const std::string& password_file, const std::string& place);
 
     void remember(const std::string& guid) const;
+    [[nodiscard]] bool is_known() const;
     // Also true while no GUID is known yet.
     [[nodiscard]] bool fits(const std::string& guid) const;
     [[nodiscard]] std::string file() const { return file_; }

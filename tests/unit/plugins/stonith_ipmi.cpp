@@ -123,7 +123,8 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: the password is read at each call, and 
     test::host_process host(config(), &net, [this] { replace_ipmitool(dir / "spy"); });
     CHECK(host.call(verb::status, "b").outcome == outcome::on);
     test::write_file(key, "xyzzy\n");
-    CHECK_THAT(host.call(verb::status, "b").text, Contains("refuses the password of admin") && !Contains("xyzzy"));
+    CHECK_THAT(host.call(verb::status, "b").text,
+               Contains("refuses the password of admin") && Contains("has worked before") && !Contains("xyzzy"));
     auto seen = test::read_file(dir / "seen");
     CHECK(seen.find("lanplus") != std::string::npos);
     CHECK(seen.find("xyzzy") == std::string::npos);
