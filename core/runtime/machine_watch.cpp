@@ -160,17 +160,21 @@ void machine_watch::look_for_missing_programs() {
     constexpr std::uint64_t programs_every = 12;
     bool due = std::exchange(programs_changed_, false) || looks_ % programs_every == 1;
     if (!due && missing_.empty()) return;
+    // A look at a large target takes seconds. Looks that pile up would keep systemd busy all the time.
+    if (reads_programs_) return void(programs_changed_ = due);
     auto config = std::make_shared<configuration>(around_.core().state().config);
     auto missing = std::make_shared<std::map<std::string, std::string>>();
-    programs_changed_ = !program_reader_.run(
+    reads_programs_ = program_reader_.run(
         [config, missing, places = places_] {
             *missing = missing_programs(*config, places.node);
             missing->merge(missing_plugins(*config, places.node, places.plugin_dir));
         },
         [this, missing] {
+            reads_programs_ = false;
             programs_seen_ = true;
             missing_ = std::move(*missing);
             tell({told_.parts});
+            if (programs_changed_) look_for_missing_programs();
         });
 }
 

@@ -70,6 +70,7 @@ private:
     beside program_reader_;
     beside service_reader_;
     std::uint64_t looks_ = 0;
+    bool reads_programs_ = false;
     bool reads_mounts_ = false;
     bool programs_changed_ = false;
     bool programs_seen_ = false;

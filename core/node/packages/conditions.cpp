@@ -90,7 +90,13 @@ void conditions::report_of_package(turn& now, const std::string& package, const 
     bool is_known = strays_.complete || (strays_.programs_seen && std::string_view(event) == cluster::program_event);
     if (said.empty() && !is_known) return;
     auto subject = package + ' ' + event + ' ' + now.self.name;
-    if (said.empty() != now.state.alarms.contains(subject) || now.ask.is_open(subject)) return;
+    auto alarm = now.state.alarms.find(subject);
+    bool stands = alarm != now.state.alarms.end();
+    // One lack is repaired, and the next one shows. The log may have changed our words, so they are sent only once.
+    bool is_outdated = stands && std::string_view(event) == cluster::program_event &&
+                       !alarm->second.text.ends_with(said) && lacks_said_[package] != said;
+    if ((said.empty() != stands && !is_outdated) || now.ask.is_open(subject)) return;
+    if (std::string_view(event) == cluster::program_event) lacks_said_[package] = said;
     // A new daemon has read the programs before systemd has answered.
     if (said.empty() && !strays_.complete &&
         now.state.alarms.at(subject).text.find(unit_not_loaded) != std::string::npos)

@@ -27,7 +27,7 @@ public:
     [[nodiscard]] bool went_with_subnet(const view& now, const package_config& config,
                                         const std::string& failure) const;
 
-    MAINSTAY_FIELDS(subnets_, strays_, event_sources_)
+    MAINSTAY_FIELDS(subnets_, strays_, event_sources_, lacks_said_)
 
 private:
     void report_subnets(turn& now);
@@ -37,6 +37,7 @@ private:
 
     std::map<std::string, own_subnet> subnets_;
     strays_seen strays_{.complete = false};
+    std::map<std::string, std::string> lacks_said_;  // by package: our last words for the alarm program_missing
     std::vector<std::string> event_sources_;
 };
 
