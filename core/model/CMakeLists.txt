@@ -31,6 +31,7 @@ mainstay_library(model
   rules/programs.cpp
   rules/root_commands.cpp
   rules/shared_units.cpp
+  rules/unit_lacks.cpp
   rules/unit_problems.cpp
   rules/validations.cpp
   serviceguard/cluster_file.cpp

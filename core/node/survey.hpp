@@ -9,8 +9,8 @@ namespace mainstay::node {
 // An answer about so many paths is one datagram: before there is a cluster, pieces of answers from several nodes
 // could not be told apart.
 inline constexpr std::size_t survey_paths_max = 16;
-// A disk may have to wake up before its node can answer.
-inline constexpr waiting_times survey_times{.repeat = duration{300'000}, .patience = duration{3'000'000}};
+// A disk may have to wake up before its node can answer, and systemd needs seconds to load many units.
+inline constexpr waiting_times survey_times{.repeat = duration{300'000}, .patience = duration{15'000'000}};
 
 struct paths_asked {
     std::string node;

@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <filesystem>
 #include <memory>
+#include <sstream>
 #include <string_view>
 #include <utility>
 
@@ -18,10 +19,12 @@
 #include "guard/script_start.hpp"
 #include "guard/writers.hpp"
 #include "model/rules/root_commands.hpp"
+#include "model/rules/unit_lacks.hpp"
 #include "runtime/host_addresses.hpp"
 #include "runtime/options.hpp"
 #include "runtime/subnet_watch.hpp"
 #include "runtime/unit_files.hpp"
+#include "units/lacks.hpp"
 #include "units/rights.hpp"
 
 namespace mainstay::runtime {
@@ -156,6 +159,17 @@ program_seen look_at_commands(const std::string& unit, units::timely_systemd& sy
 
 }  // namespace
 
+std::string lack_asked_for(const std::string& question, units::timely_systemd& systemd) {
+    std::istringstream lines(question.substr(lacks_prefix.size()));
+    std::string unit;
+    std::getline(lines, unit);
+    units::word_list coming;
+    for (std::string line; std::getline(lines, line);) coming.insert(coming.end(), {line, guard::real_path(line)});
+    auto lack =
+        units::lack_of(unit, std::move(coming), [&systemd](const auto& name) { return systemd.settings_of(name); });
+    return systemd.is_silent() ? "" : lack;
+}
+
 program_seen look_at_program(const std::string& path) {
     if (path.starts_with(place_prefix))
         return {program_seen::kind::good, 0, false, own_directory_at(path.substr(place_prefix.size()))};
@@ -188,7 +202,8 @@ std::vector<program_seen> look_at_programs(const std::vector<std::string>& paths
     for (const auto& path : paths)
         seen.push_back(path.starts_with(commands_prefix)
                            ? look_at_commands(path.substr(commands_prefix.size()), systemd)
-                           : look_at_program(path));
+                       : path.starts_with(lacks_prefix) ? as_answer({.doubt = lack_asked_for(path, systemd)})
+                                                        : look_at_program(path));
     return seen;
 }
 

@@ -7,8 +7,12 @@
 
 #include "model/rules/programs.hpp"
 #include "runtime/beside.hpp"
+#include "units/settings.hpp"
 
 namespace mainstay::runtime {
+
+// Answers a question with lacks_prefix.
+[[nodiscard]] std::string lack_asked_for(const std::string& question, units::timely_systemd& systemd);
 
 // Larger files are not scripts, and are not compared.
 inline constexpr std::size_t program_digest_max = 4U << 20;

@@ -140,7 +140,7 @@ program_surveys::~program_surveys() = default;
 void program_surveys::begin(const std::map<std::string, std::vector<std::string>>& paths_by_node,
                             const std::vector<std::string>& out_of_reach, handler done) {
     std::map<std::string, std::string> left_out;
-    for (const auto& name : out_of_reach) left_out[name] = "it is not heard";
+    for (const auto& name : out_of_reach) left_out[name] = not_heard;
     body_->rounds.begin(paths_by_node, left_out, std::move(done));
 }
 

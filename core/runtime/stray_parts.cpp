@@ -14,8 +14,10 @@
 #include <sstream>
 #include <vector>
 
+#include "guard/writers.hpp"
 #include "model/mount_path.hpp"
 #include "model/rules/programs.hpp"
+#include "model/rules/unit_lacks.hpp"
 #include "model/serviceguard/translate.hpp"
 #include "runtime/host_addresses.hpp"
 #include "runtime/program_files.hpp"
@@ -122,6 +124,9 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
                     item.path.substr(unit_prefix.size()) + " is missing or masked on " + node + ", or its program is";
             if (auto wrong = units::against_starting(item.path.substr(unit_prefix.size()), settings_of); !wrong.empty())
                 found.emplace(item.package, wrong.append(" on ").append(node));
+            auto question = question_for_lacks(config, item);
+            if (auto lack = question.empty() ? "" : lack_asked_for(question, systemd); !lack.empty())
+                found.emplace(item.package, lack_text(lack, node));
             continue;
         }
         item.alone = item.needed && !is_behind_a_link(item.path);
@@ -141,8 +146,11 @@ std::map<std::string, std::string> missing_plugins(const configuration& config, 
                                                    const std::string& plugin_dir) {
     std::map<std::string, std::string> found;
     for (const auto& item : plugins_of(config, plugin_dir)) {
-        bool here = std::find(item.nodes.begin(), item.nodes.end(), node) != item.nodes.end();
-        if (here && ::access(item.path.c_str(), F_OK) != 0 && errno == ENOENT)
+        if (std::find(item.nodes.begin(), item.nodes.end(), node) == item.nodes.end()) continue;
+        if (auto who = guard::other_writer_of_file(item.path); !who.empty())
+            found[item.package] = who.append(" may change the plugin ").append(item.path).append(" on ").append(node) +=
+                ", so it is not loaded";
+        else if (::access(item.path.c_str(), F_OK) != 0 && errno == ENOENT)
             found[item.package] = "the plugin " + item.path + " is missing on " + node;
     }
     return found;

@@ -8,11 +8,13 @@
 #include <cctype>
 #include <filesystem>
 #include <fstream>
+#include <numeric>
 #include <set>
 #include <sstream>
 #include <string_view>
 #include <vector>
 
+#include "base/unit_name.hpp"
 #include "guard/writers.hpp"
 #include "runtime/unit_locks.hpp"
 
@@ -164,7 +166,8 @@ std::string triggered_by(const std::string& unit) {
 }
 
 // The real name of the unit, then those of the units that systemd starts with it; with a blank after each.
-std::string started_with(const std::string& unit, std::size_t bytes_max = unit_names_max) {
+std::string started_with(const std::string& unit) {
+    constexpr std::size_t bytes_max = 64U << 10U;  // a template can want instances without end
     std::string text;
     std::set<std::string> seen;
     std::vector<std::string> units{unit};
@@ -250,9 +253,9 @@ bool may_user_change(const std::filesystem::path& file) {
 }
 
 // Whoever may change a unit, or one that starts with it, can make it run anything as root.
-bool has_other_writer(const std::string& unit) {
+bool has_other_writer(const std::string& unit, const std::string& started_units) {
     std::set<std::string> units{unit};
-    std::istringstream started(started_with(unit, 16 * unit_names_max));
+    std::istringstream started(started_units);
     for (std::string name; started >> name;) {
         units.insert(name);
         if (name.ends_with(".socket")) units.insert(name.substr(0, name.rfind('.')) + "@.service");  // Accept=yes
@@ -305,10 +308,40 @@ bool is_active(const std::string& unit) {
     return std::filesystem::is_symlink("/run/systemd/units/invocation:" + unit, none);
 }
 
+// The units that have the lock of `unit` now, with a blank after each.
+std::string locked_with(const std::string& unit) {
+    std::string names;
+    for (const auto& folder : entries_of(unit_folders.front())) {
+        std::vector<std::string> permits;
+        read_units(folder / lock_name, unit, {"ConditionPathExists"}, permits);
+        if (!permits.empty() && permits.front() == unit_permits + ('/' + unit)) names += folder.stem().string() + ' ';
+    }
+    return names;
+}
+
+// The lines by which a halt or a start reaches across the border of the family. A former build takes these words for
+// the names of units that no package has.
+std::string ties_of(const std::set<std::string>& family) {
+    std::set<std::string> ties;
+    for (const auto& name : family)
+        for (const char* key : {"PartOf", "Requisite", "StopPropagatedFrom", "PropagatesStopTo", "Conflicts"})
+            for (const auto& other : named_by(name, {key}))
+                if (!family.contains(real_name(other))) ties.insert(key + ('=' + real_name(other)) + ' ');
+    return std::accumulate(ties.begin(), ties.end(), std::string());
+}
+
+std::string cut_to_fit(std::string words, std::size_t bytes_max) {
+    if (words.size() > bytes_max) words.erase(words.rfind(' ', bytes_max) + 1) += "Cut=yes ";
+    return words;
+}
+
 }  // namespace
 
+// With `manual` in its start.conf, Debian's postgresql.service no longer wants its instance. That server may still run
+// on another node. So a unit that has lost all its parts keeps them locked, for as long as they have PartOf= on it.
 std::set<std::string> family_of_unit(const std::string& unit) {
-    return family_among(real_name(unit), started_with(unit));
+    auto family = family_among(real_name(unit), started_with(unit));
+    return family.size() > 1 ? family : family_among(real_name(unit), locked_with(unit));
 }
 
 bool is_active_and_disabled(const std::string& unit) {
@@ -327,30 +360,28 @@ program_seen look_at_unit(const std::string& unit) {
         lacks_its_program(real_name(unit)))
         return out;
     out.what = program_seen::kind::good;
-    out.digest = started_with(unit);
+    const auto started = started_with(unit);
+    out.digest = started;
     const auto own = real_name(unit);
-    const auto family = family_among(own, out.digest);
+    const auto family = family_among(own, started);
     std::string running;
     std::set<std::string> visited;
     out.writer = enabled_starter(own, family, visited);
     for (const auto& name : family) {
         if (out.writer.empty()) out.writer = enabled_starter(name, family, visited);
         if (is_active(name) && (running.empty() || name == own)) running = name;
-        if (name != own && out.digest.size() < unit_names_max) out.digest += "Part=" + name + ' ';
+        if (name != own) out.digest += "Part=" + name + ' ';
     }
     out.script = !running.empty();
     out.at_boot = !out.writer.empty();
     if (!out.at_boot && running != own) out.writer = running;
-    // A former build takes these words for the names of units that no package has.
-    for (const char* key : {"PartOf", "Conflicts"})
-        for (const auto& other : named_by(own, {key}))
-            if (out.digest.size() < unit_names_max) out.digest.append(key).append("=").append(real_name(other)) += ' ';
+    out.digest = cut_to_fit(out.digest, unit_names_max) + cut_to_fit(ties_of(family), unit_names_max / 4);
     for (const char* key : {"RefuseManualStart", "RefuseManualStop", "Persistent"})
         if (auto words = named_by(own, {key}); !words.empty() && is_yes(words.back()))
             out.digest.append(key).append("=yes ");
     if (std::any_of(family.begin(), family.end(), is_tied_to_mainstay)) out.digest += "TiedToMainstay=yes ";
     if (std::any_of(family.begin(), family.end(), undoes_its_lock)) out.digest += "UndoesLock=yes ";
-    if (has_other_writer(unit))
+    if (has_other_writer(unit, started))
         out.digest.append(unit_has_other_writer) += ' ';
     else if (auto other = any_unit_of_a_user(); !other.empty())
         out.digest += "Elsewhere=" + other + ' ';

@@ -18,8 +18,6 @@ namespace mainstay::units {
 
 namespace {
 
-bool has_word(const word_list& list, const std::string& word) { return std::count(list.begin(), list.end(), word) > 0; }
-
 // Without comments. A line that is continued counts as one.
 word_list first_lines_of(const std::string& path) {
     std::string text(64U << 10U, '\0');
@@ -80,8 +78,6 @@ std::string without_specifiers(std::string line, const std::string& unit) {
     }
     return line;
 }
-
-bool is_shipped(const std::string& file) { return file.starts_with("/lib/") || file.starts_with("/usr/lib/"); }
 
 bool has_own_user(const settings& unit) {
     auto user = unit.one("User");
@@ -162,7 +158,13 @@ private:
     }
 
     void read_environment() {
-        auto lines = unit_.all("Environment");
+        auto lines = unit_.all("DefaultEnvironment");
+        // This is systemd's own search path.
+        std::erase_if(lines, [](const auto& line) {
+            return line == "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin" ||
+                   line == "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+        });
+        for (auto& line : unit_.all("Environment")) lines.push_back(std::move(line));
         for (const auto& pattern : unit_.all("EnvironmentFiles"))
             for (const auto& file : pattern.starts_with('/') ? files_that_match(pattern) : word_list()) {
                 environment_files_.push_back(file);
@@ -298,16 +300,10 @@ private:
 };
 
 word_list started_because_of(const std::string& name, const settings& unit) {
-    word_list out;
-    for (const char* key : {"Requires", "Wants", "BindsTo", "Upholds", "Triggers", "OnFailure", "OnSuccess"})
-        for (auto& other : unit.all(key)) out.push_back(std::move(other));
+    auto out = unit.all_of({"Requires", "Wants", "BindsTo", "Upholds", "Triggers", "OnFailure", "OnSuccess"});
     if (!unit.one("Accept").empty())
         out.push_back(name.substr(0, std::min(name.find('@'), name.rfind('.'))) + "@0.service");
-    // These run nothing, or belong to the boot of the machine.
-    std::erase_if(out, [](const std::string& other) {
-        return other.ends_with(".slice") || other.ends_with(".device") ||
-               has_word({"-.mount", "sysinit.target", "basic.target", "multi-user.target", "mainstay.service"}, other);
-    });
+    std::erase_if(out, is_of_the_machine);
     return out;
 }
 
@@ -318,7 +314,6 @@ struct related_unit {
 };
 
 std::vector<related_unit> units_around(const std::string& unit, const settings_source& settings_of) {
-    constexpr std::size_t units_max = 256;
     std::vector<related_unit> out{{unit}};
     for (std::size_t i = 0; i < out.size(); ++i) {
         out[i].told = settings_of(out[i].name);

@@ -1,7 +1,6 @@
 // Would the start of a unit let a user become root? The usual cause is a forgotten User=.
 #pragma once
 
-#include <functional>
 #include <string>
 
 #include "units/settings.hpp"
@@ -13,8 +12,6 @@ struct objections {
     std::string refusal{};  // root would run a file that a user may change
     std::string doubt{};    // a command of root's gets such a file, and we can't know what it does with it
 };
-
-using settings_source = std::function<settings(const std::string& unit)>;
 
 // It also looks at the units that systemd starts with this one, or because of it.
 [[nodiscard]] objections objections_to(const std::string& unit, const settings_source& settings_of);

@@ -3,6 +3,7 @@
 #include <systemd/sd-bus.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <cstdlib>
@@ -77,11 +78,38 @@ std::optional<settings> read_settings(sd_bus_message* from) {
     return out;
 }
 
+// Returns the code of libsystemd.
+int ask_for_default_environment(sd_bus* bus, word_list& out) {
+    sd_bus_message* answer = nullptr;
+    int code = sd_bus_get_property(bus, systemd_name, "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager",
+                                   "Environment", nullptr, &answer, "as");
+    if (code >= 0) read_words(answer, out);
+    sd_bus_message_unref(answer);
+    return code;
+}
+
 }  // namespace
+
+bool has_word(const word_list& list, const std::string& word) { return std::count(list.begin(), list.end(), word) > 0; }
+
+bool is_shipped(const std::string& file) { return file.starts_with("/lib/") || file.starts_with("/usr/lib/"); }
+
+bool is_of_the_machine(const std::string& unit) {
+    return unit.ends_with(".slice") || unit.ends_with(".device") ||
+           has_word({"-.mount", "sysinit.target", "basic.target", "multi-user.target", "mainstay.service"}, unit);
+}
 
 word_list settings::all(const std::string& name) const {
     auto found = values.find(name);
     return found == values.end() ? word_list() : found->second;
+}
+
+word_list settings::all_of(std::initializer_list<const char*> names) const {
+    word_list out;
+    for (const char* name : names)
+        for (auto& word : all(name))
+            if (!word.empty()) out.push_back(std::move(word));
+    return out;
 }
 
 std::string settings::one(const std::string& name) const {
@@ -103,7 +131,11 @@ std::optional<settings> ask_for_settings(sd_bus* bus, const std::string& unit) {
                                                                                              sd_bus_message_unref);
     if (code < 0) return is_lost(code) ? std::nullopt : std::optional(settings());
     auto out = read_settings(answer);
-    if (!out || !unit.ends_with(".service")) return out;
+    if (!out || is_lost(ask_for_default_environment(bus, out->values["DefaultEnvironment"]))) return {};
+    // The next question is left out where it can't matter, because systemd loads an idle unit again for it.
+    auto is_unaffected = [](const auto& item) { return item.first == "ExecStart" || item.second.empty(); };
+    if (!unit.ends_with(".service") || std::all_of(out->commands.begin(), out->commands.end(), is_unaffected))
+        return out;
     // This setting is deprecated, so systemd tells it only when asked by name.
     int is_set = 0;
     code = sd_bus_get_property_trivial(bus, systemd_name, path, "org.freedesktop.systemd1.Service",

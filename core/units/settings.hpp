@@ -1,6 +1,7 @@
 // Asks systemd for the settings of a unit. Only systemd knows which drop-ins count, and what a specifier stands for.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -19,14 +20,26 @@ struct command {
     std::optional<word_list> flags;  // "privileged" for +, "no-setuid" for !. systemd does not tell those of a socket
 };
 
-// The keys are the names that `systemctl show` prints.
+// The keys are the names that `systemctl show` prints. DefaultEnvironment has the variables that all units get.
 struct settings {
     std::map<std::string, word_list> values;  // a flag that is set has the word "yes"
     std::map<std::string, std::vector<command>> commands;
 
     [[nodiscard]] word_list all(const std::string& name) const;
+    [[nodiscard]] word_list all_of(std::initializer_list<const char*> names) const;
     [[nodiscard]] std::string one(const std::string& name) const;
 };
+
+using settings_source = std::function<settings(const std::string& unit)>;
+
+// A look at the units around one unit ends after so many.
+inline constexpr std::size_t units_max = 256;
+
+[[nodiscard]] bool has_word(const word_list& list, const std::string& word);
+// The file of a unit that has come with a software package.
+[[nodiscard]] bool is_shipped(const std::string& file);
+// Such a unit runs nothing, or belongs to the boot of the machine.
+[[nodiscard]] bool is_of_the_machine(const std::string& unit);
 
 // Returns nothing if systemd did not answer. A unit that it does not know has no commands.
 [[nodiscard]] std::optional<settings> ask_for_settings(sd_bus* bus, const std::string& unit);

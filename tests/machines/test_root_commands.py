@@ -69,6 +69,7 @@ class RootCommands(MachinesCase):
         self.on("node1", "install -d -o postgres /var/lib/app")
         self.machines.write("node1", HIS, SERVER, 0o755)
         self.units_are_judged_as_systemd_reads_them()
+        self.the_variables_of_systemd_itself_count()
         self.units_that_work_against_the_cluster()
         self.lines_are_judged_whatever_program_they_begin_with()
         self.no_part_of_a_line_is_roots_with_a_service_user()
@@ -94,6 +95,13 @@ class RootCommands(MachinesCase):
                 said = self.machines.wait("systemd has answered the check", lambda unit=unit: self.answered(unit))
                 self.assertEqual("may change" in said, unit not in GOOD, said)
                 self.assertEqual("accepted" in said, unit not in REFUSED, said)
+
+    def the_variables_of_systemd_itself_count(self):
+        self.machines.write("node1", f"{UNITS}/all.service", "[Service]\nExecStart=/bin/sh ${FOR_ALL}\n")
+        self.on("node1", f"systemctl set-environment FOR_ALL={HIS}")
+        said = self.machines.wait("systemd has answered the check", lambda: self.answered("all"))
+        self.assertRegex(said, "error: .* may change")
+        self.on("node1", "systemctl unset-environment FOR_ALL")
 
     def units_that_work_against_the_cluster(self):
         for name, line, wanted in (("a", "Requires=mainstay.service", "is tied to"),

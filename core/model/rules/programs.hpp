@@ -46,7 +46,8 @@ struct program_look {
     std::string silence;
     std::map<std::string, program_seen> seen;
 };
-using program_looks = std::map<std::string, program_look>;  // by node
+inline constexpr const char* not_heard = "it is not heard";  // a reason for `silence`
+using program_looks = std::map<std::string, program_look>;   // by node
 
 // How an external script ended that was called with `validate` (SG 3.10).
 struct validation_seen {

@@ -8,6 +8,7 @@
 #include "base/named_paths.hpp"
 #include "base/shell_words.hpp"
 #include "model/rules/findings.hpp"
+#include "model/rules/unit_lacks.hpp"
 #include "model/rules/validations.hpp"
 #include "model/serviceguard/translate.hpp"
 
@@ -144,7 +145,9 @@ void add_root_commands(const configuration& config, std::vector<named_program>& 
         auto item = programs[i];
         if (item.path.starts_with(unit_prefix)) {
             item.path.replace(0, unit_prefix.size(), commands_prefix);
-            programs.push_back(std::move(item));
+            programs.push_back(item);
+            item.path = question_for_lacks(config, programs[i]);
+            if (!item.path.empty()) programs.push_back(std::move(item));
         } else if (item.required && item.path.starts_with('/')) {
             item.path.insert(0, named_prefix);  // for the first line of a script
             programs.push_back(std::move(item));

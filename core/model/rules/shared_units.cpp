@@ -14,7 +14,7 @@ namespace {
 
 struct unit_names {
     std::set<std::string> own;
-    std::set<std::string> all;    // with those that it starts, and its lines PartOf=UNIT and Conflicts=UNIT
+    std::set<std::string> all;    // with those that it starts, and its lines such as PartOf=UNIT
     std::set<std::string> parts;  // those that start and stop with it
 };
 
@@ -61,18 +61,22 @@ bool never_meet(const configuration& config, const named_program& one, const nam
                one.nodes.end();
 }
 
-// `tie` is a line of the unit of `item` that names the unit of `owner`. Nothing runs twice by it, so it is a warning.
+// `tie` is a line of the unit of `item`, or of a part, that names the unit of `owner`. Nothing runs twice by it, so it
+// is a warning.
 void judge_tie(const configuration& config, const named_program& item, const std::string& tie,
                const named_program& owner, problems& found) {
-    bool part = tie.starts_with("PartOf=");
+    bool by_halt = !tie.starts_with("Conflicts=");
+    auto cause = owner.package;
+    auto victim = item.package;
+    if (tie.starts_with("PropagatesStopTo=")) std::swap(cause, victim);
     if (item.package == owner.package || never_meet(config, item, owner)) return;
-    if (part && always_runs_beside(config, item.package, owner.package)) return;
-    checking::add_warning(
-        found, item.where, item.keyword,
-        fmt::format("{0} has {1}, so {2} of package {3} on the same node fails package {4}: give {4} a dependency with "
-                    "dependency_condition {3} = {5}, or take that line out of the unit",
-                    item.path.substr(unit_prefix.size()), tie, part ? "a halt" : "a start", owner.package, item.package,
-                    part ? "UP" : "DOWN"));
+    if (by_halt && always_runs_beside(config, victim, cause)) return;
+    checking::add_warning(found, item.where, item.keyword,
+                          fmt::format("{0} has {1} (itself, or in a part), so {2} of package {3} on the same node "
+                                      "fails package {4}: give {4} a dependency with "
+                                      "dependency_condition {3} = {5}, or take that line out of the unit",
+                                      item.path.substr(unit_prefix.size()), tie, by_halt ? "a halt" : "a start", cause,
+                                      victim, by_halt ? "UP" : "DOWN"));
 }
 
 // /etc/init.d/nginx and nginx.service are one server. The lock of the unit does not stop the script.

@@ -1,5 +1,6 @@
 // What is wrong with the systemd unit of a package, as the nodes have it.
 #include <algorithm>
+#include <sstream>
 
 #include "model/rules/findings.hpp"
 
@@ -89,6 +90,48 @@ void judge_timer(const named_program& item, const program_looks& looks, problems
                "if that does harm, switch it off with systemctl edit");
 }
 
+void judge_late_answers(const named_program& item, const program_looks& looks, problems& found) {
+    std::vector<std::string> late;
+    for (const auto& node : item.new_on)
+        if (auto look = looks.find(node);
+            look != looks.end() && !look->second.silence.empty() && look->second.silence != not_heard)
+            late.push_back(node);
+    if (late.empty()) return;
+    report(
+        found, item, true,
+        item.path.substr(unit_prefix.size()) + " may run already on " + listed(late) +
+            ", which did not answer in time; try again. If that stays so, look there for a disk or a mount that hangs");
+}
+
+// `systemctl enable` of a part is easily forgotten on one node.
+void judge_parts_of_unit(const named_program& item, const program_looks& looks, problems& found) {
+    constexpr std::string_view part = "Part=";
+    const auto unit = item.path.substr(unit_prefix.size());
+    if (!nodes_that_say("Cut=yes", item, looks).empty()) {
+        if (item.required)
+            report(found, item, false,
+                   unit +
+                       " starts too many units to compare them all. Make sure that each node has the same ones, and "
+                       "that no other package has one of them");
+        return;
+    }
+    const auto with_unit = nodes_that_say(" ", item, looks);
+    for (const auto& node : with_unit) {
+        std::istringstream words(seen_on(looks, node, item)->digest);
+        for (std::string word; words >> word;) {
+            if (!word.starts_with(part)) continue;
+            const auto with_part = nodes_that_say(' ' + word.substr(part.size()) + ' ', item, looks);
+            auto others = with_unit;
+            std::erase_if(others,
+                          [&](const auto& name) { return std::count(with_part.begin(), with_part.end(), name) > 0; });
+            if (!others.empty() && !with_part.empty())
+                return report(found, item, false,
+                              unit + " starts its part " + word.substr(part.size()) + " on " + listed(with_part) +
+                                  ", but not on " + listed(others) + "; compare systemctl list-dependencies there");
+        }
+    }
+}
+
 }  // namespace
 
 void judge_unit(const named_program& item, const program_looks& looks, problems& found) {
@@ -101,6 +144,8 @@ void judge_unit(const named_program& item, const program_looks& looks, problems&
     judge_writers_of_unit(item, looks, found);
     judge_unit_beside_mainstay(item, looks, found);
     judge_timer(item, looks, found);
+    judge_late_answers(item, looks, found);
+    judge_parts_of_unit(item, looks, found);
     std::vector<std::string> missing;
     nodes_by_text active;   // nodes, by the part that runs; empty = the unit
     nodes_by_text enabled;  // nodes, by the unit to disable

@@ -337,6 +337,10 @@ TEST_CASE("a unit that would end with the unit of another package is named") {
     const std::string needs = "dependency_name d\n  dependency_condition db = UP\n";
     CHECK_THAT(told("PartOf", ""), Catch::Contains("warning: resource_param: web.service has PartOf=db.service"));
     CHECK(told("PartOf", needs).empty());
+    CHECK_THAT(told("Requisite", ""), Catch::Contains("a halt of package db on the same node fails package web"));
+    CHECK(told("Requisite", needs).empty());
+    CHECK_THAT(told("PropagatesStopTo", needs),
+               Catch::Contains("a halt of package web on the same node fails package db"));
     CHECK_THAT(told("Conflicts", needs), Catch::Contains("web.service has Conflicts=db.service"));
     CHECK(told("Conflicts", "dependency_name d\n  dependency_condition db = DOWN\n").empty());
     CHECK(told("Conflicts", "", "dependency_name d\n  dependency_condition web = DOWN\n").empty());
@@ -423,4 +427,25 @@ TEST_CASE("one init script under two names is a warning") {
     CHECK_THAT(all.judged()[0], Catch::Contains("/s/link has the same text as /etc/init.d/nginx of package a"));
     for (auto& [node, look] : all.looks) look.seen["/s/link"] = good("two");
     CHECK(all.judged().empty());
+}
+
+TEST_CASE("a new unit is refused while a node that is heard has not said whether it runs there") {
+    lab all(with_unit("web"));
+    all.looks = {{"n2", {"it does not answer", {}}}, {"n3", {"it is not heard", {}}}};
+    SECTION("new") {
+        spare_unchanged(all.programs, parsed(with_unit("db")), all.config);
+        CHECK_THAT(all.judged().back(), Catch::Contains("error: resource_param: web.service may run already on n2,"));
+    }
+    SECTION("in force") {
+        spare_unchanged(all.programs, all.config, all.config);
+        for (const auto& line : all.judged()) CHECK_THAT(line, Catch::Contains("warning: node_name"));
+    }
+}
+
+TEST_CASE("a part that a unit has on some nodes only is a warning") {
+    lab all(with_unit("web"));
+    for (auto& [node, look] : all.looks)
+        look.seen["unit:web.service"] =
+            good(node == "n2" ? "web.service " : "web.service a.service Part=a.service ", false);
+    CHECK_THAT(all.judged().at(0), Catch::Contains("starts its part a.service on n1 and n3, but not on n2"));
 }

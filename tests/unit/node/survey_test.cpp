@@ -56,9 +56,9 @@ TEST_CASE("what is not answered is asked again, the same question, and then give
     REQUIRE(again.size() == 1);
     CHECK(again[0].node == "n2");
     CHECK(again[0].id == 6);
-    CHECK(asked.due(at(2'900)).size() == 1);
-    CHECK(asked.deadline() == at(3'000));
-    CHECK(asked.due(at(3'000)).empty());
+    CHECK(asked.due(at(14'900)).size() == 1);
+    CHECK(asked.deadline() == at(15'000));
+    CHECK(asked.due(at(15'000)).empty());
     CHECK(asked.over());
     CHECK(asked.result().at("n1").silence.empty());
     CHECK(asked.result().at("n2").silence == "it does not answer");
