@@ -288,8 +288,14 @@ private:
     [[nodiscard]] std::string dead_part(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole) const {
         if (whole.active != "active" || (whole.detail != "exited" && !unit_.ends_with(".target"))) return {};
         auto parts = parts_of(systemd, unit_);
-        if (parts.empty() && (unit_.ends_with(".target") || systemd.does_nothing(unit_)))
-            return "it has no parts on this node, and runs nothing itself";
+        if (parts.empty() && (unit_.ends_with(".target") || systemd.does_nothing(unit_))) {
+            // A part still serves if the unit has stopped wanting it since its start. The daemon raises an alarm.
+            parts = systemd.related(unit_, {"ConsistsOf", "BoundBy"});
+            std::erase_if(parts, [&](const auto& part) {
+                return !unit_manager::is_of_cluster(part) || systemd.is_down_for_good(part);
+            });
+            if (parts.empty()) return "it has no parts on this node, and runs nothing itself";
+        }
         bool any = parts.empty();
         for (const auto& part : parts) {
             auto now = systemd.look_at(part);

@@ -191,6 +191,7 @@ bool unit_manager::comes_after_cluster(const std::string& unit) {
 std::string unit_manager::against_starting(const std::string& unit) {
     if (std::exchange(must_reload_, false)) over_upgrades([&] { reload(); });
     auto settings_of = [this](const std::string& name) {
+        if (const auto* idle = if_idle(name)) return *idle;
         auto found = units::ask_for_settings(bus_.get(), name);
         if (!found) throw std::runtime_error("systemd did not tell the settings of " + name);
         return *found;
@@ -226,6 +227,7 @@ void unit_manager::add_drop_in(const std::string& unit, const std::string& name,
 }
 
 void unit_manager::reload() {
+    idle_.clear();
     error_holder error;
     check(sd_bus_call_method(bus_.get(), service, root, manager, "Reload", &error.value, nullptr, ""), "systemd reload",
           &error.value);
@@ -253,6 +255,24 @@ std::string unit_manager::property(const std::string& path, const char* interfac
     return code < 0 || text == nullptr ? std::string() : std::string(text);
 }
 
+bool unit_manager::is_in_memory(const std::string& unit) {
+    take_signals();
+    error_holder error;
+    (void)sd_bus_call_method(bus_.get(), service, root, manager, "GetUnit", &error.value, nullptr, "s", unit.c_str());
+    return sd_bus_error_has_name(&error.value, "org.freedesktop.systemd1.NoSuchUnit") == 0;
+}
+
+// systemd drops a unit from its memory if that has no job and no process, and no other unit holds it. Then it loads the
+// unit and all its parts again for each single question, which takes minutes for a large target. So we ask only once
+// about such a unit. Returns null for any other unit.
+const units::settings* unit_manager::if_idle(const std::string& unit) {
+    if (is_in_memory(unit)) return nullptr;
+    if (auto known = idle_.find(unit); known != idle_.end()) return &known->second;
+    auto found = units::ask_for_settings(bus_.get(), unit);
+    if (!found || found->one("ActiveState") != "inactive" || is_in_memory(unit)) return nullptr;
+    return &(idle_[unit] = std::move(*found));
+}
+
 std::string unit_manager::path_of(const std::string& unit) {
     take_signals();
     error_holder error;
@@ -267,6 +287,14 @@ std::string unit_manager::path_of(const std::string& unit) {
 }
 
 unit_state unit_manager::look_at(const std::string& unit) {
+    if (const auto* idle = if_idle(unit))
+        return {.load = idle->one("LoadState"),
+                .active = "inactive",
+                .result = idle->one("Result"),
+                .file = idle->one("UnitFileState"),
+                .detail = idle->one("SubState"),
+                .type = unit.ends_with(".service") ? idle->one("Type") : "",
+                .pid_file = idle->one("PIDFile")};
     return over_upgrades([&]() -> unit_state {
         auto path = path_of(unit);
         unsigned restarts = 0;
@@ -291,6 +319,7 @@ unit_state unit_manager::look_at(const std::string& unit) {
 }
 
 std::vector<std::string> unit_manager::related(const std::string& unit, std::initializer_list<const char*> lists) {
+    if (const auto* idle = if_idle(unit)) return idle->all_of(lists);
     return over_upgrades([&] {
         std::vector<std::string> names;
         auto path = path_of(unit);
@@ -368,6 +397,7 @@ std::string unit_manager::pam_name(const std::string& unit) {
 
 // Empty for a unit that can't have processes, and for a stopped one that has none left.
 std::string unit_manager::group_of(const std::string& unit) {
+    if (const auto* idle = if_idle(unit); idle != nullptr && idle->one("ControlGroup").empty()) return {};
     auto kind = unit.substr(unit.rfind('.') + 1);
     kind.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(kind.front())));
     const auto interface = std::string(service) + '.' + kind;
@@ -434,7 +464,7 @@ bool unit_manager::has_ended(const std::string& path) {
 }
 
 bool unit_manager::is_down_for_good(const std::string& unit) {
-    return over_upgrades([&] { return has_ended(path_of(unit)); });
+    return if_idle(unit) != nullptr || over_upgrades([&] { return has_ended(path_of(unit)); });
 }
 
 bool unit_manager::wait_for_end(const std::string& unit, int cancel) {

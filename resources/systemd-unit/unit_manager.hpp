@@ -5,9 +5,12 @@
 
 #include <chrono>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
+
+#include "units/settings.hpp"
 
 namespace mainstay::systemd_unit {
 
@@ -66,6 +69,8 @@ private:
     void take_signals();
     template <class Work>
     auto over_upgrades(Work work);
+    [[nodiscard]] bool is_in_memory(const std::string& unit);
+    [[nodiscard]] const units::settings* if_idle(const std::string& unit);
     [[nodiscard]] std::string path_of(const std::string& unit);
     [[nodiscard]] std::string group_of(const std::string& unit);
     [[nodiscard]] bool is_locked(const std::string& path);
@@ -81,6 +86,7 @@ private:
     static int removed(sd_bus_message* message, void* wanted, sd_bus_error* error);
 
     std::unique_ptr<sd_bus, sd_bus* (*)(sd_bus*)> bus_;
+    std::map<std::string, units::settings> idle_;  // see if_idle()
     bool must_reload_ = false;
 };
 

@@ -112,6 +112,7 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "hactl package move db node2")
         self.wait_for_the_lock("node1", "postgresql@15-main")
         self.refused("node1", f"systemctl start postgresql@15-main; {QUERY}")
+        self.a_unit_that_loses_its_parts_keeps_its_server_and_its_lock()
         self.on("node2", "systemctl kill -s KILL postgresql@15-main")
         self.until("node1", QUERY, "42")
         self.on("node2", "systemctl enable postgresql@15-main")
@@ -119,6 +120,45 @@ class SystemdUnit(MachinesCase):
         # A server that somebody starts without systemd is a second one all the same.
         self.on("node2", "pg_ctlcluster --skip-systemctl-redirect 15 main start >/dev/null 2>&1")
         self.until("node1", "hactl status", "node2 has a part of package db by itself")
+
+    def a_unit_that_loses_its_parts_keeps_its_server_and_its_lock(self):
+        def set_start(how):
+            for node in self.machines.names:
+                self.on(node, f"echo {how} >/etc/postgresql/15/main/start.conf; systemctl daemon-reload")
+
+        set_start("manual")
+        self.on("node1", "systemctl restart mainstay")  # a new daemon does not remember the parts
+        self.until("node1", "hactl status | tr -s ' \\n' ' '", "postgresql.service has no parts on node1")
+        self.refused("node1", f"systemctl start postgresql@15-main; {QUERY}")
+        self.on("node2", QUERY)
+        self.assertNotIn("runs nothing itself", self.on("node2", "hactl history; cat /var/log/mainstay/*.log"))
+        set_start("auto")
+
+    def test_a_large_target_and_what_its_standby_lacks(self):
+        self.form_as_the_readme_says()
+        workers = [f"worker-with-a-rather-long-name-for-its-queue@{i}.service" for i in range(24)]
+        part = "[Unit]\nPartOf=farm.target\n"
+        units = {"farm.target": f"[Unit]\nWants={' '.join(workers)} one.service job.timer\n",
+                 workers[0].replace("@0", "@"): part + "[Service]\nExecStart=/bin/sleep 7001\n",
+                 "one.service": part + "[Service]\nExecStart=/opt/sleep 7002\n",
+                 "job.timer": part + "[Timer]\nOnActiveSec=1h\n",
+                 "job.service": "[Unit]\nRequisite=nginx.service\n[Service]\nExecStart=/bin/true\n"}
+        for node in self.machines.names:
+            self.on(node, "cp /bin/sleep /opt")
+            for name, text in units.items():
+                self.machines.write(node, f"/etc/systemd/system/{name}", text)
+        self.machines.write("node1", "/root/db.conf", DB.replace("postgresql@15-main", "farm.target"))
+        self.assertIn("Requisite=nginx.service", self.on("node1", "hactl package add db.conf --wait 100s"))
+        self.wait_for_the_lock("node2", workers[-1])
+        for file, name in (("/opt/sleep", "/opt/sleep"), ("/etc/systemd/system/job.service", "job.service"),
+                           ("/etc/systemd/system/one.service", "one.service")):
+            self.on("node2", f"mv {file} /root/away")
+            for command in ("cluster check", "status"):
+                self.until("node1", f"hactl {command} 2>&1 | tr -s ' \\n' ' '", f"needs {name}, which is missing")
+            self.on("node2", f"mv /root/away {file}")
+        self.until("node1", "hactl status", "any one of 2 nodes")
+        self.on("node1", "hactl package move db node2 --wait 100s")
+        self.refused("node1", "pgrep -x sleep")
 
     def add_unit(self, unit, files, package=None):
         """A package for the unit, on node1. It is named like the unit, unless a name is given.
