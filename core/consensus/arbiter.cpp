@@ -74,7 +74,9 @@ tie_told told(arbiter_record& record, std::uint64_t version, store_id store) {
     }
     bool granted = std::any_of(record.grants.begin(), record.grants.end(),
                                [version](const arbiter_grant& item) { return item.version == version; });
-    return {record.store, record.floor, granted, changed};
+    // Grants of later voter sets leave no room for this one. The nodes raise an alarm if that lasts.
+    bool is_full = !granted && record.grants.size() == arbiter_record::grants_max;
+    return {record.store, is_full ? record.grants.back().version : record.floor, granted, changed};
 }
 
 }  // namespace mainstay::consensus

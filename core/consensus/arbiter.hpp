@@ -58,10 +58,10 @@ struct tie_answer {
 [[nodiscard]] tie_answer grant(arbiter_record& record, const tie_request& request);
 
 struct tie_told {
-    store_id store;  // the arbitrator's own store, even if the request named another
-    std::uint64_t floor = 0;
-    bool granted = false;  // a grant of exactly this version exists, so the leader must renew the voter set
-    bool changed = false;  // store the record before you send this answer
+    store_id store;           // the arbitrator's own store, even if the request named another
+    std::uint64_t floor = 0;  // a tie of an earlier voter set would be refused
+    bool granted = false;     // a grant of exactly this version exists, so the leader must renew the voter set
+    bool changed = false;     // store the record before you send this answer
     auto operator<=>(const tie_told&) const = default;
     MAINSTAY_FIELDS(store, floor, granted, changed)
 };

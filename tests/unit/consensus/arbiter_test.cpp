@@ -125,6 +125,16 @@ TEST_CASE("what is no request is refused, and too many open ones") {
     CHECK(grant(record, asks(50, {1})).granted);
 }
 
+TEST_CASE("an arbiter that has no room for a grant says so before the tie") {
+    auto record = fresh();
+    for (std::uint64_t version = 100; version < 100 + arbiter_record::grants_max; ++version) {
+        CHECK(told(record, 2, own).floor == 2);
+        CHECK(grant(record, asks(version, {1})).granted);
+    }
+    CHECK(told(record, 2, own).floor > 2);
+    CHECK(record.floor == 2);
+}
+
 TEST_CASE("a record that no arbiter wrote is not sound") {
     CHECK(is_sound(fresh()));
     CHECK_FALSE(is_sound(fresh(store_id{0})));
