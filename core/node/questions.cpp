@@ -14,7 +14,8 @@ namespace {
 
 // The script runs as root here because another node asks for it, so the question is checked.
 bool is_in_order(const validation_question& asked) {
-    bool named = asked.path.starts_with('/') && is_valid_name(asked.package);
+    constexpr std::size_t path_bytes_max = 512;  // the history would cut a much longer one off
+    bool named = asked.path.starts_with('/') && asked.path.size() <= path_bytes_max && is_valid_name(asked.package);
     return named && std::all_of(asked.environment.begin(), asked.environment.end(),
                                 [](const auto& item) { return is_validation_variable(item.first); });
 }

@@ -41,7 +41,10 @@ std::optional<applied_entry> replica::apply_next(turn& now, bool replay) {
     }
     if (!done.outcome.duplicate) {
         done.record = record_of(done);
-        keep_in_history(*done.record, is_posted(done));
+        // With an arbitrator's key somebody can make the leader renew the voter set without end.
+        bool is_repeated =
+            done.record->event == "voters_changed" && !history_.empty() && history_.back().event == done.record->event;
+        keep_in_history(*done.record, is_posted(done) || is_repeated);
     }
     // A restarted daemon has to beat at the pace of the configuration in force, and on its links.
     if (done.outcome.configuration_changed && !replay) raft_.keep_commit();
