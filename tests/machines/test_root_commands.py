@@ -138,7 +138,7 @@ class RootCommands(MachinesCase):
                              (f"{drop} {HIS} >>/var/lib/app/log", "could become root"),
                              ("/bin/sh ${PEV_HOME:?}/server", "runs as root, and"),
                              ("/bin/sh /var/lib/ap*/server", "hides who may change"),
-                             (f"{drop} {HIS} >/dev/null", "good\naccepted")):
+                             (f"{drop} /usr/bin/env {HIS} >/dev/null", "good\naccepted")):
             with self.subTest(line):
                 self.assertIn(wanted, self.check(f"{variables}service_name s\nservice_cmd {line}\n"))
         with self.subTest("an init script"):

@@ -97,6 +97,18 @@ bool changes_user_plainly(const std::string& command) {
            (count == 5 && begins_with_form(words, "su - USER -c"));
 }
 
+// setpriv still has root's capabilities when it starts its program. `command` is in a plain form.
+bool setpriv_starts_own_program(const std::string& command) {
+    const auto words = simple_commands_of(command).front().words;
+    auto groups = std::find_if(words.begin(), words.end(),
+                               [](const auto& word) { return word == "--init-groups" || word == "--clear-groups"; });
+    auto program = std::find_if(groups, words.end(), [](const auto& word) { return !word.starts_with('-'); });
+    if (!words.front().ends_with("setpriv") || program == words.end()) return false;
+    constexpr std::array of_the_system{"/bin/", "/sbin/", "/usr/bin/", "/usr/sbin/", "/usr/lib/"};
+    return *program != "env" && std::none_of(of_the_system.begin(), of_the_system.end(),
+                                             [&](const char* folder) { return program->starts_with(folder); });
+}
+
 }  // namespace
 
 std::string as_it_runs(const package_config& package, const std::string& command) {
@@ -125,6 +137,10 @@ std::vector<std::string> slips_in_command(const std::string& command, bool by_ro
             "root runs a part of this line and may hand the rest to a user. Mainstay can't tell whether that user "
             "could become root; write service_user USER, or the whole line as /usr/sbin/runuser -u USER -- PROGRAM "
             "ARGUMENTS");
+    if (mixes && out.empty() && setpriv_starts_own_program(command))
+        out.emplace_back(
+            "setpriv also starts a program that its user may not run. A user who can put a link in its place could so "
+            "reach a set-user-id program; write /usr/bin/env before the program, or use service_user USER");
     if ((words.contains("systemctl") || words.contains("service") || words.contains("invoke-rc.d")) &&
         (words.contains("start") || words.contains("restart")))
         out.emplace_back(
@@ -178,7 +194,7 @@ void judge_root_commands(const named_program& item, const program_looks& looks, 
         : item.keyword.starts_with("service_")
             ? "give it to root, or run the whole line as that user: service_user USER"
             : "give it to root, or leave it to a program behind /usr/bin/setpriv --reuid USER --regid GROUP "
-              "--init-groups";
+              "--init-groups /usr/bin/env";
     for (const auto& [text, nodes] : refusals)
         report(found, item, !item.in_force, text + " on " + listed(nodes) + "; " + remedy);
     for (const auto& [text, nodes] : doubts)

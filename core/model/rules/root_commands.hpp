@@ -26,8 +26,7 @@ inline constexpr std::string_view commands_prefix = "commands:";  // before a un
 // True if the line calls setpriv, su or runuser with the name of a user.
 [[nodiscard]] bool needs_root_to_change_user(const std::string& command);
 
-// Adds these questions to the result of programs_of(). The question for the lacks of a unit follows that for its
-// commands, so that a node asks systemd only once for both.
+// Adds these questions to the result of programs_of(), and those for the lacks of units.
 void add_root_commands(const configuration& config, std::vector<named_program>& programs);
 
 void judge_root_commands(const named_program& item, const program_looks& looks, problems& found);

@@ -201,23 +201,23 @@ TEST_CASE("a variable is replaced only where its value is sure") {
 }
 
 TEST_CASE("a directory of the whole system is known in any spelling") {
-    for (const char* path : {"/", "/etc/.", "/var//lib/", "/opt/../etc", "/.."}) CHECK(is_of_the_whole_system(path));
-    for (const char* path : {"etc", "/etc/app", "/etc/../opt"}) CHECK_FALSE(is_of_the_whole_system(path));
+    for (const char* path : {"/", "/etc/.", "/var//lib/", "/opt/../etc", "/.."}) CHECK(mainstay::is_of_the_whole_system(path));
+    for (const char* path : {"etc", "/etc/app", "/etc/../opt"}) CHECK_FALSE(mainstay::is_of_the_whole_system(path));
 }
 
 TEST_CASE("only a plain change of the user gets no warning") {
     for (const char* line :
          {"/bin/x -u app", "/sbin/runuser -u app -- /opt/x -u root * >/dev/null 2>&1",
           "/bin/su - app -c 'cd /; x * >y'", "/bin/su app -c /opt/x", "/bin/su app -c '[ -S /opt/x ]'",
-          "/bin/setpriv --reset-env --reuid=app --regid=1001 --init-groups /opt/x -v"}) {
+          "/bin/setpriv --reset-env --reuid=app --regid=1001 --init-groups /usr/bin/env /opt/x -v"}) {
         CAPTURE(line);
         CHECK(mainstay::slips_in_command(line, true).empty());
     }
     for (const char* line :
          {"/bin/sh -c 'cd /opt && exec runuser -u app x *'", "/bin/su app -c x -Groot", "/bin/su $WHO -c x",
           "/sbin/runuser -u app -g root -- x", "/sbin/runuser -u app -- x $(y)", "/sbin/runuser -u app -- x 2>1",
-          "/sbin/runuser -u app -- x | sh", "/bin/setpriv --reuid app --regid app --init-groups --ambient-caps +all x",
-          "/bin/sudo -u app x"}) {
+          "/sbin/runuser -u app -- x | sh", "/bin/setpriv --reuid app --regid app --init-groups /home/app/x",
+          "/bin/setpriv --reuid app --regid app --init-groups --ambient-caps +all x", "/bin/sudo -u app x"}) {
         CAPTURE(line);
         CHECK(mainstay::slips_in_command(line, true).size() == 1);
         CHECK(mainstay::slips_in_command(line, false).empty());
