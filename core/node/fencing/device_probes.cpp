@@ -52,6 +52,22 @@ duration time_of_off(const cluster::state& state, duration slowest_answer) {
     return seen.count() > 0 ? std::max(seen, told) + fence_reserve : told + switch_reserve;
 }
 
+// Earlier answers say nothing about a device with another address or account. A node that is added or removed changes
+// nothing for the others.
+void note_settings(const stonith_device& device, device_probes::look& seen) {
+    std::map<std::string, std::string> settings{{"", device.plugin}};
+    auto add = [&settings](const std::string& node, const auto& params) {
+        for (const auto& param : params) settings[node].append("\n").append(param.name).append(" ").append(param.value);
+    };
+    add("", device.params);
+    for (const auto& [node, params] : device.node_params) add(node, params);
+    bool is_changed = std::any_of(settings.begin(), settings.end(), [&seen](const auto& item) {
+        return seen.settings.contains(item.first) && seen.settings.at(item.first) != item.second;
+    });
+    seen.settings = std::move(settings);
+    if (is_changed && seen.works == true) seen.works.reset();
+}
+
 }  // namespace
 
 void device_probes::tick(const cluster::state& state, const std::string& self, bool fences, time_point now,
@@ -82,7 +98,10 @@ void device_probes::tick(const cluster::state& state, const std::string& self, b
         if (std::exchange(seen.fence, fence) < fence && seen.works == false) seen.next = std::min(seen.next, now);
         for (auto& [node, again] : seen.doubted)
             if (again <= now) ask(node), again = never;
-        if (seen.next == time_point::min()) seen.next = now + turn_of(cluster, self);
+        if (seen.next == time_point::min()) {
+            note_settings(device, seen);
+            seen.next = now + turn_of(cluster, self);
+        }
         bool begins = seen.open.empty() && seen.left.empty() && now >= seen.next;
         if (begins) begin_round(seen, device, cluster, self);
         // Ask about one node after the other, so that a slow device has its whole time for each.

@@ -31,11 +31,12 @@ public:
         std::optional<bool> works;      // for all nodes in the last whole round; nothing = it has never answered
         wall_time when;                 // the time of that round
         std::uint64_t fence = 0;        // the newest fence that the device has confirmed
+        std::map<std::string, std::string> settings;  // its parameters, by node; "" = those for all nodes
 
         // The device fails for every node. So the fault is in the device itself, or on the way to it.
         [[nodiscard]] bool fails_for_all() const { return !failing.empty() && failing.size() == asked_about; }
         MAINSTAY_FIELDS(next, open, doubted, troubles, failing, lives, asked_about, left, asked, slowest, works, when,
-                        fence)
+                        fence, settings)
     };
 
     // Asks whatever is due. `self`: the own name; nobody asks about itself. `fences`: this node needs a device just

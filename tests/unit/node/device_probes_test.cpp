@@ -172,3 +172,15 @@ TEST_CASE("a device is not blamed for a node that was removed while it was asked
     CHECK(lab.probes.all().at("ipmi2").failing.empty());
     CHECK_FALSE(lab.probes.all().at("ipmi2").works.has_value());
 }
+
+TEST_CASE("a device with other parameters has not answered yet") {
+    devices_lab lab;
+    auto calls = lab.asked(at(1'000));
+    REQUIRE(lab.probes.answered(lab.state, {calls.at(0).request, call_outcome::on, ""}, {}, {at(1'100), wall_time{1}}));
+    auto& device = lab.state.config.cluster.stonith[1];
+    const bool is_for_new_node = GENERATE(false, true);
+    (is_for_new_node ? device.node_params["n3"] : device.params).push_back({"user", "admni", {}});
+    lab.probes.ask_again();
+    CHECK(lab.asked(at(1'200)).size() == 1);
+    CHECK(lab.probes.all().at("ipmi2").works.has_value() == is_for_new_node);
+}
