@@ -28,8 +28,8 @@ public:
     using results = std::map<std::string, Result>;  // by node
 
     // The node is not asked any more.
-    void leave_out(const std::string& node, std::string why) {
-        if (auto found = nodes_.find(node); found != nodes_.end()) found->second.said.silence = std::move(why);
+    void leave_out(const std::string& node, const std::string& why) {
+        if (auto found = nodes_.find(node); found != nodes_.end()) found->second.said.silence = why;
     }
 
     // Returns what is to be sent now.

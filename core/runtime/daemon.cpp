@@ -117,7 +117,12 @@ public:
         std::vector<std::string> silent;
         for (const auto& [name, paths] : where)
             if (!hears(node_->look(boot_now()), name)) silent.push_back(name);
-        surveys_->begin(where, silent, std::move(done));
+        // Before there is a cluster, only an answer shows that a node is there.
+        surveys_->begin(where, silent, [formed = node_->state().formed(), done = std::move(done)](program_looks looks) {
+            for (auto& [name, look] : looks)
+                if (!formed && !look.silence.empty()) look.silence = not_heard;
+            done(looks);
+        });
     }
     void validate_scripts(const std::vector<script_to_validate>& scripts, validations_handler done) override {
         std::map<std::string, std::string> left_out;

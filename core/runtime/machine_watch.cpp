@@ -163,10 +163,10 @@ void machine_watch::look_for_missing_programs() {
     // A look at a large target takes seconds. Looks that pile up would keep systemd busy all the time.
     if (reads_programs_) return void(programs_changed_ = due);
     auto config = std::make_shared<configuration>(around_.core().state().config);
-    auto missing = std::make_shared<std::map<std::string, std::string>>();
+    auto missing = std::make_shared<std::map<std::string, std::string>>(missing_);
     reads_programs_ = program_reader_.run(
         [config, missing, places = places_] {
-            *missing = missing_programs(*config, places.node);
+            *missing = missing_programs(*config, places.node, *missing);
             missing->merge(missing_plugins(*config, places.node, places.plugin_dir));
         },
         [this, missing] {

@@ -25,6 +25,7 @@
 #include "runtime/subnet_watch.hpp"
 #include "runtime/unit_files.hpp"
 #include "units/lacks.hpp"
+#include "units/parts.hpp"
 #include "units/rights.hpp"
 
 namespace mainstay::runtime {
@@ -199,11 +200,14 @@ std::vector<program_seen> look_at_programs(const std::vector<std::string>& paths
     units::timely_systemd systemd;
     std::vector<program_seen> seen;
     seen.reserve(paths.size());
-    for (const auto& path : paths)
-        seen.push_back(path.starts_with(commands_prefix)
-                           ? look_at_commands(path.substr(commands_prefix.size()), systemd)
-                       : path.starts_with(lacks_prefix) ? as_answer({.doubt = lack_asked_for(path, systemd)})
-                                                        : look_at_program(path));
+    auto look = [&systemd](const std::string& path) {
+        if (path.starts_with(commands_prefix)) return look_at_commands(path.substr(commands_prefix.size()), systemd);
+        if (path.starts_with(lacks_prefix)) return as_answer({.doubt = lack_asked_for(path, systemd)});
+        if (!path.starts_with(unit_prefix)) return look_at_program(path);
+        const auto unit = path.substr(unit_prefix.size());
+        return look_at_unit(unit, units::others_of_family(systemd, unit));
+    };
+    for (const auto& path : paths) seen.push_back(look(path));
     return seen;
 }
 

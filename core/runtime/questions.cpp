@@ -105,15 +105,15 @@ struct program_surveys::body {
     void ask(node::survey::question question) {
         if (question.node != own_name)
             return feed(node::ask_programs{question.node, question.id, std::move(question.paths)});
-        look(question.node, question.id, std::move(question.paths),
+        look(question.node, question.id, question.paths,
              [this](auto id, auto seen) { answered(own_name, id, seen); });
     }
 
     // A question that is repeated while its look is under way starts no second look.
     template <class Done>
-    void look(const std::string& asker, std::uint64_t id, std::vector<std::string> paths, Done done) {
+    void look(const std::string& asker, std::uint64_t id, const std::vector<std::string>& paths, Done done) {
         if (!under_way.insert({asker, id}).second) return;
-        bool taken = files.look(std::move(paths), [this, asker, id, done = std::move(done)](auto seen) {
+        bool taken = files.look(paths, [this, asker, id, done = std::move(done)](auto seen) {
             under_way.erase({asker, id});
             done(id, std::move(seen));
         });

@@ -107,7 +107,8 @@ std::vector<std::string> lost_addresses(const configuration& config, const std::
     return lost;
 }
 
-std::map<std::string, std::string> missing_programs(const configuration& config, const std::string& node) {
+std::map<std::string, std::string> missing_programs(const configuration& config, const std::string& node,
+                                                    const std::map<std::string, std::string>& former) {
     std::map<std::string, std::string> found;
     std::map<std::string, std::vector<named_program>> by_package;
     units::timely_systemd systemd;
@@ -127,6 +128,7 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
             auto question = question_for_lacks(config, item);
             if (auto lack = question.empty() ? "" : lack_asked_for(question, systemd); !lack.empty())
                 found.emplace(item.package, lack_text(lack, node));
+            if (systemd.is_silent() && former.contains(item.package)) found.insert(*former.find(item.package));
             continue;
         }
         item.alone = item.needed && !is_behind_a_link(item.path);

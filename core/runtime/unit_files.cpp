@@ -14,7 +14,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/unit_name.hpp"
 #include "guard/writers.hpp"
 #include "runtime/unit_locks.hpp"
 
@@ -221,7 +220,7 @@ bool lacks_its_program(const std::string& unit) {
 
 // The parts of a unit count as the unit does: Debian's postgresql.service is nothing but its parts. So does the
 // service behind a socket or a timer.
-std::set<std::string> family_among(const std::string& own, const std::string& started) {
+std::set<std::string> family_in_files(const std::string& own, const std::string& started) {
     std::set<std::string> family{own};
     std::istringstream names(started);
     for (std::string name; names >> name;) {
@@ -308,25 +307,22 @@ bool is_active(const std::string& unit) {
     return std::filesystem::is_symlink("/run/systemd/units/invocation:" + unit, none);
 }
 
-// The units that have the lock of `unit` now, with a blank after each.
-std::string locked_with(const std::string& unit) {
-    std::string names;
-    for (const auto& folder : entries_of(unit_folders.front())) {
-        std::vector<std::string> permits;
-        read_units(folder / lock_name, unit, {"ConditionPathExists"}, permits);
-        if (!permits.empty() && permits.front() == unit_permits + ('/' + unit)) names += folder.stem().string() + ' ';
-    }
-    return names;
-}
-
 // The lines by which a halt or a start reaches across the border of the family. A former build takes these words for
 // the names of units that no package has.
 std::string ties_of(const std::set<std::string>& family) {
+    constexpr std::size_t units_max = 1024;
+    std::vector<std::string> required(family.begin(), family.end());  // with the units that these require
+    for (std::size_t i = 0; i < std::min(required.size(), units_max); ++i)
+        for (const auto& other : named_by(required[i], {"Requires", "BindsTo", "Requisite"}))
+            if (!other.ends_with(".target") && std::count(required.begin(), required.end(), real_name(other)) == 0)
+                required.push_back(real_name(other));
     std::set<std::string> ties;
-    for (const auto& name : family)
+    for (const auto& name : required)
         for (const char* key : {"PartOf", "Requisite", "StopPropagatedFrom", "PropagatesStopTo", "Conflicts"})
             for (const auto& other : named_by(name, {key}))
-                if (!family.contains(real_name(other))) ties.insert(key + ('=' + real_name(other)) + ' ');
+                if (!family.contains(real_name(other)) &&
+                    (family.contains(name) || std::string_view(key) != "PropagatesStopTo"))
+                    ties.insert(key + ('=' + real_name(other)) + ' ');
     return std::accumulate(ties.begin(), ties.end(), std::string());
 }
 
@@ -337,11 +333,8 @@ std::string cut_to_fit(std::string words, std::size_t bytes_max) {
 
 }  // namespace
 
-// With `manual` in its start.conf, Debian's postgresql.service no longer wants its instance. That server may still run
-// on another node. So a unit that has lost all its parts keeps them locked, for as long as they have PartOf= on it.
 std::set<std::string> family_of_unit(const std::string& unit) {
-    auto family = family_among(real_name(unit), started_with(unit));
-    return family.size() > 1 ? family : family_among(real_name(unit), locked_with(unit));
+    return family_in_files(real_name(unit), started_with(unit));
 }
 
 bool is_active_and_disabled(const std::string& unit) {
@@ -349,7 +342,7 @@ bool is_active_and_disabled(const std::string& unit) {
     return is_active(unit) && enabled_starter(unit, {}, visited).empty();
 }
 
-program_seen look_at_unit(const std::string& unit) {
+program_seen look_at_unit(const std::string& unit, std::set<std::string> family) {
     program_seen out;
     if (unit.find('/') != std::string::npos) return out;
     auto file = file_of_unit(unit);
@@ -363,7 +356,7 @@ program_seen look_at_unit(const std::string& unit) {
     const auto started = started_with(unit);
     out.digest = started;
     const auto own = real_name(unit);
-    const auto family = family_among(own, started);
+    family.merge(family_in_files(own, started));
     std::string running;
     std::set<std::string> visited;
     out.writer = enabled_starter(own, family, visited);

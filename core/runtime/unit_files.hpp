@@ -8,7 +8,8 @@
 
 namespace mainstay::runtime {
 
-[[nodiscard]] program_seen look_at_unit(const std::string& unit);
+// `family` has the parts that systemd has named. The files may not show all of them.
+[[nodiscard]] program_seen look_at_unit(const std::string& unit, std::set<std::string> family = {});
 // The real name of the unit, and the units that start and stop with it.
 [[nodiscard]] std::set<std::string> family_of_unit(const std::string& unit);
 [[nodiscard]] bool is_active_and_disabled(const std::string& unit);

@@ -5,6 +5,7 @@
 
 #include "runtime/clock.hpp"
 #include "runtime/unit_files.hpp"
+#include "units/parts.hpp"
 
 namespace mainstay::runtime {
 
@@ -24,6 +25,54 @@ bool runs_here(const node::node& core, const std::string& package) {
     auto item = core.state().packages.find(package);
     return core.state().is_detached(core.self()) && item != core.state().packages.end() && item->second.active() &&
            item->second.owner == core.self() && item->second.owner_boot.machine == core.look().self.boot.machine;
+}
+
+// Also keeps the present locks of former parts, if `stays` says so for one of them.
+template <class Stays>
+std::map<std::string, std::string> with_former_parts(const unit_families& families, const lock_places& places,
+                                                     Stays stays) {
+    auto locks = locks_for(families);
+    std::set<std::string> present;
+    for (const auto& [unit, family] : families) present.insert(family.begin(), family.end());
+    for (const auto& [unit, family] : families) {
+        const auto locked = locked_with(places, unit);
+        for (const auto& name : locked)
+            if (!present.contains(name) && stays(name, locked)) locks[name] = unit;
+    }
+    return locks;
+}
+
+struct lock_reading {
+    unit_families families;
+    std::map<std::string, std::string> troubles;
+    bool is_whole = false;
+};
+
+// Fills in the families of `now`, and locks them. The files come first, because systemd may be slow. But only systemd
+// knows all aliases and drop-ins.
+// Links that a generator makes are gone for a moment during each reload. So a part of the `last` reading still counts.
+void read_and_lock(lock_reading& now, unit_families last, const std::set<std::string>& never_locked,
+                   const lock_places& places) {
+    unit_families both;
+    for (auto& [name, family] : now.families) {
+        both[name] = family = family_of_unit(name);
+        both[name].merge(last[name]);
+    }
+    auto may_stay = [&](const std::string& name, const units::word_list&) { return !never_locked.contains(name); };
+    if (write_locks(places, with_former_parts(both, places, may_stay), now.troubles)) reload_systemd();
+
+    units::timely_systemd systemd;
+    for (auto& [name, family] : now.families) {
+        family.merge(units::others_of_family(systemd, name));
+        both[name].insert(family.begin(), family.end());
+    }
+    // A part that is masked here, or no longer wanted, may still run on another node.
+    auto stays = [&](const std::string& name, const units::word_list& locked) {
+        const auto part = systemd.settings_of(name);
+        return part.one("LoadState") != "loaded" || units::is_part_of(part, locked);
+    };
+    if (write_locks(places, with_former_parts(both, places, stays), now.troubles)) reload_systemd();
+    now.is_whole = !systemd.is_silent();
 }
 
 }  // namespace
@@ -98,25 +147,15 @@ void unit_keeper::set(const std::string& name, locked_unit& unit, bool permit) {
 void unit_keeper::write(const node::node& core) {
     if (!core.settled()) return;
     unwritten_ = false;
-    struct reading {
-        unit_families families;
-        std::map<std::string, std::string> troubles;
-    };
-    auto now = std::make_shared<reading>();
+    auto now = std::make_shared<lock_reading>();
     for (const auto& [name, unit] : units_) now->families[name];
-    // Links that a generator makes are gone for a moment during each reload of systemd. So a part that the last reading
-    // has found still counts, and a reading that differs from the last one is repeated soon.
-    auto work = [now, last = families_, places = places_]() mutable {
-        unit_families both;
-        for (auto& [name, family] : now->families) {
-            both[name] = family = family_of_unit(name);
-            both[name].merge(last[name]);
-        }
-        if (write_locks(places, locks_for(both), now->troubles)) reload_systemd();
+    auto work = [now, last = families_, open = units_never_locked(core.state().config, core.name()), places = places_] {
+        read_and_lock(*now, last, open, places);
     };
+    // A reading that differs from the last one is repeated soon.
     auto then = [this, now] {
         lock_troubles_ = now->troubles;
-        if (std::exchange(families_, now->families) != now->families) due_ = time_point::min();
+        if (std::exchange(families_, now->families) != now->families || !now->is_whole) due_ = time_point::min();
     };
     due_ = beside_.run(std::move(work), std::move(then)) ? boot_now() + locks_every : time_point::min();
 }

@@ -70,19 +70,22 @@ bool remove_other_locks(const lock_places& places, const std::map<std::string, s
 
 }  // namespace
 
+std::set<std::string> units_never_locked(const configuration& config, const std::string& node) {
+    std::set<std::string> units;
+    for (const auto& package : config.packages)
+        for (const auto& resource : package.resources)
+            if (auto unit = unit_of(resource, node); !unit.empty() && package.everywhere() && package.may_run_on(node))
+                units.insert(std::move(unit));
+    return units;
+}
+
 std::map<std::string, std::set<std::string>> units_to_lock(const configuration& config, const std::string& node) {
     std::map<std::string, std::set<std::string>> units;
-    std::set<std::string> everywhere;
-    for (const auto& package : config.packages) {
-        if (!package.nodes.empty() && std::count(package.nodes.begin(), package.nodes.end(), node) == 0) continue;
-        for (const auto& resource : package.resources) {
-            auto unit = unit_of(resource, node);
-            if (unit.empty() || !can_be_locked(unit)) continue;
-            units[unit].insert(package.name);
-            if (package.everywhere()) everywhere.insert(unit);
-        }
-    }
-    for (const auto& unit : everywhere) units.erase(unit);
+    for (const auto& package : config.packages)
+        for (const auto& resource : package.resources)
+            if (auto unit = unit_of(resource, node); !unit.empty() && can_be_locked(unit) && package.may_run_on(node))
+                units[unit].insert(package.name);
+    for (const auto& unit : units_never_locked(config, node)) units.erase(unit);
     return units;
 }
 
@@ -116,6 +119,16 @@ bool write_locks(const lock_places& places, const std::map<std::string, std::str
         changed = changed || written;
     }
     return changed;
+}
+
+std::vector<std::string> locked_with(const lock_places& places, const std::string& opener) {
+    std::vector<std::string> units;
+    std::error_code wrong;
+    for (std::filesystem::directory_iterator at(places.units, wrong), end; !wrong && at != end; at.increment(wrong))
+        if (at->path().extension() == ".d" &&
+            read_text(at->path() / lock_name).text == lock_text(places.permits + '/' + opener))
+            units.push_back(at->path().stem());
+    return units;
 }
 
 bool has_lock(const lock_places& places, const std::string& unit) {

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/result.hpp"
 #include "base/unit_name.hpp"
@@ -35,6 +36,11 @@ using unit_families = std::map<std::string, std::set<std::string>>;
 [[nodiscard]] bool write_locks(const lock_places& places, const std::map<std::string, std::string>& locks,
                                std::map<std::string, std::string>& troubles);
 
+// The units of multi-node packages.
+[[nodiscard]] std::set<std::string> units_never_locked(const configuration& config, const std::string& node);
+
+// The units whose present lock opens with the permit of `opener`.
+[[nodiscard]] std::vector<std::string> locked_with(const lock_places& places, const std::string& opener);
 [[nodiscard]] bool has_lock(const lock_places& places, const std::string& unit);
 
 [[nodiscard]] result<void> set_permit(const lock_places& places, const std::string& unit, bool given);

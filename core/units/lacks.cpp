@@ -1,21 +1,17 @@
 #include "units/lacks.hpp"
 
-#include <unistd.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
 
 #include "base/unit_name.hpp"
+#include "units/parts.hpp"
 
 namespace mainstay::units {
 
 namespace {
-
-bool is_part_of(const settings& unit, const word_list& family) {
-    auto wholes = unit.all_of({"PartOf", "BindsTo", "StopPropagatedFrom"});
-    return std::find_first_of(wholes.begin(), wholes.end(), family.begin(), family.end()) != wholes.end();
-}
 
 // A target, or a service such as Debian's postgresql.service.
 bool runs_nothing(const settings& unit) {
@@ -41,16 +37,14 @@ public:
 
     std::string find(const settings& top) && {
         needed_ = {top.one("Id")};
+        parts_ = parts_among(relations_in(settings_of_), needed_.front());
         for (std::size_t i = 0; i < std::min(needed_.size(), units_max); ++i)
             if (auto lack = add_needs_of(settings_of_(needed_[i])); !lack.empty()) return lack;
-        auto wanted = top.all_of({"Wants", "Requires"});
-        auto parts = top.all_of({"ConsistsOf", "BoundBy", "PropagatesStopTo"});
-        if (runs_nothing(top) &&
-            std::find_first_of(parts.begin(), parts.end(), wanted.begin(), wanted.end()) == parts.end())
-            return needed_.front() + " has no parts";
+        if (runs_nothing(top) && parts_.empty()) return needed_.front() + " has no parts";
         for (const auto& name : needed_)
             if (auto unit = settings_of_(name); name == needed_.front() || !has_condition(unit))
-                if (auto program = missing_program(unit); !program.empty()) return needs(name, program, "missing");
+                if (auto program = missing_program(unit); !program.empty())
+                    return needs(name, program, "missing or not executable");
         return {};
     }
 
@@ -63,10 +57,10 @@ private:
         const auto required = unit.all_of({"Requires", "BindsTo", "Triggers"});
         // A missing unit can't say that it is a part. But an administrator's own target has no other purpose.
         bool wants_parts = runs_nothing(unit) && !is_shipped(unit.one("FragmentPath"));
-        for (const auto& name : unit.all_of({"Requires", "BindsTo", "Triggers", "Wants"})) {
+        for (const auto& name : unit.all_of({"Requires", "BindsTo", "Triggers", "Wants", "Upholds"})) {
             if (is_of_the_machine(name) || has_word(needed_, name)) continue;
             const auto other = settings_of_(name);
-            bool is_part = is_part_of(other, needed_);
+            bool is_part = has_word(parts_, name);
             if (name.ends_with("mount")) {
                 if (other.one("ActiveState") != "active") coming_.push_back(other.one("Where"));
                 continue;
@@ -74,7 +68,8 @@ private:
             if (other.one("ActiveState") == "active" && !is_part) continue;
             if (other.one("Type") == "oneshot" && other.all("TriggeredBy").empty()) coming_.emplace_back("/");
             const auto state = other.one("LoadState");
-            if ((state == "not-found" || state == "masked") && (wants_parts || has_word(required, name)))
+            if ((state == "not-found" || state == "masked") &&
+                ((wants_parts && !name.ends_with(".target")) || has_word(required, name)))
                 return needs(unit.one("Id"), name, state == "masked" ? "masked" : "missing");
             if (is_part || has_word(required, name)) needed_.push_back(name);
         }
@@ -90,6 +85,7 @@ private:
         for (const char* key : {"ExecStartPre", "ExecStart"})
             for (const auto& each : unit.commands.contains(key) ? unit.commands.at(key) : std::vector<command>()) {
                 bool is_optional = each.flags && has_word(*each.flags, "ignore-failure");
+                is_optional = is_optional || (!each.program.starts_with('/') && !unit.all("ExecSearchPath").empty());
                 if (!is_optional && is_missing(each.program, may_be_made)) return each.program;
                 may_be_made = true;
             }
@@ -98,8 +94,13 @@ private:
 
     [[nodiscard]] bool is_missing(const std::filesystem::path& program, bool may_be_made) const {
         const word_list of_the_system{"/bin", "/sbin", "/usr/bin", "/usr/sbin", "/usr/local/bin", "/usr/local/sbin"};
-        if (!program.is_absolute() || (may_be_made && !has_word(of_the_system, program.parent_path()))) return false;
-        if (::access(program.c_str(), F_OK) == 0 || errno != ENOENT) return false;
+        if (!program.is_absolute())
+            return std::all_of(of_the_system.begin(), of_the_system.end(),
+                               [&](const auto& folder) { return is_missing(folder / program, false); });
+        if (may_be_made && !has_word(of_the_system, program.parent_path())) return false;
+        // The mode counts, and not access(): root may have no rights on a file server.
+        struct stat info {};
+        if (::stat(program.c_str(), &info) == 0 ? (info.st_mode & 0111U) != 0 : errno != ENOENT) return false;
         std::error_code none;
         for (auto at = program; at.has_relative_path(); at = at.parent_path()) {
             // A link may lead to a file system that is mounted later.
@@ -111,6 +112,7 @@ private:
 
     word_list coming_;
     const settings_source& settings_of_;
+    word_list parts_;
     word_list needed_;  // the unit, its parts, and what they require
 };
 

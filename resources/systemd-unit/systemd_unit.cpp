@@ -90,6 +90,7 @@ public:
             return {sdk::outcome::not_running, wrong};
         if (before.active != "active") (void)std::remove(had_server_file().c_str());
         note_stop_command(systemd);
+        remember_family(systemd, unit_);
         restarts_ = restarts_when_well_ = 0;
         auto end = systemd.start(unit_, limit("start_timeout"));
         // The job is done also when a condition of the unit is not met, or a part has failed.
@@ -125,6 +126,7 @@ public:
             auto back = std::find_if(family.begin(), family.end(),
                                      [&](const auto& unit) { return !systemd.is_down_for_good(unit); });
             if (back == family.end()) {
+                mainstay::systemd_unit::forget_family(unit_);
                 stop_empty_wholes(systemd);
                 return {sdk::outcome::ok, {}};
             }
@@ -135,6 +137,7 @@ public:
     sdk::answer status() {
         auto systemd = reach_systemd();
         auto now = systemd.look_at(unit_);
+        if (now.active == "active") remember_family(systemd, unit_);
         if (keeps_failing(now))
             return {sdk::outcome::failed, unit_ + " has ended, and systemd starts it again: journalctl -u " + unit_};
         if (auto dead = dead_part(systemd, now); !dead.empty()) return {sdk::outcome::failed, dead};
@@ -288,15 +291,13 @@ private:
     [[nodiscard]] std::string dead_part(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole) const {
         if (whole.active != "active" || (whole.detail != "exited" && !unit_.ends_with(".target"))) return {};
         auto parts = parts_of(systemd, unit_);
-        if (parts.empty() && (unit_.ends_with(".target") || systemd.does_nothing(unit_))) {
-            // A part still serves if the unit has stopped wanting it since its start. The daemon raises an alarm.
-            parts = systemd.related(unit_, {"ConsistsOf", "BoundBy"});
-            std::erase_if(parts, [&](const auto& part) {
-                return !unit_manager::is_of_cluster(part) || systemd.is_down_for_good(part);
-            });
-            if (parts.empty()) return "it has no parts on this node, and runs nothing itself";
-        }
-        bool any = parts.empty();
+        // A part still serves if it was masked or renamed, or is no longer wanted.
+        const auto former = mainstay::systemd_unit::remembered_family(unit_);
+        bool any = std::any_of(former.begin(), former.end(),
+                               [&](const auto& part) { return !systemd.is_down_for_good(part); });
+        if (parts.empty() && !any && (unit_.ends_with(".target") || systemd.does_nothing(unit_)))
+            return "it has no parts on this node, and runs nothing itself";
+        any = any || parts.empty();
         for (const auto& part : parts) {
             auto now = systemd.look_at(part);
             bool down = systemd.is_down_for_good(part);

@@ -8,16 +8,20 @@
 #include <array>
 #include <charconv>
 #include <csignal>
+#include <cstdio>
 #include <ctime>
 #include <fstream>
+#include <iterator>
 #include <optional>
 #include <set>
 #include <sstream>
 #include <thread>
 
+#include "base/unit_name.hpp"
 #include "common/unique_fd.hpp"
 #include "guard/writers.hpp"
 #include "unit_sessions.hpp"
+#include "units/parts.hpp"
 
 namespace mainstay::systemd_unit {
 
@@ -60,7 +64,45 @@ std::optional<std::time_t> start_of(pid_t pid) {
     return std::time(nullptr) - up.tv_sec + ticks / ::sysconf(_SC_CLK_TCK);
 }
 
+units::relations_source relations_from(unit_manager& systemd) {
+    return [&systemd](const auto& unit, auto lists) { return systemd.related(unit, lists); };
+}
+
+// Its own resource stops such a unit.
+bool is_unit_of_a_package(const std::string& unit) {
+    return ::access((unit_permits + ('/' + unit)).c_str(), F_OK) == 0;
+}
+
+std::string family_file(const std::string& unit) { return "/run/systemd/system/" + unit + ".d/mainstay-family"; }
+
 }  // namespace
+
+std::vector<std::string> remembered_family(const std::string& unit) {
+    std::ifstream in(family_file(unit));
+    std::vector<std::string> names{std::istream_iterator<std::string>(in), {}};
+    std::erase_if(names, is_unit_of_a_package);
+    return names;
+}
+
+void remember_family(unit_manager& systemd, const std::string& unit) {
+    auto family = units::family_among(relations_from(systemd), unit);
+    family.erase(family.begin());
+    std::erase_if(family, is_unit_of_a_package);
+    const auto former = remembered_family(unit);
+    for (const auto& name : former)
+        if (!units::has_word(family, name) && (!systemd.is_down_for_good(name) || systemd.is_populated(name)))
+            family.push_back(name);
+    if (family == former) return;
+    // On a full /run the former list stays.
+    const auto next = family_file(unit) + ".new";
+    (void)::mkdir(next.substr(0, next.rfind('/')).c_str(), 0755);
+    std::ofstream out(next);
+    for (const auto& name : family) out << name << '\n';
+    out.close();
+    if (out) (void)std::rename(next.c_str(), family_file(unit).c_str());
+}
+
+void forget_family(const std::string& unit) { (void)std::remove(family_file(unit).c_str()); }
 
 bool is_trigger(const std::string& unit) {
     return unit.ends_with(".socket") || unit.ends_with(".timer") || unit.ends_with(".path");
@@ -70,6 +112,7 @@ std::vector<std::string> units_to_stop(unit_manager& systemd, const std::string&
     std::set<std::string> seen{"mainstay.service"};
     std::vector<std::string> all;
     collect(systemd, unit, seen, all);
+    for (const auto& name : remembered_family(unit)) collect(systemd, name, seen, all);
     std::vector<std::string> out;
     std::set<std::string> left;
     for (const auto& name : all) {
@@ -122,15 +165,7 @@ pid_t server_outside(const unit_state& now) {
 }
 
 std::vector<std::string> parts_of(unit_manager& systemd, const std::string& unit) {
-    std::vector<std::string> all{unit};
-    for (std::size_t i = 0; i < all.size(); ++i) {
-        auto wanted = systemd.related(all[i], {"Wants", "Requires"});
-        for (auto& name : systemd.related(all[i], {"ConsistsOf", "BoundBy", "PropagatesStopTo"}))
-            if (std::count(wanted.begin(), wanted.end(), name) > 0 && std::count(all.begin(), all.end(), name) == 0)
-                all.push_back(std::move(name));
-    }
-    all.erase(all.begin());
-    return all;
+    return units::parts_among(relations_from(systemd), unit);
 }
 
 bool has_processes(unit_manager& systemd, const std::string& unit) {

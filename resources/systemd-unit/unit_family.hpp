@@ -11,8 +11,14 @@ namespace mainstay::systemd_unit {
 // A socket, a timer or a path: it starts another unit.
 [[nodiscard]] bool is_trigger(const std::string& unit);
 
-// The unit and those that `systemctl stop` would end with it, in the order in which systemd would stop them. First come
-// the sockets and timers that would start one of them again.
+// A part that is masked, removed or edited keeps running, but systemd forgets whose part it was. So a file lists the
+// parts, and the services of their sockets and timers, until they have stopped.
+void remember_family(unit_manager& systemd, const std::string& unit);
+[[nodiscard]] std::vector<std::string> remembered_family(const std::string& unit);
+void forget_family(const std::string& unit);
+
+// The unit, its remembered family, and those that `systemctl stop` would end with them, in the order in which systemd
+// would stop them. First come the sockets and timers that would start one of them again.
 [[nodiscard]] std::vector<std::string> units_to_stop(unit_manager& systemd, const std::string& unit);
 
 // Returns the units that start and stop with this one, recursively. Debian's postgresql.service consists only of such.

@@ -325,7 +325,9 @@ std::vector<std::string> unit_manager::related(const std::string& unit, std::ini
         auto path = path_of(unit);
         for (const char* list : lists) {
             sd_bus_message* raw = nullptr;
-            check(sd_bus_get_property(bus_.get(), service, path.c_str(), any, list, nullptr, &raw, "as"), unit);
+            int code = sd_bus_get_property(bus_.get(), service, path.c_str(), any, list, nullptr, &raw, "as");
+            if (code == -EBADR && std::string_view(list) == "Upholds") continue;  // it came with systemd 249
+            check(code, unit);
             const message answer(raw, sd_bus_message_unref);
             check(sd_bus_message_enter_container(raw, 'a', "s"), unit);
             for (const char* name = nullptr; sd_bus_message_read(raw, "s", &name) > 0;) names.emplace_back(name);

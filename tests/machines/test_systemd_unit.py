@@ -160,6 +160,33 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "hactl package move db node2 --wait 100s")
         self.refused("node1", "pgrep -x sleep")
 
+    def test_parts_that_are_hard_to_see_run_only_once(self):
+        self.form_as_the_readme_says()
+        server = "[Service]\nExecStart=sleep 8001\n"
+        units = {"all.target": "[Unit]\nWants=inner.service outer.service by-prefix.service\nUpholds=held.service\n",
+                 "inner.service": "[Unit]\nPartOf=outer.service\n" + server,
+                 "outer.service": "[Unit]\nPartOf=all.target\n" + server,
+                 "held.service": "[Unit]\nPartOf=all.target\nRequires=aid.service\n[Service]\nExecStart=nap 8002\n",
+                 "aid.service": "[Unit]\nPartOf=nginx.service\n[Service]\nExecStart=/bin/tail -f /dev/null\n",
+                 "by-prefix.service": server, "by-.service.d/a.conf": "[Unit]\nPartOf=all.target\n"}
+        for node in self.machines.names:
+            self.on(node, "mkdir /etc/systemd/system/by-.service.d; cp /bin/sleep /usr/local/bin/nap")
+            for name, text in units.items():
+                self.machines.write(node, f"/etc/systemd/system/{name}", text)
+        self.machines.write("node1", "/root/db.conf", DB.replace("postgresql@15-main", "all.target"))
+        added = self.on("node1", "hactl package add db.conf")
+        with self.subTest("a tie of a unit that it requires"):
+            self.assertIn("PartOf=nginx.service", added)
+        with self.subTest("the locks"):
+            self.wait_for_the_lock("node2", "inner")
+            self.refused("node2", "systemctl start inner by-prefix; pgrep -x sleep")
+        with self.subTest("a program without its mode"):
+            self.on("node2", "chmod 644 /usr/local/bin/nap")
+            self.until("node1", "hactl cluster check", "held.service needs nap")
+        self.on("node2", "chmod 755 /usr/local/bin/nap")
+        self.on("node1", "rm /etc/systemd/system/inner.service; systemctl daemon-reload; hactl node halt node1 --yes")
+        self.refused("node1", "pgrep -x 'sleep|nap'")
+
     def add_unit(self, unit, files, package=None):
         """A package for the unit, on node1. It is named like the unit, unless a name is given.
         Returns what `package add` has said."""

@@ -71,12 +71,13 @@ void judge_tie(const configuration& config, const named_program& item, const std
     if (tie.starts_with("PropagatesStopTo=")) std::swap(cause, victim);
     if (item.package == owner.package || never_meet(config, item, owner)) return;
     if (by_halt && always_runs_beside(config, victim, cause)) return;
-    checking::add_warning(found, item.where, item.keyword,
-                          fmt::format("{0} has {1} (itself, or in a part), so {2} of package {3} on the same node "
-                                      "fails package {4}: give {4} a dependency with "
-                                      "dependency_condition {3} = {5}, or take that line out of the unit",
-                                      item.path.substr(unit_prefix.size()), tie, by_halt ? "a halt" : "a start", cause,
-                                      victim, by_halt ? "UP" : "DOWN"));
+    checking::add_warning(
+        found, item.where, item.keyword,
+        fmt::format("{0} has {1} (itself, or in a unit that it needs), so {2} of package {3} on the same node "
+                    "fails package {4}: give {4} a dependency with "
+                    "dependency_condition {3} = {5}, or take that line out of the unit",
+                    item.path.substr(unit_prefix.size()), tie, by_halt ? "a halt" : "a start", cause, victim,
+                    by_halt ? "UP" : "DOWN"));
 }
 
 // /etc/init.d/nginx and nginx.service are one server. The lock of the unit does not stop the script.

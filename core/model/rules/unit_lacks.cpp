@@ -21,7 +21,7 @@ std::string question_for_lacks(const configuration& config, const named_program&
 }
 
 std::string lack_text(const std::string& answer, const std::string& nodes) {
-    return answer + " on " + nodes + "; repair that there, then systemctl daemon-reload";
+    return answer + " on " + nodes + lack_remedy;
 }
 
 void judge_lacks(const named_program& item, const program_looks& looks, problems& found) {

@@ -15,6 +15,8 @@ inline constexpr std::string_view lacks_prefix = "lacks:";
 // Returns that question for the unit `item`. It is empty if an earlier script of the package could bring units.
 [[nodiscard]] std::string question_for_lacks(const configuration& config, const named_program& item);
 
+// Each lack_text() ends so.
+inline constexpr const char* lack_remedy = "; repair that there, then systemctl daemon-reload";
 [[nodiscard]] std::string lack_text(const std::string& answer, const std::string& nodes);
 
 void judge_lacks(const named_program& item, const program_looks& looks, problems& found);

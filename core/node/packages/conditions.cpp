@@ -92,7 +92,7 @@ void conditions::report_of_package(turn& now, const std::string& package, const 
     auto subject = package + ' ' + event + ' ' + now.self.name;
     auto alarm = now.state.alarms.find(subject);
     bool stands = alarm != now.state.alarms.end();
-    // One lack is repaired, and the next one shows. The log may have changed our words, so they are sent only once.
+    // After a repair the next lack may show. The log may alter a text, so we also compare with what we last sent.
     bool is_outdated = stands && std::string_view(event) == cluster::program_event &&
                        !alarm->second.text.ends_with(said) && lacks_said_[package] != said;
     if ((said.empty() != stands && !is_outdated) || now.ask.is_open(subject)) return;
