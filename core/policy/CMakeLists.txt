@@ -11,4 +11,5 @@ mainstay_library(policy
   plan_text.cpp
   protection.cpp
   replaced_links.cpp
+  start_in_doubt.cpp
   LINK mainstay_cluster)

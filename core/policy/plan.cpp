@@ -4,10 +4,10 @@
 #include <set>
 
 #include "base/assert.hpp"
-#include "cluster/failed_starts.hpp"
 #include "cluster/silent_subnet.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
+#include "model/rules/unit_lacks.hpp"
 #include "policy/decide.hpp"
 #include "policy/start_in_doubt.hpp"
 
@@ -364,7 +364,9 @@ bool plan::harms_in_vain() {
                (!in_the_way_now(item, trial_.at[index]).empty() || used_now().too_heavy(trial_.at[index], *item.of));
     };
     auto unfit = std::find_if(trial_.order.begin(), trial_.order.end(), [&](std::size_t index) {
-        return moves(index) && cluster::is_unfit(*state_, all_[index].name(), trial_.at[index]);
+        // A unit may start without one of its parts, and that is better than no failover.
+        auto why = moves(index) ? cluster::why_unfit(*state_, all_[index].name(), trial_.at[index]) : "";
+        return !why.empty() && !why.ends_with(lack_remedy);
     });
     if (unfit == trial_.order.end()) return false;
     if (!drags && std::none_of(trial_.order.begin(), trial_.order.end(), takes_a_place)) return false;
@@ -461,8 +463,7 @@ bool plan::may_fail_back(std::size_t index) const {
     if (cluster::gets_no_log(*state_, item.of->list.front())) return false;
     // A package that serves is not halted for a start that is known to fail.
     if (item.here && item.here != item.of->list.front() &&
-        (cluster::is_unfit(*state_, item.name(), item.of->list.front()) ||
-         cluster::has_failed_start(*state_, item.name(), item.of->list.front()) ||
+        (is_likely_to_fail_on(*state_, item.name(), item.of->list.front()) ||
          !start_in_doubt(*state_, item.name()).empty()))
         return false;
     return std::all_of(item.of->dependents.begin(), item.of->dependents.end(), [&](std::size_t other) {

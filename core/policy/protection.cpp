@@ -16,6 +16,7 @@
 #include "model/syntax/print.hpp"
 #include "model/timing.hpp"
 #include "policy/decide.hpp"
+#include "policy/start_in_doubt.hpp"
 
 namespace mainstay::policy {
 
@@ -468,18 +469,6 @@ private:
         return why_unreachable(made);
     }
 
-    // The package's own monitor may set a generic resource at each start. But then it is up where the package runs now.
-    [[nodiscard]] std::string awaited_resource(const subject& item) const {
-        auto lacks_on = [&](node_id node) {
-            for (const auto& lack : state_.lacks(*item.config, node))
-                if (lack.what == cluster::report::during_resource_down) return lack.text;
-            return std::string();
-        };
-        const auto& now = state_.packages.at(item.name());
-        bool is_never_set = now.phase == cluster::package_phase::running && !lacks_on(now.owner).empty();
-        return is_never_set ? lacks_on(item.where) : "";
-    }
-
     // If its start fails, the package goes on to the next node.
     [[nodiscard]] bool has_another_node(const plan& made, const subject& item) const {
         auto next = made.without(item.where).find(item.name())->where;
@@ -493,7 +482,8 @@ private:
             return head + ", where link " + link + " in the network of its clients is down";
         if (cluster::has_failed_start(state_, item.name(), item.where) && !has_another_node(made, item))
             return head + ", where its last start has failed";
-        if (auto lack = awaited_resource(item); !lack.empty()) return head + ", and its start would wait: " + lack;
+        if (auto lack = awaited_resource(state_, item.name(), item.where); !lack.empty())
+            return head + ", and its start would wait: " + lack;
         if (item.config->filesystems.empty()) return {};
         for (const auto& other : made.all()) {
             if (&other == &item || !other.now->active() || other.now->owner != item.where) continue;

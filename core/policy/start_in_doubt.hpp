@@ -1,25 +1,19 @@
 // Would a package that serves fail its next start? It must not be halted then, unless somebody asks for just that.
 #pragma once
 
-#include <algorithm>
 #include <string>
-#include <vector>
 
-#include "cluster/service_warnings.hpp"
+#include "cluster/state.hpp"
 
 namespace mainstay::policy {
 
 // Returns such a package among `moved` and those that halt with it, or empty.
-[[nodiscard]] inline std::string start_in_doubt(const cluster::state& state, const std::string& moved) {
-    if (state.alarms.empty()) return {};
-    std::vector<std::string> halted{moved};
-    for (std::size_t i = 0; i < halted.size(); ++i) {
-        if (!cluster::failed_to_add(state, halted[i]).empty() || cluster::fails_changed_check(state, halted[i]))
-            return halted[i];
-        for (auto& name : state.active_dependents(halted[i]))
-            if (std::count(halted.begin(), halted.end(), name) == 0) halted.push_back(std::move(name));
-    }
-    return {};
-}
+[[nodiscard]] std::string start_in_doubt(const cluster::state& state, const std::string& moved);
+
+// True if the start of `moved` is likely to fail on that node, or that of a package which would have to go with it.
+[[nodiscard]] bool is_likely_to_fail_on(const cluster::state& state, const std::string& moved, node_id node);
+
+// Says which generic resource a start of this running package on that node would wait for in vain; or empty.
+[[nodiscard]] std::string awaited_resource(const cluster::state& state, const std::string& package, node_id node);
 
 }  // namespace mainstay::policy

@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "cluster/failed_starts.hpp"
 #include "cluster/state.hpp"
 #include "policy/decide.hpp"
 #include "policy/plan.hpp"
+#include "policy/start_in_doubt.hpp"
 
 namespace mainstay::small {
 
@@ -139,7 +139,8 @@ private:
         auto all = state_.candidates(name, config(name));
         bool automatic = config(name).failback_policy == package_config::failback::automatic && now(name).switching;
         if (!automatic || all.empty() || pinned(name) || at_another_site(name, all.front())) return {};
-        if (here(name) && here(name) != all.front() && cluster::has_failed_start(state_, name, all.front())) return {};
+        if (here(name) && here(name) != all.front() && policy::is_likely_to_fail_on(state_, name, all.front()))
+            return {};
         for (const auto& other : needed_by_.at(name))
             if (now(other).active() && rank(other) <= rank(name)) return {};
         return all.front();

@@ -1,0 +1,58 @@
+#include "policy/start_in_doubt.hpp"
+
+#include <algorithm>
+#include <vector>
+
+#include "cluster/failed_starts.hpp"
+#include "cluster/service_warnings.hpp"
+#include "cluster/unfit_node.hpp"
+
+namespace mainstay::policy {
+
+std::string start_in_doubt(const cluster::state& state, const std::string& moved) {
+    if (state.alarms.empty()) return {};
+    std::vector<std::string> halted{moved};
+    for (std::size_t i = 0; i < halted.size(); ++i) {
+        if (!cluster::failed_to_add(state, halted[i]).empty() || cluster::fails_changed_check(state, halted[i]))
+            return halted[i];
+        for (auto& name : state.active_dependents(halted[i]))
+            if (std::count(halted.begin(), halted.end(), name) == 0) halted.push_back(std::move(name));
+    }
+    return {};
+}
+
+bool is_likely_to_fail_on(const cluster::state& state, const std::string& moved, node_id node) {
+    if (state.alarms.empty()) return false;
+    std::vector<std::string> together{moved};
+    auto add = [&](const std::string& name) {
+        auto found = state.packages.find(name);  // a multi-node package is not found, and does not move
+        if (found != state.packages.end() && found->second.active() && found->second.owner != node &&
+            std::count(together.begin(), together.end(), name) == 0)
+            together.push_back(name);
+    };
+    for (std::size_t i = 0; i < together.size(); ++i) {
+        const auto name = together[i];
+        if (cluster::is_unfit(state, name, node) || cluster::has_failed_start(state, name, node)) return true;
+        for (const auto& package : state.config.packages)
+            for (const auto& link : package.dependencies) {
+                if (!link.up || link.location != dependency_config::place::same_node) continue;
+                if (package.name == name) add(link.package);
+                if (link.package == name) add(package.name);
+            }
+    }
+    return false;
+}
+
+// The package's own monitor may set a generic resource at each start. But then it is up where the package runs now.
+std::string awaited_resource(const cluster::state& state, const std::string& package, node_id node) {
+    auto lacks_on = [&](node_id where) {
+        for (const auto& lack : state.lacks(*state.find_package(package), where))
+            if (lack.what == cluster::report::during_resource_down) return lack.text;
+        return std::string();
+    };
+    const auto& now = state.packages.at(package);
+    bool is_never_set = now.phase == cluster::package_phase::running && !lacks_on(now.owner).empty();
+    return is_never_set ? lacks_on(node) : "";
+}
+
+}  // namespace mainstay::policy
