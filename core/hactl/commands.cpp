@@ -153,10 +153,12 @@ exit_code cluster_key(context& c) {
     return act(c, "cluster.key", std::move(params));
 }
 
-// At a terminal it asks first if a package would be left without a node, or may fail at its next start.
+// At a terminal it asks first if a package would be left without a node, or may fail at its next start. A script gets a
+// warning.
 exit_code node_halt(context& c) {
     json params{{"node", c.given.words.at(0)}};
-    if (!may_ask(c) || c.given.plan || !c.given.plan_id.empty()) return act(c, "node.halt", std::move(params));
+    if (c.given.yes || c.to.json || c.given.plan || !c.given.plan_id.empty())
+        return act(c, "node.halt", std::move(params));
     auto plan = ask_daemon(c, "node.halt", {{"node", params["node"]}, {"plan", true}}).value_or(json::object());
     std::string down;
     for (const auto& package : member(plan, "packages")) {
@@ -166,10 +168,9 @@ exit_code node_halt(context& c) {
             down += (down.empty() ? "" : ", ") + name;
     }
     auto risk = down.empty() ? "" : "This leaves " + down + " down. ";
-    for (const auto& entry : member(plan, "entries"))
-        if (text_of(entry, "kind") == "package_failed" && text_of(entry, "severity") == "warning")
-            risk += "The " + text_of(entry, "text") + ". ";
-    if (!risk.empty() && !says_yes(c, risk + "Halt the node all the same?"))
+    risk += doubts_in(plan);
+    if (!risk.empty() && !may_ask(c)) c.to.err("warning: " + risk.substr(0, risk.size() - 1) + '\n');
+    if (!risk.empty() && may_ask(c) && !says_yes(c, risk + "Halt the node all the same?"))
         return refuse(c, "nothing was changed; --plan shows what would happen");
     return act(c, "node.halt", std::move(params));
 }

@@ -44,6 +44,8 @@ struct health {
 [[nodiscard]] std::string failover_lines(const nlohmann::json& status, const console& to);
 // A timeline and a table: what would happen.
 [[nodiscard]] std::string render_forecast(const nlohmann::json& forecast, const console& to);
+// The warnings of a forecast that a start may fail, each with a blank at its end.
+[[nodiscard]] std::string doubts_in(const nlohmann::json& forecast);
 // `cluster.conf:3: error: ...`, one per line, from `problems`.
 [[nodiscard]] std::string render_problems(const nlohmann::json& problems, const console& to);
 

@@ -48,6 +48,8 @@ health health_of(const json& status) {
             warnings.push_back(name + " is switched off on " + joined(member(package, "disabled_on"), ", "));
         if (state == "running" && is_set(package, "no_standby"))
             warnings.push_back(name + " has no node to fail over to");
+        if (is_set(package, "next_is_unfit") && member(status, "alarms").empty())  // else an alarm says more
+            warnings.push_back(name + " would not come up on " + text_of(package, "next") + ": see hactl status");
         if (state == "running" || (state == "halted" && on_demand)) continue;
         (bad ? critical : warnings).push_back(fmt::format("{} is {}", name, state));
     }

@@ -69,12 +69,22 @@ std::string packages(const json& forecast, const console& to) {
 
 }  // namespace
 
+std::string doubts_in(const json& forecast) {
+    std::string out;
+    for (const auto& entry : member(forecast, "entries"))
+        if (text_of(entry, "kind") == "package_failed" && text_of(entry, "severity") == "warning")
+            out += "The " + text_of(entry, "text") + ". ";
+    return out;
+}
+
 std::string render_forecast(const json& forecast, const console& to) {
     std::string out;
     for (const auto& change : member(forecast, "changes"))
         if (change.is_string()) out += "would change  " + change.get<std::string>() + '\n';
     if (!out.empty()) out += '\n';
     out += timeline(forecast, to) + packages(forecast, to);
+    if (auto doubts = doubts_in(forecast); !doubts.empty())
+        out += '\n' + to.paint(doubts + "The table assumes that the start works.", tone::warn) + '\n';
     if (auto stopped = text_of(forecast, "stopped"); !stopped.empty())
         out += '\n' + to.paint(stopped, tone::bad) + '\n';
     if (auto id = text_of(forecast, "plan_id"); !id.empty()) out += "\nNothing was changed. plan-id " + id + '\n';

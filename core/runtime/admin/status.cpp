@@ -15,6 +15,7 @@
 #include "policy/explain.hpp"
 #include "policy/next_nodes.hpp"
 #include "policy/protection.hpp"
+#include "policy/start_in_doubt.hpp"
 #include "runtime/admin/standing.hpp"
 #include "runtime/admin/status_alarms.hpp"
 #include "runtime/admin/status_fencing.hpp"
@@ -404,7 +405,9 @@ private:
         };
         out["failovers"] = failovers(config, item);
         auto next = nodes.of(instance);
-        if (next && cluster::is_unfit(state_, instance, next)) out["next_is_unfit"] = true;
+        if (next &&
+            (cluster::is_unfit(state_, instance, next) || !policy::awaited_resource(state_, instance, next).empty()))
+            out["next_is_unfit"] = true;
         if (!next && item.switching && !config.everywhere() && state_.node_list(config).size() > 1)
             out["no_standby"] = true;
         out["next"] = next ? json(state_.node_name(next)) : json(nullptr);

@@ -75,7 +75,7 @@ TEST_CASE("a log leads to no other file, whoever owns its directory") {
     directory d;
     std::ofstream(d.file("victim")) << "root's\n";
     std::filesystem::create_directory(d.file("theirs"));
-    auto give = [nobody](const std::string& path) { REQUIRE(::lchown(path.c_str(), nobody, nobody) == 0); };
+    auto give = [&](const std::string& path) { REQUIRE(::lchown(path.c_str(), nobody, nobody) == 0); };
     auto refused = [&d](const std::string& path, const char* why) {
         CAPTURE(path);
         log_file log(path);

@@ -114,7 +114,7 @@ TEST_CASE("partial starts and restarts that are counted anew are asked for by na
 
 TEST_CASE("a refusal goes to standard error, with the exit code of its kind") {
     auto run =
-        run_command({"node", "halt", "node7"}, {{"node.halt",
+        run_command({"node", "halt", "node7", "--yes"}, {{"node.halt",
                                                  {R"({"id":@ID,"error":{"code":3,"message":"no leader within 1 s"}})"
                                                   "\n"}}});
     CHECK(run.code == exit_code::no_leader);

@@ -32,6 +32,9 @@ TEST_CASE("the health of a cluster, and what it is busy with") {
     auto stuck = status;
     stuck["packages"][0]["no_standby"] = true;
     CHECK(health_of(stuck).level == health::warning);
+    auto waits = status;
+    waits["packages"][0]["next_is_unfit"] = true;
+    CHECK(health_of(waits).level == health::warning);
     auto alone = status;
     alone["quorum"]["have"] = false;
     alone["hints"] = {"the key does not fit"};

@@ -138,3 +138,12 @@ TEST_CASE("--plan-id makes the command conditional") {
     auto certify = run_command({"cluster", "run", "--certify-down", "n1", "--plan"});
     CHECK(certify.code == exit_code::usage);
 }
+
+TEST_CASE("a start that may fail is named below the plan's table, and before a script halts the node") {
+    const std::string plan = R"({"id":@ID,"result":{"entries":[{"kind":"package_failed","severity":"warning",)"
+                             R"("text":"start of web may fail"}]}})"
+                             "\n";
+    CHECK_THAT(run_command({"node", "halt", "n1", "--plan"}, {{"node.halt", {plan}}}).out,
+               Catch::Contains("The start of web may fail. The table assumes"));
+    CHECK(run_command({"node", "halt", "n1"}, {{"node.halt", {plan}}}).err == "warning: The start of web may fail.\n");
+}

@@ -71,6 +71,7 @@ TEST_CASE("what is no library is refused before it is opened") {
 }
 
 TEST_CASE("root loads no plugin that a user may change") {
+    if (::geteuid() != 0) return;
     namespace fs = std::filesystem;
     std::string name = fs::temp_directory_path() / "mainstay-test-XXXXXX";
     const fs::path place = ::mkdtemp(name.data());
