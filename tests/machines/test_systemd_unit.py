@@ -134,6 +134,12 @@ class SystemdUnit(MachinesCase):
         self.assertNotIn("runs nothing itself", self.on("node2", "hactl history; cat /var/log/mainstay/*.log"))
         set_start("auto")
 
+    def test_a_masked_part_is_halted_with_its_package(self):
+        self.form_with("postgresql")
+        self.on("node1", "systemctl mask postgresql@15-main; hactl node halt node1")
+        self.until("node2", QUERY, "42")
+        self.refused("node1", "pgrep -x postgres")
+
     def test_a_large_target_and_what_its_standby_lacks(self):
         self.form_as_the_readme_says()
         workers = [f"worker-with-a-rather-long-name-for-its-queue@{i}.service" for i in range(24)]

@@ -113,10 +113,10 @@ TEST_CASE("partial starts and restarts that are counted anew are asked for by na
 }
 
 TEST_CASE("a refusal goes to standard error, with the exit code of its kind") {
-    auto run =
-        run_command({"node", "halt", "node7", "--yes"}, {{"node.halt",
-                                                 {R"({"id":@ID,"error":{"code":3,"message":"no leader within 1 s"}})"
-                                                  "\n"}}});
+    auto run = run_command({"node", "halt", "node7", "--yes"},
+                           {{"node.halt",
+                             {R"({"id":@ID,"error":{"code":3,"message":"no leader within 1 s"}})"
+                              "\n"}}});
     CHECK(run.code == exit_code::no_leader);
     CHECK(run.out.empty());
     CHECK(run.err == "hactl: no leader within 1 s\n");

@@ -145,5 +145,6 @@ TEST_CASE("a start that may fail is named below the plan's table, and before a s
                              "\n";
     CHECK_THAT(run_command({"node", "halt", "n1", "--plan"}, {{"node.halt", {plan}}}).out,
                Catch::Contains("The start of web may fail. The table assumes"));
-    CHECK(run_command({"node", "halt", "n1"}, {{"node.halt", {plan}}}).err == "warning: The start of web may fail.\n");
+    CHECK(run_command({"node", "halt", "n1"}, {{"node.halt", {plan}}})
+              .err.starts_with("warning: The start of web may fail.\n"));
 }

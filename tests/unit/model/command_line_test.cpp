@@ -201,7 +201,8 @@ TEST_CASE("a variable is replaced only where its value is sure") {
 }
 
 TEST_CASE("a directory of the whole system is known in any spelling") {
-    for (const char* path : {"/", "/etc/.", "/var//lib/", "/opt/../etc", "/.."}) CHECK(mainstay::is_of_the_whole_system(path));
+    for (const char* path : {"/", "/etc/.", "/var//lib/", "/opt/../etc", "/.."})
+        CHECK(mainstay::is_of_the_whole_system(path));
     for (const char* path : {"etc", "/etc/app", "/etc/../opt"}) CHECK_FALSE(mainstay::is_of_the_whole_system(path));
 }
 

@@ -2,6 +2,8 @@
 #include "policy/protection.hpp"
 #include "cluster/fence_test.hpp"
 #include "cluster/service_warnings.hpp"
+#include "model/rules/unit_lacks.hpp"
+#include "policy/decide.hpp"
 #include "policy/next_nodes.hpp"
 #include "policy_lab.hpp"
 
@@ -410,6 +412,18 @@ TEST_CASE("a standby that lacks a program of the package is no protection") {
     situation s(text(two_strips));
     s.lab.state.alarms["web program_missing n2"].text = "nginx.service is masked";
     CHECK(s.told().starts_with("n1: "));
+}
+
+TEST_CASE("a unit that lacks only a part still takes the place of a less important package") {
+    situation s(text(two_strips) +
+                "  priority 1\n  dependency_name d\n  dependency_condition test = DOWN\n"
+                "package_name test\n  node_name n2\n  dependency_name d\n  dependency_condition web = DOWN\n");
+    s.lab.run("test", n2);
+    auto& alarm = s.lab.state.alarms["web program_missing n2"].text;
+    alarm = "nginx.service is masked";
+    CHECK_FALSE(policy::next_node(s.lab.state, "web"));
+    alarm = lack_text("all.target needs metrics.service, which is masked", "n2");
+    CHECK(policy::next_node(s.lab.state, "web") == n2);
 }
 
 TEST_CASE("a node that hears nobody in the network of the clients comes last, and is no protection") {
