@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <cstdlib>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -177,6 +178,8 @@ private:
     // Takes "app", "1001" or "app:staff". With a variable that is not set, `su $NAME` stays root.
     [[nodiscard]] bool is_other_than_root(const std::string& user) const {
         auto name = user.substr(0, user.find(':'));
+        // setpriv cuts a number to 32 bits, and the kernel takes the highest one for "no change".
+        if (std::strtoull(name.c_str(), nullptr, 10) >= 0xFFFFFFFFU) return false;
         return name != "root" && name.find_first_not_of("#+0") != nowhere &&
                !(must_be_sure_ && name.find_first_of("$/ ") != nowhere);
     }

@@ -78,6 +78,7 @@ private:
     void note_refusal(const std::string& text) {
         constexpr std::uint64_t logged_max = 100;
         if (++refusals_ <= logged_max) note(text);
+        if (refusals_ == logged_max) note("further refusals are not written down");
     }
 
     const context& c_;

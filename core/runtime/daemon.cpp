@@ -642,7 +642,8 @@ private:
         handlers.done(item);
     }
     void act(const node::happened& item) {
-        log_line(item.severity, "log " + std::to_string(item.index.value) + ": " + item.text);
+        auto person = item.actor.find('@') == std::string::npos ? "" : " (" + item.actor + ')';
+        log_line(item.severity, "log " + std::to_string(item.index.value) + ": " + item.text + person);
         if (item.event == "self_reset" && item.node == options_.node) guard::forget_reset_note(options_.state_dir);
         if (item.event == "key_changed") key_change_->written_down(item.details);
         if (admin_) admin_->happened(item);

@@ -124,7 +124,7 @@ private:
     void look_at_unit_files() {
         // The owner of an empty drop-in directory could put a file there just after this look.
         for (const char* place : {"/etc/systemd/system/", "/run/systemd/system/"})
-            require_of_root(place + unit_.one("Id") + ".d");
+            for (const char* kind : {".d", ".wants", ".requires"}) require_of_root(place + unit_.one("Id") + kind);
         auto files = unit_.all("DropInPaths");
         files.push_back(unit_.one("FragmentPath"));
         for (const auto& file : files) {
@@ -310,19 +310,27 @@ word_list started_because_of(const std::string& name, const settings& unit) {
 struct related_unit {
     std::string name;
     settings told{};
-    bool starts_now = true;  // false for one that runs already, and for those that only such a one may start
+    bool starts_now = false;  // false for one that runs already, and for those that only such a one may start
 };
+
+void mark_as_starting(std::vector<related_unit>& all, related_unit& unit) {
+    unit.starts_now = true;
+    const auto others = started_because_of(unit.name, unit.told);
+    for (auto& each : all)
+        if (!each.starts_now && has_word(others, each.name) && each.told.one("ActiveState") != "active")
+            mark_as_starting(all, each);
+}
 
 std::vector<related_unit> units_around(const std::string& unit, const settings_source& settings_of) {
     std::vector<related_unit> out{{unit}};
     for (std::size_t i = 0; i < out.size(); ++i) {
         out[i].told = settings_of(out[i].name);
-        if (i > 0 && out[i].told.one("ActiveState") == "active") out[i].starts_now = false;
         for (auto& other : started_because_of(out[i].name, out[i].told))
             if (out.size() < units_max &&
                 std::none_of(out.begin(), out.end(), [&other](auto& known) { return known.name == other; }))
-                out.push_back({std::move(other), {}, out[i].starts_now});
+                out.push_back({std::move(other)});
     }
+    mark_as_starting(out, out.front());
     return out;
 }
 

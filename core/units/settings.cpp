@@ -95,8 +95,9 @@ bool has_word(const word_list& list, const std::string& word) { return std::coun
 bool is_shipped(const std::string& file) { return file.starts_with("/lib/") || file.starts_with("/usr/lib/"); }
 
 bool is_of_the_machine(const std::string& unit) {
-    return unit.ends_with(".slice") || unit.ends_with(".device") ||
-           has_word({"-.mount", "sysinit.target", "basic.target", "multi-user.target", "mainstay.service"}, unit);
+    return unit.ends_with(".device") || has_word({"-.mount", "-.slice", "system.slice", "sysinit.target",
+                                                  "basic.target", "multi-user.target", "mainstay.service"},
+                                                 unit);
 }
 
 word_list settings::all(const std::string& name) const {

@@ -299,6 +299,11 @@ private:
     [[nodiscard]] kit::command_end run(const std::string& program, const std::string& options,
                                        const std::vector<std::string>& before, const std::vector<std::string>& after,
                                        std::chrono::milliseconds limit) const {
+        // mount, umount and fsck hand the work to a program such as mount.nfs, if there is one.
+        for (const auto& type : {type_, type_.substr(0, type_.find('.'))})
+            if (auto why = mainstay::guard::against_running({"/usr/bin/env", std::string(program).append(".") += type});
+                !why.empty())
+                return {kit::command_end::how::not_started, EPERM, why};
         std::vector<std::string> argv{"/usr/bin/env", program};
         argv.insert(argv.end(), before.begin(), before.end());
         std::istringstream words(options);

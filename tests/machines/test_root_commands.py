@@ -31,6 +31,10 @@ REFUSED = {
     "other": {"other.service": "[Unit]\nRequires=maker.service\n" + HARMLESS + "EnvironmentFile=-/run/made/settings\n",
               "maker.service": AS_USER + "RuntimeDirectory=made\n"},
     "wants": {"wants.service": "[Unit]\nWants=forgot.service\n" + HARMLESS},
+    "twice": {"twice.service": "[Unit]\nWants=timers.target far.target\n" + HARMLESS,
+              "far.target": "[Unit]\nWants=wants.service\n",
+              "timers.target.d/a.conf": "[Unit]\nWants=forgot.service\n"},
+    "sliced": {"sliced.service": HARMLESS + "Slice=his.slice\n", "his.slice": "[Unit]\nWants=forgot.service\n"},
     "fails": {"fails.service": "[Unit]\nOnFailure=forgot.service\n" + HARMLESS},
     "each.socket": {"each.socket": "[Socket]\nListenStream=9000\nAccept=yes\n",
                     "each@.service": f"[Service]\nExecStart={HIS}\n"},
@@ -73,6 +77,7 @@ class RootCommands(MachinesCase):
         self.units_that_work_against_the_cluster()
         self.lines_are_judged_whatever_program_they_begin_with()
         self.no_part_of_a_line_is_roots_with_a_service_user()
+        self.a_mount_helper_of_a_user_is_not_run()
         self.a_unit_that_changes_after_the_check_is_not_started()
 
     def check(self, lines):
@@ -102,6 +107,14 @@ class RootCommands(MachinesCase):
         said = self.machines.wait("systemd has answered the check", lambda: self.answered("all"))
         self.assertRegex(said, "error: .* may change")
         self.on("node1", "systemctl unset-environment FOR_ALL")
+
+    def a_mount_helper_of_a_user_is_not_run(self):
+        self.machines.write("node1", "/var/lib/app/helper", "#!/bin/sh\nexit 1\n", 0o755)
+        self.machines.write("node1", "/root/disk.conf",
+                            "package_name disk\nnode_name node1\nfs_name /opt\nfs_directory /media\nfs_type his\n")
+        self.on("node1", "ln -s /var/lib/app/helper /sbin/mount.his")
+        self.assertIn("mount.his is not run as root", self.refused("node1", "hactl package add disk.conf"))
+        self.on("node1", "hactl package remove disk; grep 'applied (root@node1)' /var/log/mainstay/mainstayd.log")
 
     def units_that_work_against_the_cluster(self):
         for name, line, wanted in (("a", "Requires=mainstay.service", "is tied to"),

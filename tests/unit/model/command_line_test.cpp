@@ -65,6 +65,7 @@ TEST_CASE("a program is found wherever it stands in the line") {
                              "systemd-run --working-directory /srv sh p",
                              "sudo -u root /srv/p",
                              "setpriv --reuid=0 /srv/p",
+                             "setpriv --reuid 4294967296 /srv/p",
                              "setpriv --euid a /srv/p",
                              "su -lc /srv/p",
                              "su a \"$(A=$(x ')') /srv/p)\"",
