@@ -9,6 +9,7 @@
 #include "cluster/unfit_node.hpp"
 #include "consensus/voters.hpp"
 #include "policy/forecaster.hpp"
+#include "policy/start_in_doubt.hpp"
 
 namespace mainstay::policy {
 
@@ -77,6 +78,17 @@ bool forecaster::report_lacks() {
     return false;
 }
 
+void forecaster::tell_doubts(const std::string& name, node_id node) {
+    auto warn = [&](const std::string& text) { tell(text, "package_failed", "warning", node); };
+    const auto there = name + " on " + state_.node_name(node);
+    if (auto doubt = doubtful_.find(name); doubt != doubtful_.end())
+        warn("package " + name + ' ' + doubt->second + ": this start may fail, here and on each other node");
+    if (cluster::has_failed_start(state_, name, node))
+        warn("last start of " + there + " has failed: this one may fail too");
+    if (may_find_mount_point_busy(state_, name, node) && !cluster::is_unfit(state_, name, node))
+        warn("stray server of " + there + " may keep a mount point busy: this start may fail");
+}
+
 // Begins the work that the log asks of a node, unless it has begun already.
 void forecaster::work(const std::string& name, const cluster::package_state& item) {
     if (!alive(item.owner)) return;
@@ -90,13 +102,7 @@ void forecaster::work(const std::string& name, const cluster::package_state& ite
         if (!awaits) {
             if (!begun_.emplace(name, item.generation, item.phase).second) return;
             next.when = later(item.start_took, "start " + name);
-            if (auto doubt = doubtful_.find(name); doubt != doubtful_.end())
-                tell("package " + name + ' ' + doubt->second + ": this start may fail, here and on each other node",
-                     "package_failed", "warning", item.owner);
-            if (cluster::has_failed_start(state_, name, item.owner))
-                tell("last start of " + name + " on " + state_.node_name(item.owner) +
-                         " has failed: this one may fail too",
-                     "package_failed", "warning", item.owner);
+            tell_doubts(name, item.owner);
         } else {
             if (!config.run_script_timeout) return;
             // This schedules the timeout, not the end of the start. The start is looked at again then.

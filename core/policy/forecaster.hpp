@@ -59,6 +59,7 @@ private:
     void report_new_subnets();
     bool report_lacks();
     void attach();
+    void tell_doubts(const std::string& name, node_id node);
     void work(const std::string& name, const cluster::package_state& item);
     void fences();
     void fence_ends(const pending& item);

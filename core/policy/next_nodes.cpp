@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
@@ -22,6 +24,30 @@ std::string against_leaving_down(const cluster::state& state, const std::string&
             "package {0} needs {1}: it would be halted for the move and stay down, because its "
             "switching is off; hactl package enable {0} or hactl package halt {0} first",
             name, moved);
+    }
+    return {};
+}
+
+// A package that needs this one may not be able to follow it.
+std::string against_stranding(const cluster::state& state, const cluster::package_move& move) {
+    auto found = state.packages.find(move.package);
+    if (found == state.packages.end() || !found->second.active()) return {};
+    auto halted = state.active_dependents(move.package);
+    if (halted.empty()) return {};
+    auto then = state;
+    auto& wish = then.packages.at(move.package).wish;
+    wish.node = state.find_node(move.node);
+    wish.avoid = move.node.empty() ? found->second.owner : node_id{};
+    const plan before(state);
+    const plan after(then);
+    for (std::size_t i = 0; i < halted.size(); ++i) {
+        if (const auto& item = *after.find(halted[i]); !item.where && before.find(halted[i])->where)
+            return fmt::format(
+                "package {0} could not follow {1}, and would stay down ({2}). To move it all the same: hactl package "
+                "halt {0} first",
+                halted[i], move.package, after.reason(item));
+        for (auto& name : state.active_dependents(halted[i]))
+            if (std::count(halted.begin(), halted.end(), name) == 0) halted.push_back(std::move(name));
     }
     return {};
 }
@@ -110,6 +136,7 @@ std::string against_sending(const cluster::state& state, const cluster::command_
     if (auto wrong = move == nullptr ? std::string() : against_start_in_doubt(state, move->package); !wrong.empty())
         return wrong;
     if (auto wrong = move == nullptr ? std::string() : against_unable_node(state, *move); !wrong.empty()) return wrong;
+    if (auto wrong = move == nullptr ? std::string() : against_stranding(state, *move); !wrong.empty()) return wrong;
     const auto* start = std::get_if<cluster::package_start_asked>(&asked);
     if (move == nullptr && start == nullptr) return {};
     const auto& name = move != nullptr ? move->package : start->package;

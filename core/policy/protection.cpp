@@ -472,7 +472,8 @@ private:
     // If its start fails, the package goes on to the next node.
     [[nodiscard]] bool has_another_node(const plan& made, const subject& item) const {
         auto next = made.without(item.where).find(item.name())->where;
-        return next && !cluster::has_failed_start(state_, item.name(), next);
+        return next && !cluster::has_failed_start(state_, item.name(), next) &&
+               !may_find_mount_point_busy(state_, item.name(), next);
     }
 
     // The plan gives the package a node. This says why it might not serve there all the same.
@@ -482,6 +483,8 @@ private:
             return head + ", where link " + link + " in the network of its clients is down";
         if (cluster::has_failed_start(state_, item.name(), item.where) && !has_another_node(made, item))
             return head + ", where its last start has failed";
+        if (may_find_mount_point_busy(state_, item.name(), item.where) && !has_another_node(made, item))
+            return head + ", where its stray server may keep a mount point busy";
         if (auto lack = awaited_resource(state_, item.name(), item.where); !lack.empty())
             return head + ", and its start would wait: " + lack;
         if (item.config->filesystems.empty()) return {};

@@ -21,6 +21,12 @@ std::string start_in_doubt(const cluster::state& state, const std::string& moved
     return {};
 }
 
+bool may_find_mount_point_busy(const cluster::state& state, const std::string& package, node_id node) {
+    return !state.alarms.empty() &&
+           state.alarms.contains(package + ' ' + cluster::stray_event + ' ' + state.node_name(node)) &&
+           !state.find_package(package)->filesystems.empty();
+}
+
 bool is_likely_to_fail_on(const cluster::state& state, const std::string& moved, node_id node) {
     if (state.alarms.empty()) return false;
     std::vector<std::string> together{moved};
@@ -32,7 +38,9 @@ bool is_likely_to_fail_on(const cluster::state& state, const std::string& moved,
     };
     for (std::size_t i = 0; i < together.size(); ++i) {
         const auto name = together[i];
-        if (cluster::is_unfit(state, name, node) || cluster::has_failed_start(state, name, node)) return true;
+        if (cluster::is_unfit(state, name, node) || cluster::has_failed_start(state, name, node) ||
+            may_find_mount_point_busy(state, name, node))
+            return true;
         for (const auto& package : state.config.packages)
             for (const auto& link : package.dependencies) {
                 if (!link.up || link.location != dependency_config::place::same_node) continue;

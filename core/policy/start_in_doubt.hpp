@@ -13,6 +13,9 @@ namespace mainstay::policy {
 // True if the start of `moved` is likely to fail on that node, or that of a package which would have to go with it.
 [[nodiscard]] bool is_likely_to_fail_on(const cluster::state& state, const std::string& moved, node_id node);
 
+// A server of the package runs on that node outside the cluster. If it uses a mount point, the start will fail.
+[[nodiscard]] bool may_find_mount_point_busy(const cluster::state& state, const std::string& package, node_id node);
+
 // Says which generic resource a start of this running package on that node would wait for in vain; or empty.
 [[nodiscard]] std::string awaited_resource(const cluster::state& state, const std::string& package, node_id node);
 

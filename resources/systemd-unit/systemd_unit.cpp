@@ -65,6 +65,11 @@ public:
     }
 
     sdk::answer start() {
+        // Such a server has not seen the package's disks and addresses.
+        if (mainstay::systemd_unit::ran_before_its_package(unit_)) {
+            host_.log(sdk::severity::warning, unit_ + " was running outside the cluster, so it is restarted");
+            if (auto stopped = stop(); stopped.outcome != sdk::outcome::ok) return stopped;
+        }
         auto systemd = reach_systemd();
         auto before = systemd.look_at(unit_);
         if (before.load != "loaded") return {sdk::outcome::not_running, unit_ + " is " + before.load + " on this node"};

@@ -168,6 +168,16 @@ std::vector<std::string> parts_of(unit_manager& systemd, const std::string& unit
     return units::parts_among(relations_from(systemd), unit);
 }
 
+// systemd makes the link when the unit starts, and keeps it while the unit is active.
+bool ran_before_its_package(const std::string& unit) {
+    struct stat link {};
+    struct stat permit {};
+    return unit.ends_with(".service") && ::lstat(("/run/systemd/units/invocation:" + unit).c_str(), &link) == 0 &&
+           ::stat((unit_permits + ('/' + unit)).c_str(), &permit) == 0 &&
+           std::pair(link.st_mtim.tv_sec, link.st_mtim.tv_nsec) <
+               std::pair(permit.st_mtim.tv_sec, permit.st_mtim.tv_nsec);
+}
+
 bool has_processes(unit_manager& systemd, const std::string& unit) {
     return systemd.is_populated(unit) || !sessions_of(systemd, unit).empty();
 }

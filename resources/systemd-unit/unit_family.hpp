@@ -30,6 +30,9 @@ void forget_family(const std::string& unit);
 // The process in the PIDFile= of a unit that is down: somebody has started the server without systemd. 0 = none.
 [[nodiscard]] pid_t server_outside(const unit_state& now);
 
+// True for a service that has been active since before its lock was opened.
+[[nodiscard]] bool ran_before_its_package(const std::string& unit);
+
 // In the unit itself, or in a session that it has opened.
 [[nodiscard]] bool has_processes(unit_manager& systemd, const std::string& unit);
 

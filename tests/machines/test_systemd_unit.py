@@ -140,6 +140,13 @@ class SystemdUnit(MachinesCase):
         self.until("node2", QUERY, "42")
         self.refused("node1", "pgrep -x postgres")
 
+    def test_a_stray_server_is_restarted_when_its_package_comes(self):
+        self.form_as_the_readme_says()
+        self.wait_for_the_lock("node2", "nginx")
+        stray = self.on("node2", f"touch {PERMIT}; systemctl start nginx; rm {PERMIT}; pgrep -ox nginx")
+        self.on("node1", "hactl package move web node2")
+        self.assertNotEqual(self.on("node2", "pgrep -ox nginx"), stray)
+
     def test_a_large_target_and_what_its_standby_lacks(self):
         self.form_as_the_readme_says()
         workers = [f"worker-with-a-rather-long-name-for-its-queue@{i}.service" for i in range(24)]

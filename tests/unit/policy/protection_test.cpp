@@ -426,6 +426,22 @@ TEST_CASE("a unit that lacks only a part still takes the place of a less importa
     CHECK(policy::next_node(s.lab.state, "web") == n2);
 }
 
+TEST_CASE("a standby with a stray server is no protection for a package that mounts") {
+    const bool mounts = GENERATE(false, true);
+    situation s(text(two_strips) + (mounts ? "  fs_name /dev/sdb\n  fs_directory /srv\n  fs_type ext4\n" : ""));
+    s.lab.state.alarms["web stray_part n2"].text = "resource r (systemd-unit nginx) is running";
+    CHECK(s.told().starts_with(mounts ? "n1: web would go to n2, where its stray server" : "n1 ok"));
+}
+
+TEST_CASE("a package is not moved away from one that needs it and can't follow") {
+    situation s(text(two_strips) + "package_name app\n  dependency_name d\n  dependency_condition web = UP\n");
+    s.lab.run("app", n1);
+    const cluster::package_move move{.package = "web", .node = GENERATE(as<std::string>{}, "n2", "")};
+    CHECK(policy::against_sending(s.lab.state, move).empty());
+    s.lab.say(cluster::package_switching{"app", "n2", false});
+    CHECK_THAT(policy::against_sending(s.lab.state, move), Catch::StartsWith("package app could not follow web"));
+}
+
 TEST_CASE("a node that hears nobody in the network of the clients comes last, and is no protection") {
     const std::string address = "  ip_subnet 10.77.0.0/24\n  ip_address 10.77.0.100\n";
     auto fail_link_of_n2 = [](situation& s, const char* link) {
