@@ -2,16 +2,17 @@
 
 #include <linux/if.h>
 #include <linux/if_addr.h>
+#include <linux/ip.h>
 #include <linux/rtnetlink.h>
 #include <netlink/netlink.h>
 #include <netlink/route/link.h>
+#include <netlink/route/link/inet.h>
 #include <netlink/route/route.h>
 #include <poll.h>
 #include <sys/socket.h>
 
 #include <algorithm>
 #include <cstring>
-#include <fstream>
 #include <mainstay/values.hpp>
 #include <stdexcept>
 
@@ -118,8 +119,13 @@ void drain(int fd) {
 std::string words(int code) { return nl_geterror(code); }
 
 // Without this setting, removing the first address of a prefix also removes all others of that prefix.
-void keep_others(const std::string& link_name) {
-    std::ofstream("/proc/sys/net/ipv4/conf/" + link_name + "/promote_secondaries") << "1\n";
+// It is set over netlink, because /proc/sys is read-only in a container.
+void keep_others(nl_sock* socket, int link_index) {
+    const std::unique_ptr<rtnl_link, void (*)(rtnl_link*)> link(rtnl_link_alloc(), rtnl_link_put);
+    if (!link) return;
+    rtnl_link_set_ifindex(link.get(), link_index);
+    if (rtnl_link_inet_set_conf(link.get(), IPV4_DEVCONF_PROMOTE_SECONDARIES, 1) == 0)
+        (void)rtnl_link_change(socket, link.get(), link.get(), 0);
 }
 
 }  // namespace
@@ -212,8 +218,8 @@ std::string kernel::add(const assigned_address& what, const std::string& link_na
     return {};
 }
 
-std::string kernel::remove(const assigned_address& what, const std::string& link_name) {
-    if (what.local.family == AF_INET) keep_others(link_name);
+std::string kernel::remove(const assigned_address& what) {
+    if (what.local.family == AF_INET) keep_others(socket_.get(), what.link_index);
     message request(nlmsg_alloc_simple(RTM_DELADDR, 0), nlmsg_free);
     ifaddrmsg body{};
     body.ifa_family = static_cast<std::uint8_t>(what.local.family);

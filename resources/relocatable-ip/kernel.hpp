@@ -54,7 +54,7 @@ public:
     // Adds the address and waits until the kernel says that it is live. It is no error if it exists already.
     std::string add(const assigned_address& what, const std::string& link_name, std::chrono::milliseconds patience);
     // It is no error if the address does not exist.
-    std::string remove(const assigned_address& what, const std::string& link_name);
+    std::string remove(const assigned_address& what);
 
     std::string add_default(route what);  // no error if the route exists already
     std::string remove_default(const route& what);

@@ -115,8 +115,7 @@ public:
                 if (auto text = remove_route(link); !text.empty()) return failed(text);
         }
         for (auto there = find_address(); there && (started_ || !there->foreign); there = find_address()) {
-            if (auto text = kernel_.remove(*there, name_of(there->link_index)); !text.empty())
-                return {sdk::outcome::unknown, describe(text)};
+            if (auto text = kernel_.remove(*there); !text.empty()) return {sdk::outcome::unknown, describe(text)};
         }
         started_ = false;
         ::unlink(note_.c_str());
@@ -149,7 +148,7 @@ public:
     // of the package would leave it here, where it conflicts with the next node.
     std::string take_over(const ip::assigned_address& there) {
         auto name = name_of(there.link_index);
-        auto text = kernel_.remove(there, name);
+        auto text = kernel_.remove(there);
         if (text.empty()) text = kernel_.add({there.link_index, address_, subnet_.prefix}, name, live_patience);
         if (text.empty() && gateway_) text = kernel_.add_default(make_route(there.link_index));
         return text;
