@@ -45,6 +45,10 @@ inline void report(problems& found, const named_program& item, bool is_error, st
     checking::add_warning(found, item.where, item.keyword, std::move(text));
 }
 
+// Wherever `package` runs, `other` runs too. In programs.cpp.
+[[nodiscard]] bool always_runs_beside(const configuration& config, const std::string& package,
+                                      const std::string& other);
+
 // unit_problems.cpp
 void judge_unit(const named_program& item, const program_looks& looks, problems& found);
 

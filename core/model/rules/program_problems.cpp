@@ -263,6 +263,20 @@ void judge_shared_devices(const configuration& config, const std::vector<named_p
     }
 }
 
+// programs_of() has left out the files on the package's own mounts, and on those of the packages that it needs.
+void judge_foreign_mounts(const configuration& config, const named_program& item, problems& found) {
+    if (item.package.empty() || item.keyword.starts_with("fs_") || item.keyword == plugin_keyword) return;
+    for (const auto& other : config.packages)
+        for (const auto& mount : other.filesystems)
+            if (lies_below(item.path, mount.directory) &&
+                std::any_of(item.nodes.begin(), item.nodes.end(),
+                            [&other](const auto& node) { return other.may_run_on(node); }))
+                return report(found, item, false,
+                              item.path + " lies in " + mount.directory + " of package " + other.name +
+                                  ", whose start or halt on the same node can fail package " + item.package +
+                                  "; move the file, or depend on that package (dependency_location same_node)");
+}
+
 }  // namespace
 
 problems judge_programs(const configuration& config, const std::vector<named_program>& programs,
@@ -280,6 +294,7 @@ problems judge_programs(const configuration& config, const std::vector<named_pro
             "could not look at the programs of packages on " + node.name + ": " + look->second.silence);
     }
     for (const auto& program : programs) judge(program, looks, found);
+    for (const auto& program : programs) judge_foreign_mounts(config, program, found);
     judge_logs_in_programs(programs, found);
     judge_shared_units(config, programs, looks, found);
     judge_shared_devices(config, programs, looks, found);

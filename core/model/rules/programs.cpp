@@ -23,10 +23,10 @@ namespace {
 using checking::position;
 using namespace findings;
 
-bool is_mounted_by_a_package(const configuration& config, const std::string& path) {
+bool comes_with_a_mount(const configuration& config, const std::string& user, const std::string& path) {
     for (const auto& package : config.packages)
         for (const auto& item : package.filesystems)
-            if (lies_below(path, item.directory)) return true;
+            if (lies_below(path, item.directory) && always_runs_beside(config, user, package.name)) return true;
     return false;
 }
 
@@ -112,7 +112,7 @@ private:
         ask("", all);
         ask(item.user, nodes_);
         for (const auto* line : {&item.command, &item.probes.ready_command, &item.probes.check_command})
-            if (auto program = files_run_by(*line).program; !is_mounted_by_a_package(config_, program))
+            if (auto program = files_run_by(*line).program; !comes_with_a_mount(config_, package_->name, program))
                 ask(item.user + program, nodes_);
     }
 
@@ -160,7 +160,7 @@ private:
 
     void add(const std::string& path, std::string_view keyword, source_position where, bool required) {
         bool plain = !path.empty() && path.front() == '/' && path.find('\0') == std::string::npos;
-        if (!plain || is_mounted_by_a_package(config_, path) || !seen_.insert(path).second) return;
+        if (!plain || comes_with_a_mount(config_, package_->name, path) || !seen_.insert(path).second) return;
         out_.push_back({path, package_->name, std::string(keyword), std::move(where), nodes_, required});
     }
 
@@ -188,6 +188,20 @@ configuration with_nodes_that_stay(const configuration& in_force, const cluster_
 }
 
 }  // namespace
+
+bool findings::always_runs_beside(const configuration& config, const std::string& package, const std::string& other) {
+    std::vector<std::string> beside{package};
+    auto has = [&beside](const std::string& name) { return std::count(beside.begin(), beside.end(), name) > 0; };
+    for (std::size_t i = 0; i < beside.size(); ++i)
+        for (const auto& item : config.packages) {
+            if (item.name == other && item.everywhere()) return true;
+            if (item.name != beside[i]) continue;
+            for (const auto& need : item.dependencies)
+                if (need.up && need.location == dependency_config::place::same_node && !has(need.package))
+                    beside.push_back(need.package);
+        }
+    return has(other);
+}
 
 std::string init_script_of(const plugin_instance& item, source_position& where) {
     for (const auto& param : item.params) {

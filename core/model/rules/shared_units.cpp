@@ -33,21 +33,6 @@ unit_names names_of_unit(const named_program& unit, const program_looks& looks) 
     return out;
 }
 
-// Wherever `package` runs, `other` runs too.
-bool always_runs_beside(const configuration& config, const std::string& package, const std::string& other) {
-    std::vector<std::string> beside{package};
-    auto has = [&beside](const std::string& name) { return std::count(beside.begin(), beside.end(), name) > 0; };
-    for (std::size_t i = 0; i < beside.size(); ++i)
-        for (const auto& item : config.packages) {
-            if (item.name == other && item.everywhere()) return true;
-            if (item.name != beside[i]) continue;
-            for (const auto& need : item.dependencies)
-                if (need.up && need.location == dependency_config::place::same_node && !has(need.package))
-                    beside.push_back(need.package);
-        }
-    return has(other);
-}
-
 // The two packages never run on one node at the same time.
 bool never_meet(const configuration& config, const named_program& one, const named_program& other) {
     auto keeps_away = [&config](const std::string& from, const std::string& to) {
@@ -70,7 +55,7 @@ void judge_tie(const configuration& config, const named_program& item, const std
     auto victim = item.package;
     if (tie.starts_with("PropagatesStopTo=")) std::swap(cause, victim);
     if (item.package == owner.package || never_meet(config, item, owner)) return;
-    if (by_halt && always_runs_beside(config, victim, cause)) return;
+    if (by_halt && findings::always_runs_beside(config, victim, cause)) return;
     checking::add_warning(
         found, item.where, item.keyword,
         fmt::format("{0} has {1} (itself, or in a unit that it needs), so {2} of package {3} on the same node "
@@ -148,7 +133,7 @@ void judge_shared_units(const configuration& config, const std::vector<named_pro
                 continue;
             }
             bool alias = names.own.contains(name);
-            if (!alias && always_runs_beside(config, item->package, owner->package)) continue;
+            if (!alias && findings::always_runs_beside(config, item->package, owner->package)) continue;
             auto own = item->path.substr(unit_prefix.size());
             auto text =
                 alias ? fmt::format("{} and {} of package {} are the same unit: give each resource a unit of its own",

@@ -107,8 +107,17 @@ TEST_CASE("what lies on a file system of a package is there only while that runs
         "package_name db\nnode_name n1\nrun_script /data/db/run\n"
         "fs_name /dev/vg/db\n  fs_directory /data/db\n  fs_type ext4\n"
         "service_name db\n  service_cmd /data/db/bin/server\n"
-        "package_name near\nnode_name n1\nrun_script /data/dbx/run\nexternal_script /data/db/near\n");
+        "package_name near\nnode_name n1\nrun_script /data/dbx/run\nexternal_script /data/db/near\n"
+        "dependency_name d\n  dependency_condition db = UP\n");
     CHECK(all.where == std::map<std::string, texts>{{"n1", {"/data/db", "/data/dbx/run", "/dev/vg/db"}}});
+}
+
+TEST_CASE("a mount over the program of an unrelated package is a warning, and that program is still looked at") {
+    lab all(
+        "package_name db\nfs_name tmpfs\n  fs_directory /opt\n  fs_type tmpfs\npackage_name web\nrun_script "
+        "/opt/run\n");
+    CHECK(all.where.at("n1") == texts{"/opt", "/opt/run"});
+    CHECK_THAT(all.judged().at(0), Catch::Contains("warning: run_script: /opt/run lies in /opt of package db"));
 }
 
 TEST_CASE("a disk that a package mounts has to be there, unless something else may bring it") {
