@@ -85,6 +85,8 @@ void keep_brand() {
 
 }  // namespace
 
+std::string short_name_of(std::string_view text) { return '+' + std::to_string(number_of(text, 63)); }
+
 std::string with_slot(const std::string& mark, std::uint64_t slot) { return mark + '#' + std::to_string(slot); }
 
 std::optional<std::uint64_t> slot_of(std::string_view mark) {

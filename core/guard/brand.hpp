@@ -19,6 +19,9 @@ inline constexpr std::uint64_t brand_slots = 8192;
 [[nodiscard]] std::string with_slot(const std::string& mark, std::uint64_t slot);
 [[nodiscard]] std::optional<std::uint64_t> slot_of(std::string_view mark);
 
+// A word that stands for any text in a mark. It is the same in each build, and no resource has such a name.
+[[nodiscard]] std::string short_name_of(std::string_view text);
+
 // Returns the brand for a mark GUARD/PACKAGE/PROCESS. Parts left out at the end match anything: GUARD/PACKAGE/ matches
 // all processes of a package, GUARD/ those of all packages. Returns 0 for a mark that belongs to no package.
 [[nodiscard]] std::uint64_t brand_of(std::string_view mark);

@@ -352,6 +352,9 @@ std::string guard::mark_of(const start_process& message) const {
     auto request = message.request.value;
     if (slash != std::string::npos)
         return part_mark(identity_, serves.substr(0, slash), serves.substr(slash + 1)) + std::to_string(request);
+    // An external script can be taken out of a running package. What it has left behind is ended then.
+    if (message.label.starts_with("external_"))
+        return part_mark(identity_, message.package, message.label) + std::to_string(request);
     auto mark = process_mark(identity_, message.package, request);
     if (!message.ends_whole) return mark;
     static_assert(processes_max < brand_slots);

@@ -198,7 +198,7 @@ void drop_foreign_marks(std::string_view group, process_info& process) {
     }
     if (!mark_fits) process.mark.clear();
     if (!its_brand_fits) process.brand = 0;
-    // Only a resource has calls. Its marks are GUARD/PACKAGE/RESOURCE/NUMBER.
+    // A service has no calls. The marks of a resource are GUARD/PACKAGE/RESOURCE/NUMBER.
     if (std::count(process.mark.begin(), process.mark.end(), '/') < 3) process.call.clear();
 }
 

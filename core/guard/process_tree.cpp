@@ -27,7 +27,9 @@ std::string package_mark(std::string_view guard, std::string_view package) {
 }
 
 std::string part_mark(std::string_view guard, std::string_view package, std::string_view part) {
-    return package_mark(guard, package) + std::string(part) + '/';
+    // The name of a script has its path, which may be too long for a mark.
+    bool has_path = part.find('/') != std::string_view::npos;
+    return package_mark(guard, package) + (has_path ? short_name_of(part) : std::string(part)) + '/';
 }
 
 std::string process_mark(std::string_view guard, std::string_view package, std::uint64_t request) {

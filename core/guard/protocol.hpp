@@ -107,8 +107,8 @@ struct arm_watchdog {
     MAINSTAY_FIELDS(path, timeout)
 };
 
-// The package has been halted, or only its `part` that a plugin starts. Every process that still carries its mark gets
-// SIGTERM, later SIGKILL. Answered by `package_cleared`, at once if there is no such process.
+// The package has been halted, or only its `part` that a plugin or a script starts. Every process that still carries
+// its mark gets SIGTERM, later SIGKILL. Answered by `package_cleared`, at once if there is no such process.
 struct clear_package {
     request_id request;
     std::string package;

@@ -139,11 +139,11 @@ void runner::begin(step next, effects& out) {
         if (start) return;  // lacks() ends the wait
     } else if (next.to == verb::stop && !is_here) {
         // It was only on record.
-    } else if (held.how() == run_as::script) {
-        if (!now_.path_of(next.what, start).empty()) next.request = now_.run_script(next.what, start, out);
     } else if (next.to == verb::end_rest) {
         next.request = out.new_request();
         out.add(clear_package{next.request, now_.config.name, name_of(next.what)});
+    } else if (held.how() == run_as::script) {
+        if (!now_.path_of(next.what, start).empty()) next.request = now_.run_script(next.what, start, out);
     } else {
         next.request = now_.call(held,
                                  start                    ? "start"

@@ -112,7 +112,12 @@ bool runner::cleared(const package_cleared& answer, effects& out) {
         now_.tell("processes_left", std::move(text));
     }
     if (!whole) {
-        step_ended(answer.request, {}, out);
+        // A resource is asked for its status next. A script can't be asked.
+        bool lives = !answer.living.empty() && is_script(under_way(answer.request)->what.kind);
+        step_ended(answer.request,
+                   {.ok = !lives,
+                    .how = lives ? "has left processes that go on after SIGKILL: " + in_a_row(answer.living) : ""},
+                   out);
         return go_on(out), true;
     }
     clearing_ = request_id{};
@@ -136,8 +141,18 @@ void runner::step_ended(request_id request, const outcome& end, effects& out) {
     if (done.online && held.restarting) return restart_went_on(held, done.to, end, out);
     if (done.to == verb::start) return done.online ? added(held, end, out) : started(held, end, out);
     if (!done.online) return halted(held, end, out);
+    // Another package may take the script next. So what it has left behind is ended first, as in a halt.
+    if (request && done.to == verb::stop && held.how() == run_as::script && end.ok && now_.runs()) {
+        services_.doubt_all(now_, out);
+        return begin({verb::end_rest, done.what}, out);
+    }
     removed(held, end);
-    if (end.ok && done.what.kind != part_kind::service) services_.doubt_all(now_, out);
+    // A check may rely on what has gone.
+    const auto& kept = now_.config.services;
+    bool is_replaced =
+        done.what.kind == part_kind::service &&
+        std::any_of(kept.begin(), kept.end(), [&done](const auto& item) { return item.name == done.what.name; });
+    if (end.ok && !is_replaced) services_.doubt_all(now_, out);
 }
 
 // True the first time: then the cluster is told.

@@ -25,12 +25,12 @@ std::string text(const json& params, const char* name) {
 }
 
 // GUARD/PACKAGE/REQUEST, as the guard marks whatever it starts; a package's name has no slash in it. The mark of a
-// service ends in #SLOT.
+// service ends in #SLOT. That of an external script has one more word before the request.
 bool read_mark(const std::string& mark, node::script_call& out) {
     auto first = mark.find('/');
     auto last = mark.rfind('/');
     if (first == std::string::npos || last <= first + 1) return false;
-    out.package = mark.substr(first + 1, last - first - 1);
+    out.package = mark.substr(first + 1, mark.find('/', first + 1) - first - 1);
     const auto* end = mark.data() + mark.size();
     auto [rest, code] = std::from_chars(mark.data() + last + 1, end, out.script.value);
     return code == std::errc{} && (rest == end || *rest == '#') && out.script;

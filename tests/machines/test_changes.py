@@ -1,0 +1,43 @@
+"""Changes of packages that run."""
+from case import MachinesCase
+
+SCRIPT = """#!/bin/sh
+case $1 in
+start) sh -c 'env -i tail -f $0 & wait' $0 >/dev/null 2>&1 & echo $! >$0.pid ;;
+stop) kill $(cat $0.pid) ;;
+esac
+[ "$0 $1" != "/opt/stays start" ] || cmmodnet -a -i 10.77.0.101 10.77.0.0
+"""
+PACKAGE = """package_name app
+node_name node1
+external_script /opt/stays
+service_name front
+  service_cmd /bin/sleep 6001
+  service_check_cmd /usr/bin/pgrep -fx "/bin/sleep 6002"
+  service_check_interval 1s
+"""
+BACK = "service_name back\n  service_cmd /bin/sleep 6002\n"
+
+
+class Changes(MachinesCase):
+    def test_what_is_taken_out_ends_and_nothing_else_does(self):
+        self.form_as_the_readme_says()
+        for name in ("stays", "goes"):
+            self.machines.write("node1", f"/opt/{name}", SCRIPT, 0o755)
+        self.package("add", PACKAGE + BACK + "external_script /opt/goes\n")
+        self.until("node1", "pgrep -cx tail", "2")
+        with self.subTest("the server that a script leaves behind"):
+            self.package("change", PACKAGE + BACK)
+            self.until("node1", "hactl history", "/opt/goes stopped")
+            self.assertRegex(self.on("node1", "pgrep -ax tail"), r"^\d+ tail -f /opt/stays\n$")
+        with self.subTest("a service that the check of another one needs"):
+            self.on("node1", "hactl package halt app; hactl package start app")  # its check counts again
+            self.package("change", PACKAGE)
+            self.until("node1", "hactl status", "has not passed its check since")
+        with self.subTest("an address that Linux takes for the first of its subnet"):
+            self.on("node1", "hactl package halt web")
+            self.assertEqual(self.on("node1", "cat /proc/sys/net/ipv4/conf/eth0/promote_secondaries"), "1\n")
+
+    def package(self, verb, text):
+        self.machines.write("node1", "/root/app.conf", text)
+        self.on("node1", f"hactl package {verb} app.conf")
