@@ -288,6 +288,8 @@ private:
                     before.find_first_of("-+") == 0 && (!by_shell || before.ends_with('o') || before.ends_with('O'));
                 if (follows_option && word.find_first_of("/.") == nowhere && words.size() > 1) continue;
                 if (has_line) return line(word);
+                // bash and `.` also look for their script in PATH.
+                if (by_shell && word.find('/') == nowhere) found.names.push_back(word);
                 return word.find('/') != nowhere || directory_ != "/" ? add(word, script) : void();
             }
             if (words.size() == 1) return;

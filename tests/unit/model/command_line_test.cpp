@@ -225,3 +225,10 @@ TEST_CASE("only a plain change of the user gets no warning") {
         CHECK(mainstay::slips_in_command(line, false).empty());
     }
 }
+
+TEST_CASE("a shell may find its script in the search path") {
+    for (const char* line : {"/bin/bash tool", ". tool", "source tool"}) {
+        CAPTURE(line);
+        CHECK_THAT(mainstay::files_run_by(line).names, Catch::VectorContains(std::string("tool")));
+    }
+}
