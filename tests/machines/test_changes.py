@@ -16,7 +16,8 @@ service_name front
   service_check_cmd /usr/bin/pgrep -fx "/bin/sleep 6002"
   service_check_interval 1s
 """
-BACK = "service_name back\n  service_cmd /bin/sleep 6002\n"
+# It stops serving at once, and ends only after more checks have failed than a service may fail.
+BACK = "service_name back\n  service_cmd /bin/sh -c 'trap \"sleep 4; exit\" TERM; /bin/sleep 6002 & wait'\n"
 
 
 class Changes(MachinesCase):
@@ -31,8 +32,9 @@ class Changes(MachinesCase):
             self.until("node1", "hactl history", "/opt/goes stopped")
             self.assertRegex(self.on("node1", "pgrep -ax tail"), r"^\d+ tail -f /opt/stays\n$")
         with self.subTest("a service that the check of another one needs"):
-            self.on("node1", "hactl package halt app; hactl package start app")  # its check counts again
+            self.until("node1", "hactl history", "has passed its check")
             self.package("change", PACKAGE)
+            self.until("node1", "hactl history", "service back halted")
             self.until("node1", "hactl status", "has not passed its check since")
         with self.subTest("an address that Linux takes for the first of its subnet"):
             self.on("node1", "hactl package halt web")

@@ -324,6 +324,8 @@ void packages::tell_parts_gone(turn& now) {
         if (!now.settled() || runner == runners_.end() || runner->second.generation() != leaving.generation) continue;
         for (const auto& [part, entry] : leaving.parts) {
             if (runner->second.parts().has(part)) continue;
+            // A halt ends the processes that a script has left only as its last step.
+            if (runner->second.phase() == runner_phase::halting && part.starts_with("external_")) continue;
             auto known = name;
             known.append("/").append(part);
             auto item = *told.emplace(std::move(known), entry).first;

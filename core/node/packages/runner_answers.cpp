@@ -37,7 +37,7 @@ std::string called(const part& item, bool start) {
 
 const char* word_for(verb done) {
     if (done == verb::check) return "check";
-    return done == verb::start ? "start" : done == verb::stop ? "stop" : "status";
+    return done == verb::start ? "start" : done == verb::stop || done == verb::end_rest ? "stop" : "status";
 }
 
 const char* word_for_added(part_kind kind) {
@@ -142,16 +142,11 @@ void runner::step_ended(request_id request, const outcome& end, effects& out) {
     if (done.to == verb::start) return done.online ? added(held, end, out) : started(held, end, out);
     if (!done.online) return halted(held, end, out);
     // Another package may take the script next. So what it has left behind is ended first, as in a halt.
-    if (request && done.to == verb::stop && held.how() == run_as::script && end.ok && now_.runs()) {
-        services_.doubt_all(now_, out);
+    if (request && done.to == verb::stop && held.how() == run_as::script && end.ok && now_.runs())
         return begin({verb::end_rest, done.what}, out);
-    }
     removed(held, end);
     // A check may rely on what has gone.
-    const auto& kept = now_.config.services;
-    bool is_replaced =
-        done.what.kind == part_kind::service &&
-        std::any_of(kept.begin(), kept.end(), [&done](const auto& item) { return item.name == done.what.name; });
+    bool is_replaced = done.what.kind == part_kind::service && now_.has_service(done.what.name);
     if (end.ok && !is_replaced) services_.doubt_all(now_, out);
 }
 

@@ -240,6 +240,7 @@ void service_watch::count(finding found) {
 bool service_watch::flaps() const { return changes_ >= changes_told && !unproven_; }
 
 service_watch::verdict service_watch::check_failed(const std::string& how, const terms& now) {
+    unproven_ = unproven_ || now.part_goes;
     if (unproven_) {
         if (standing_.text == never_passed || !standing_.text.starts_with(never_passed))
             warn("service_in_doubt", std::string(never_passed) + cluster::and_has_failed + ": " + how);

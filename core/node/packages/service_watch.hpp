@@ -17,8 +17,9 @@ public:
     struct terms {
         const service_probes& probes;
         std::optional<duration> ready_within;
-        bool starting = false;  // the start of the package waits for the service
-        bool judged = true;     // false: no check runs and no time limit counts
+        bool starting = false;   // the start of the package waits for the service
+        bool judged = true;      // false: no check runs and no time limit counts
+        bool part_goes = false;  // a change is ending a script or another service, which the check may rely on
     };
     enum class verdict : std::uint8_t { nothing, run_command, late, dead, does_not_end };
     // An event for the cluster. The text follows "service NAME ".

@@ -50,6 +50,13 @@ run_process process_of(const situation& now, const std::string& name, std::uint3
     return run;
 }
 
+bool loses_a_part(const situation& now) {
+    return std::any_of(now.parts.begin(), now.parts.end(), [&now](const held_part& held) {
+        return !held.wanted && (is_script(held.what.kind) ||
+                                (held.what.kind == part_kind::service && !now.has_service(held.what.name)));
+    });
+}
+
 service_watch::terms terms_of(const situation& now, const held_part& held) {
     return {settings_of(now, held).probes, now.config.run_script_timeout, now.phase == runner_phase::starting,
             !now.maintained && !now.hurried && !now.failed};
@@ -128,7 +135,9 @@ bool services::process_ended(situation& now, const process_exited& exit, time_po
         auto& own = all_[held.what.name];
         if (own.process == exit.request) return ended(now, held, exit, at, out), true;
         if (own.watch.command() != exit.request) continue;
-        act_on(now, held, own.watch.command_ended(exit, terms_of(now, held), at), at, out);
+        auto terms = terms_of(now, held);
+        terms.part_goes = loses_a_part(now);
+        act_on(now, held, own.watch.command_ended(exit, terms, at), at, out);
         ask(now, at, out);
         return true;
     }

@@ -72,6 +72,11 @@ const std::string& situation::path_of(const part& script, bool start) const {
     return start ? config.run_script : config.halt_script;
 }
 
+bool situation::has_service(const std::string& name) const {
+    return std::any_of(config.services.begin(), config.services.end(),
+                       [&name](const auto& item) { return item.name == name; });
+}
+
 void situation::add_attributes(string_pairs& variables) const {
     if (external_scripts_of(config).empty()) return;
     auto package = config;

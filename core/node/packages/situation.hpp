@@ -68,6 +68,7 @@ struct situation {
     std::vector<runner_news> news;
 
     [[nodiscard]] bool runs() const { return phase == runner_phase::running && !halt_asked; }
+    [[nodiscard]] bool has_service(const std::string& name) const;  // in its configuration
     [[nodiscard]] bool is_ending() const { return phase == runner_phase::undoing || phase == runner_phase::halting; }
 
     void tell(std::string event, std::string detail, std::string about_part = {});
