@@ -139,6 +139,8 @@ std::map<std::string, std::string> unit_keeper::unlocked() const {
 }
 
 void unit_keeper::set(const std::string& name, locked_unit& unit, bool permit) {
+    // The plugin restarts a server that is older than the permit. So one that was made by hand is made anew.
+    if (permit && unit.permit == false) (void)set_permit(places_, name, false);
     unit.permit = permit;
     if (auto done = set_permit(places_, name, permit); !done) permit_trouble_ = done.error().message;
 }

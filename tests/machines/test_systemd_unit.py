@@ -143,7 +143,7 @@ class SystemdUnit(MachinesCase):
     def test_a_stray_server_is_restarted_when_its_package_comes(self):
         self.form_as_the_readme_says()
         self.wait_for_the_lock("node2", "nginx")
-        stray = self.on("node2", f"touch {PERMIT}; systemctl start nginx; rm {PERMIT}; pgrep -ox nginx")
+        stray = self.on("node2", f"touch {PERMIT}; systemctl start nginx; pgrep -ox nginx")
         self.on("node1", "hactl package move web node2")
         self.assertNotEqual(self.on("node2", "pgrep -ox nginx"), stray)
 
