@@ -38,6 +38,7 @@ std::string against_stranding(const cluster::state& state, const cluster::packag
     auto& wish = then.packages.at(move.package).wish;
     wish.node = state.find_node(move.node);
     wish.avoid = move.node.empty() ? found->second.owner : node_id{};
+    wish.anywhere = move.node.empty() || !found->second.switching;
     const plan before(state);
     const plan after(then);
     for (std::size_t i = 0; i < halted.size(); ++i) {

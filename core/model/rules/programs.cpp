@@ -215,7 +215,13 @@ std::string init_script_of(const plugin_instance& item, source_position& where) 
 std::vector<named_program> programs_of(const configuration& config) {
     collector all(config);
     for (const auto& package : config.packages) all.collect(package);
-    return all.take();
+    auto programs = all.take();
+    // The administrator may keep two packages together without a dependency. That gets a warning, and no error.
+    for (const auto& package : config.packages)
+        for (const auto& mount : package.filesystems)
+            for (auto& item : programs)
+                if (lies_below(item.path, mount.directory)) item.required = item.alone = false;
+    return programs;
 }
 
 std::vector<named_program> places_of(const std::vector<named_program>& programs) {

@@ -118,6 +118,8 @@ TEST_CASE("a mount over the program of an unrelated package is a warning, and th
         "/opt/run\n");
     CHECK(all.where.at("n1") == texts{"/opt", "/opt/run"});
     CHECK_THAT(all.judged().at(0), Catch::Contains("warning: run_script: /opt/run lies in /opt of package db"));
+    all.looks["n2"].seen["/opt/run"] = wrong(kind::missing);
+    for (const auto& line : all.judged()) CHECK_THAT(line, Catch::Contains("warning: "));
 }
 
 TEST_CASE("a disk that a package mounts has to be there, unless something else may bring it") {

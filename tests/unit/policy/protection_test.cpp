@@ -436,6 +436,7 @@ TEST_CASE("a standby with a stray server is no protection for a package that mou
 TEST_CASE("a package is not moved away from one that needs it and can't follow") {
     situation s(text(two_strips) + "package_name app\n  dependency_name d\n  dependency_condition web = UP\n");
     s.lab.run("app", n1);
+    s.lab.state.packages.at("web").switching = GENERATE(true, false);
     const cluster::package_move move{.package = "web", .node = GENERATE(as<std::string>{}, "n2", "")};
     CHECK(policy::against_sending(s.lab.state, move).empty());
     s.lab.say(cluster::package_switching{"app", "n2", false});
