@@ -119,8 +119,8 @@ public:
             if (!hears(node_->look(boot_now()), name)) silent.push_back(name);
         // Before there is a cluster, only an answer shows that a node is there.
         surveys_->begin(where, silent, [formed = node_->state().formed(), done = std::move(done)](program_looks looks) {
-            for (auto& [name, look] : looks)
-                if (!formed && !look.silence.empty()) look.silence = not_heard;
+            for (auto& look : looks)
+                if (!formed && !look.second.silence.empty()) look.second.silence = not_heard;
             done(looks);
         });
     }

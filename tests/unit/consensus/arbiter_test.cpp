@@ -13,7 +13,7 @@ constexpr store_id own{99};
 
 arbiter_record fresh(store_id store = own) { return {lab, store, 0, {}}; }
 
-tie_request asks(std::uint64_t version, std::vector<std::uint32_t> half, store_id store = own) {
+tie_request asks(std::uint64_t version, const std::vector<std::uint32_t>& half, store_id store = own) {
     tie_request out{lab, store, version, {version, node_id{1}}, {}};
     for (auto node : half) out.half.push_back(node_id{node});
     return out;
