@@ -43,6 +43,13 @@ constexpr std::array<std::pair<const char*, const char*>, 17> own_variables{{{"S
                                                                              {"SG_CLUSTER", ""},
                                                                              {"SG_LOG_LEVEL", ""}}};
 
+bool may_name_a_program(const std::string& word) {
+    constexpr std::size_t name_bytes_max = 255;
+    return word.size() <= name_bytes_max && word.find_first_of("-~") != 0 &&
+           word.find_first_of("/$*?[]{}") == std::string::npos &&
+           std::any_of(word.begin(), word.end(), [](unsigned char c) { return std::isalpha(c) != 0; });
+}
+
 class path_collector {
 public:
     void line(const std::string& text) {
@@ -54,6 +61,7 @@ public:
         --depth_;
     }
     std::set<std::string> found;
+    std::set<std::string> names;
 
 private:
     void command(std::span<const std::string> words) {
@@ -95,6 +103,7 @@ private:
             end = std::min(text.find_first_of("=:,", at), text.size());
             auto piece = text.substr(at, end - at);
             auto slash = piece.find('/');
+            if (may_name_a_program(piece)) names.insert(piece);
             bool may_be_path = piece.starts_with('~') || (has_read_variables_ && piece.starts_with('$'));
             // Nobody looks through a directory of the whole system, so there each word counts as a name in it.
             may_be_path =
@@ -150,6 +159,12 @@ bool is_of_the_whole_system(const std::string& directory) {
         if (!name.empty() && name != "." && name != "..") plain += name + '/';
     }
     return directory.starts_with('/') && known.find(' ' + plain + ' ') != std::string_view::npos;
+}
+
+std::set<std::string> names_used_by(const std::string& line) {
+    path_collector all;
+    all.line(line);
+    return std::move(all.names);
 }
 
 std::set<std::string> paths_named_by(const std::string& line) {

@@ -12,6 +12,9 @@ namespace mainstay {
 // The paths begin with /, with ~USER or with a variable. They may have patterns in them.
 [[nodiscard]] std::set<std::string> paths_named_by(const std::string& line);
 
+// The plain words of the same commands. Any of them may be a program that is looked up in PATH, as by `xargs NAME`.
+[[nodiscard]] std::set<std::string> names_used_by(const std::string& line);
+
 // True for /etc, /var/lib and the like. Files of users lie somewhere below these on every machine.
 [[nodiscard]] bool is_of_the_whole_system(const std::string& directory);
 

@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 
 #include "cluster/alarms.hpp"
+#include "model/rules/check.hpp"
 
 namespace mainstay::cluster {
 
@@ -35,7 +37,44 @@ bool rests_on(const state& now, const package_state& item, const fence_state& fe
     });
 }
 
+// Empty if the node has no lines of its own.
+std::map<std::string, std::string> settings_for(const stonith_device& device, const std::string& node) {
+    std::map<std::string, std::string> out;
+    auto own = device.node_params.find(node);
+    if (own == device.node_params.end()) return out;
+    for (const auto* list : {&device.params, &own->second})
+        for (const auto& item : *list) out[item.name] = item.value;
+    return out;
+}
+
+// The node that a device was seen to switch off with these settings; or empty.
+std::string node_hit_with(const state& now, const std::map<std::string, std::string>& settings) {
+    for (const auto& [target, fence] : now.fences)
+        for (const auto& device : now.config.cluster.stonith)
+            if (has_hit(now, target) && names_device(fence.result, device.name) &&
+                settings_for(device, now.node_name(target)) == settings)
+                return now.node_name(target);
+    return {};
+}
+
 }  // namespace
+
+problems against_swapped_targets(const state& now, const cluster_config& wanted) {
+    problems found;
+    for (const auto& device : wanted.stonith)
+        for (const auto& [node, own] : device.node_params) {
+            const auto settings = settings_for(device, node);
+            const auto hit = own.empty() ? "" : node_hit_with(now, settings);
+            // If that node keeps the same settings, they do not select the machine.
+            if (hit.empty() || settings_for(device, hit) == settings) continue;
+            checking::add_warning(
+                found, own.front().where, "stonith_node_param",
+                fmt::format("these settings of {0} were seen to switch {1} off. If they still do, "
+                            "packages can run twice: correct them, or test them (hactl node fence {0})",
+                            node, hit));
+        }
+    return found;
+}
 
 std::string actor_with_device(const std::string& actor, const std::string& device) {
     return std::string(actor).append(with_device).append(device);

@@ -8,6 +8,7 @@
 
 #include "cluster/log/commands.hpp"
 #include "cluster/state.hpp"
+#include "model/problem.hpp"
 
 namespace mainstay::cluster {
 
@@ -36,6 +37,9 @@ namespace mainstay::cluster {
 
 // The last fence of this node has shown that the device switches this very machine.
 [[nodiscard]] bool has_hit(const state& now, node_id target);
+
+// Warns where a node would get the address or outlet by which another node was seen to be switched off.
+[[nodiscard]] problems against_swapped_targets(const state& now, const cluster_config& wanted);
 
 // The alarms for a node that has noticed a sign of its own life after its power-off was confirmed: its machine has not
 // booted, or has reset itself later. Both are empty if there is no such sign.

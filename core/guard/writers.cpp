@@ -9,11 +9,13 @@
 #include <cerrno>
 #include <deque>
 #include <filesystem>
+#include <fstream>
 #include <set>
 #include <sstream>
 
 #include "base/command_line.hpp"
 #include "base/named_paths.hpp"
+#include "guard/elf_needs.hpp"
 #include "guard/own_path.hpp"
 #include "guard/unique_fd.hpp"
 
@@ -140,6 +142,80 @@ bool is_channel(const std::string& file) {
     return fs::is_character_file(seen) || fs::is_socket(seen) || fs::read_symlink(file, none) == "/dev/null";
 }
 
+bool is_there(const fs::path& path) {
+    struct stat info {};
+    return ::lstat(path.c_str(), &info) == 0;
+}
+
+// What ldconfig reads: its files of settings, and the directories in them.
+std::vector<std::string> places_of_libraries() {
+    std::vector<std::string> settings{"/etc/ld.so.conf", "/etc/ld.so.preload"};
+    std::error_code wrong;
+    for (fs::directory_iterator at("/etc/ld.so.conf.d", wrong), end; !wrong && at != end; at.increment(wrong))
+        settings.push_back(at->path());
+    auto places = settings;
+    places.insert(places.end(), {"/lib", "/usr/lib", "/etc/ld.so.cache"});
+    for (const auto& file : settings) {
+        if (!writers_on_the_way(file).empty()) continue;  // it may be a pipe
+        std::ifstream in(file);
+        for (std::string line; std::getline(in, line);)
+            if (line.starts_with('/')) places.push_back(line.substr(0, line.find_first_of(" \t#")));
+    }
+    return places;
+}
+
+// The loader first looks in the subdirectories for newer processors.
+std::vector<std::string> with_variants(const fs::path& directory) {
+    std::vector<std::string> all{directory};
+    for (const char* name : {"tls", "x86_64", "haswell", "aarch64", "glibc-hwcaps"}) all.push_back(directory / name);
+    if (!other_writer_of_file(all.back()).empty()) return all;
+    std::error_code wrong;
+    for (fs::directory_iterator at(all.back(), wrong), end; !wrong && at != end; at.increment(wrong))
+        all.push_back(at->path());
+    return all;
+}
+
+// A program that a user has built often loads libraries from that user's directory, also after root has installed it.
+std::string against_loading(const std::string& program) {
+    constexpr std::size_t files_max = 256;
+    std::vector<std::string> files{program};
+    std::set<std::string> places;
+    auto add = [&files](const std::string& file) {
+        if (file.starts_with('/') && std::count(files.begin(), files.end(), file) == 0) files.push_back(file);
+    };
+    surroundings around;
+    for (std::size_t i = 0; i < std::min(files.size(), files_max); ++i) {
+        auto who = other_writer_of_file(files[i]);
+        if (who.empty() && files[i].find('$') != std::string::npos) who = "a variable hides who";
+        if (!who.empty())
+            return who.append(" may change ").append(files[i]).append(" (").append(program) + " loads code from there)";
+        for (const auto& file : files_of_line(interpreter_of(files[i]), around)) add(file);
+        const auto needs = elf_needs_of(files[i]);
+        if (places.empty() && !needs.files.empty())
+            for (auto& place : places_of_libraries()) places.insert(std::move(place));
+        for (const auto& directory : needs.directories)
+            for (auto& place : with_variants(fs::path("/") / directory)) {
+                add(place);
+                places.insert(std::move(place));
+            }
+        for (const auto& name : needs.files) {
+            if (name.find('/') != std::string::npos) add(fs::path("/") / name);
+            for (const auto& place : places)
+                if (is_there(fs::path(place) / name)) add(fs::path(place) / name);
+        }
+    }
+    return {};
+}
+
+std::string against_trusting_name(const std::string& name) {
+    const surroundings usual;
+    for (const auto& folder : usual.folders) {
+        const auto file = fs::path(folder) / name;
+        if (auto doubt = is_there(file) ? against_trusting(file) : ""; !doubt.empty()) return doubt;
+    }
+    return {};
+}
+
 }  // namespace
 
 std::string other_writer_of_file(const std::string& path) {
@@ -154,6 +230,7 @@ std::string other_writer(const std::string& path) { return other_writer_in({}, p
 std::string against_trusting(const std::string& path) {
     constexpr std::size_t files_max = 500;
     if (path.starts_with('~')) return "its user may change " + path;
+    if (path.find_first_of("/$") == std::string::npos) return against_trusting_name(path);
     // Of a path with a variable or a pattern, only the directory before that is known.
     auto unknown = path.find_first_of("$*?[]{}");
     std::vector<std::string> files{unknown == std::string::npos ? path : path.substr(0, path.rfind('/', unknown) + 1)};
@@ -169,12 +246,23 @@ std::string against_trusting(const std::string& path) {
         if (i == 0)
             for (const auto& named : paths_named_by(interpreter_of(file)))
                 if (auto who = other_writer(named); !who.empty()) return who.append(" may change ").append(named);
+        if (auto doubt = i == 0 && !is_channel(file) ? against_loading(file) : ""; !doubt.empty()) return doubt;
         if (is_of_the_whole_system(file)) continue;
         std::error_code wrong;
         for (fs::directory_iterator at(file, wrong), end; !wrong && at != end && files.size() < files_max;
              at.increment(wrong))
             files.push_back(at->path());
     }
+    return {};
+}
+
+std::string against_trusting_machine(std::vector<std::string> own) {
+    const surroundings usual;
+    own.insert(own.end(), usual.folders.begin(), usual.folders.end());
+    for (auto& place : places_of_libraries()) own.push_back(std::move(place));
+    for (const auto& place : own)
+        if (const auto writers = writers_on_the_way(place); !writers.empty())
+            return *writers.begin() + " may change " + place;
     return {};
 }
 

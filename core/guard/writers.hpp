@@ -16,8 +16,13 @@ namespace mainstay::guard {
 [[nodiscard]] std::string other_writer_of_file(const std::string& path);
 
 // For a path of paths_named_by(). Returns "uid 1001 may change /opt/app/lib/x.py", or empty. In a directory it also
-// looks at the first few hundred files.
+// looks at the first few hundred files, and for a binary at what that loads. A word of names_used_by() is looked up in
+// root's PATH.
 [[nodiscard]] std::string against_trusting(const std::string& path);
+
+// The same for what all programs of root's rely on: its PATH, the places of libraries, and the directories in `own`.
+// Here the owner of Mainstay's programs is named too.
+[[nodiscard]] std::string against_trusting_machine(std::vector<std::string> own);
 
 // True if the way to `path` leads through a directory such as /tmp, where any user could have made the next name.
 [[nodiscard]] bool anybody_may_create(const std::string& path);

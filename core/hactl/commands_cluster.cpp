@@ -54,7 +54,7 @@ exit_code show_checked(const context& c, const json& checked, std::size_t files)
 // Of the programs of packages, those that this machine may have to run.
 void look_here(const context& c, const std::vector<named_text>& files, runtime::checked_files& checked) {
     auto programs = programs_of(checked.config);
-    add_root_commands(checked.config, programs);
+    add_further_questions(checked.config, programs);
     auto where = where_to_look(programs);
     auto here = where.find(c.around.node);
     if (here != where.end()) {
@@ -63,7 +63,9 @@ void look_here(const context& c, const std::vector<named_text>& files, runtime::
         for (std::size_t i = 0; i < seen.size(); ++i) looks[here->first].seen[here->second[i]] = seen[i];
         runtime::add_programs(checked, files, programs, looks);
     }
-    if (where.size() > (here == where.end() ? 0 : 1) && !c.to.json)
+    auto elsewhere = where_to_look(programs_of(checked.config));
+    elsewhere.erase(c.around.node);
+    if (!elsewhere.empty() && !c.to.json)
         c.to.err("hactl: the scripts and programs of packages were not looked at on other nodes\n");
 }
 

@@ -40,6 +40,7 @@ mainstay_library(model
   serviceguard/package_file.cpp
   serviceguard/translate.cpp
   syntax/builder.cpp
+  syntax/change_summary.cpp
   syntax/changes.cpp
   syntax/difference.cpp
   syntax/keyword.cpp
@@ -57,3 +58,4 @@ mainstay_library(model
   syntax/reword.cpp
   syntax/written.cpp
   LINK mainstay_base)
+mainstay_small(mainstay_model)

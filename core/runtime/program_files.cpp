@@ -22,6 +22,7 @@
 #include "model/rules/unit_lacks.hpp"
 #include "runtime/host_addresses.hpp"
 #include "runtime/options.hpp"
+#include "runtime/plugin_catalog.hpp"
 #include "runtime/subnet_watch.hpp"
 #include "runtime/unit_files.hpp"
 #include "units/lacks.hpp"
@@ -139,6 +140,21 @@ program_seen as_answer(const units::objections& found) {
             .writer = found.refusal.substr(0, bytes_max)};
 }
 
+// A build that is not installed lies in the directory of its developer, who needs no warning of that.
+program_seen look_at_machine() {
+    std::error_code none;
+    const auto program = std::filesystem::read_symlink("/proc/self/exe", none).string();
+    if (!program.starts_with("/usr/")) return as_answer({});
+    const options own;
+    auto doubt = guard::against_trusting_machine({program, own.config_dir, own.state_dir, own.run_dir, own.log_dir,
+                                                  "/etc/cmcluster.conf", "/lib/systemd/system/mainstay.service"});
+    if (doubt.empty()) doubt = guard::against_trusting(std::filesystem::path(usual_plugin_dir()).parent_path());
+    for (const char* name : {"mainstayd", "mainstay-guard", "mainstay-plugin-host", "hactl"})
+        if (doubt.empty()) doubt = guard::against_trusting(std::filesystem::path(program).replace_filename(name));
+    if (doubt.empty()) doubt = guard::against_trusting(own.state_dir);
+    return as_answer({.doubt = doubt});
+}
+
 program_seen look_at_user(const std::string& asked) {
     if (asked.empty()) return {program_seen::kind::good};
     auto name = asked.substr(0, asked.find('/'));
@@ -174,6 +190,7 @@ std::string lack_asked_for(const std::string& question, units::timely_systemd& s
 program_seen look_at_program(const std::string& path) {
     if (path.starts_with(place_prefix))
         return {program_seen::kind::good, 0, false, own_directory_at(path.substr(place_prefix.size()))};
+    if (path == machine_question) return look_at_machine();
     if (path.starts_with(named_prefix))
         return as_answer({.doubt = guard::against_trusting(path.substr(named_prefix.size()))});
     if (path.starts_with(unit_prefix)) return look_at_unit(path.substr(unit_prefix.size()));

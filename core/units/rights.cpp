@@ -244,6 +244,8 @@ private:
         if (!is_of_root_ && uses_home && found_.doubt.empty())
             found_.doubt = "the unit's user may change the HOME of " + each.program;
         doubt_paths_in(line);
+        for (const auto& name : names_used_by(wants_doubts_ ? line : ""))
+            if (found_.doubt.empty()) found_.doubt = guard::against_trusting(name);
         if (auto root = unit_.one("RootDirectory"); !root.empty()) doubt_paths_in(line, root);
     }
 
@@ -356,7 +358,13 @@ objections judge_all(const std::vector<related_unit>& all, bool wants_doubts) {
 }  // namespace
 
 objections objections_to(const std::string& unit, const settings_source& settings_of) {
-    return judge_all(units_around(unit, settings_of), true);
+    auto found = judge_all(units_around(unit, settings_of), true);
+    // The start or the halt stops these units, and so runs their ExecStop=.
+    for (const auto& name :
+         settings_of(unit).all_of({"Conflicts", "ConflictedBy", "RequiredBy", "BoundBy", "ConsistsOf"}))
+        if (found.doubt.empty() && name.ends_with(".service"))
+            found.doubt = judge_all({{name, settings_of(name)}}, true).doubt;
+    return found;
 }
 
 std::string against_starting(const std::string& unit, const settings_source& settings_of) {

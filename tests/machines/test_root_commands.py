@@ -40,6 +40,8 @@ REFUSED = {
                     "each@.service": f"[Service]\nExecStart={HIS}\n"},
 }
 WARNED_OF = {
+    "rival": {"rival.service": "[Unit]\nConflicts=plus.service\n" + HARMLESS},
+    "bare": {"bare.service": "[Service]\nExecStart=/usr/bin/xargs his-tool\n"},
     "unknown": {"unknown.service": f"[Service]\nExecStart=/usr/bin/xargs {HIS}\n"},
     "a-mainstay": {"a-mainstay.service": AS_USER + "StandardOutput=append:/var/lib/app/log\n"},
     "logs": {"logs.service": AS_USER + "LogsDirectory=logs\nStandardOutput=append:%L/%N/out\n"},
@@ -70,8 +72,9 @@ GOOD = {
 class RootCommands(MachinesCase):
     def test_a_file_of_a_user_does_not_reach_root_unnoticed(self):
         self.form_as_the_readme_says()
-        self.on("node1", "install -d -o postgres /var/lib/app")
+        self.on("node1", f"install -d -o postgres /var/lib/app; ln -s {HIS} /usr/local/bin/his-tool")
         self.machines.write("node1", HIS, SERVER, 0o755)
+        self.the_directories_of_the_machine_count()
         self.units_are_judged_as_systemd_reads_them()
         self.the_variables_of_systemd_itself_count()
         self.units_that_work_against_the_cluster()
@@ -87,6 +90,15 @@ class RootCommands(MachinesCase):
 
     def check_unit(self, unit):
         return self.check(f"resource_name r\nresource_plugin systemd-unit\nresource_param unit {unit}\n")
+
+    def the_directories_of_the_machine_count(self):
+        for place in ("/usr", "/var/lib/mainstay", "/run/mainstay", "/usr/local/sbin", "/usr/local/lib",
+                      "/usr/sbin/mainstay-guard"):
+            with self.subTest(place):
+                self.on("node2", f"chown postgres {place}")
+                said = self.check("")
+                self.on("node2", f"chown root {place}")
+                self.assertRegex(said, rf"may change {place}\S* on node2")
 
     def units_are_judged_as_systemd_reads_them(self):
         all_units = REFUSED | WARNED_OF | GOOD
@@ -114,7 +126,7 @@ class RootCommands(MachinesCase):
                             "package_name disk\nnode_name node1\nfs_name /opt\nfs_directory /media\nfs_type his\n")
         self.on("node1", "ln -s /var/lib/app/helper /sbin/mount.his")
         self.assertIn("mount.his is not run as root", self.refused("node1", "hactl package add disk.conf"))
-        self.on("node1", "hactl package remove disk; grep 'applied (root@node1)' /var/log/mainstay/mainstayd.log")
+        self.on("node1", "hactl package remove disk; grep 'disk added (root@node1)' /var/log/mainstay/mainstayd.log")
 
     def units_that_work_against_the_cluster(self):
         for name, line, wanted in (("a", "Requires=mainstay.service", "is tied to"),
@@ -132,12 +144,24 @@ class RootCommands(MachinesCase):
         self.on("node1", "mkdir /opt/now; ln -s ../parts /opt/now/parts; ln -s /dev/null /var/lib/app/out; "
                          f"ln -s /var/lib/app/out /opt/out; echo '#!/bin/awk -f{HIS}' >s; install s /opt/s")
         self.machines.write("node1", "/opt/v", "#!/usr/bin/env -S ${PEV_HOME}/server\n", 0o755)
+        # The loader and the RUNPATH of two real programs get other paths of the same length.
+        for copy, program, path in (("loader", "true", r"/lib\w*/ld-linux"),
+                                    ("runpath", "journalctl", r"/usr/lib/\w+-")):
+            self.on("node1", f"perl -0777pe 's!{path}!substr(q(/var/lib/app/).$&, 0, length $&)!e' /bin/{program} >s; "
+                             f"install s /opt/{copy}")
+        self.machines.write("node1", "/opt/by-runpath", "#!/opt/runpath\n", 0o755)
+        self.assertIn("accepted", self.check("external_script /opt/by-runpath\n"))  # its validate would fail
         variables = f"pev_home /var/lib/app\npev_line {HIS} 2>&1\n"
         drop = "/usr/bin/setpriv --reuid postgres --regid postgres --init-groups"
         for line, wanted in ((f"/usr/bin/xargs {HIS}", "could become root"),
                              ("/bin/sh -c 'cd /var/lib/app && perl -Mlib=. -Mserver'", "could become root"),
                              ("/bin/run-parts /opt/now", "may change /opt/now/parts/below/his"),
                              ("/bin/sleep 9 >/opt/out", "could become root"),
+                             ("/usr/bin/xargs his-tool", "may change /usr/local/bin/his-tool"),
+                             ("/opt/loader", "loads code from there"),
+                             ("/opt/runpath", "loads code from there"),
+                             ("/usr/sbin/service forgot start", "no halt would end it"),
+                             ("/opt/by-runpath", "loads code from there"),
                              ("/opt/v", "runs as root, and"),
                              ("/bin/sh /etc/app-*.sh", "hides who may change"),
                              ("/bin/run-parts /var/lib/$SG_PACKAGE", "may change /var/lib/app"),

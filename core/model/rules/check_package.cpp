@@ -132,6 +132,12 @@ void check_log_file(const package_config& package, problems& found) {
                   by_name ? "package_name" : "script_log_file",
                   "/var/log/mainstay/mainstayd.log is the log of this node's service",
                   by_name ? "another name" : "another file");
+    // This is no error, because a cluster may have such a package already.
+    const auto log = path.empty() ? "/var/log/mainstay/" + package.name + ".log" : path;
+    if (log == "/var/log/mainstay/invitation.log" || log == "/var/log/mainstay/guard.log")
+        add_warning(
+            found, package.where, "package_name",
+            log + " is a log of Mainstay, and this package would push its lines out; name another script_log_file");
 }
 
 // SG 3.12: the control script says command and restarts.

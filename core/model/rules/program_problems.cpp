@@ -40,6 +40,7 @@ std::string remedy(const program_seen& seen, const named_program& program, const
     bool one = program.keyword.starts_with("service_") && !program.required;
     switch (seen.what) {
         case program_seen::kind::missing:
+            if (program.goes) return ", and this change has to call it with stop; put it back until then";
             if (program.keyword == "fs_name") return ": the package could not start there";
             if (program.keyword == "fs_directory") return "; mkdir -p " + program.path + " there";
             if (program.data && program.path.starts_with("/dev/")) return "";
@@ -286,6 +287,7 @@ problems judge_programs(const configuration& config, const std::vector<named_pro
         auto look = looks.find(node.name);
         bool asked = std::any_of(programs.begin(), programs.end(), [&node](const auto& item) {
             return item.keyword != heartbeat_address && item.keyword != plugin_keyword &&
+                   item.path != machine_question &&
                    std::find(item.nodes.begin(), item.nodes.end(), node.name) != item.nodes.end();
         });
         if (!asked || look == looks.end() || look->second.silence.empty()) continue;

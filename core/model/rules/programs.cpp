@@ -266,11 +266,11 @@ std::vector<named_program> files_of_plugins(const cluster_config& cluster, std::
                 auto value = value_of(from, node.name, param);
                 auto files = runs ? files_run_by(value) : files_run{.more = {value}};
                 files.more.insert(files.more.end(), {files.program, files.script});
-                const std::set known(files.more.begin(), files.more.end());
-                for (const auto& path : known)
+                for (const auto& path : std::set(files.more.begin(), files.more.end()))
                     if (path.starts_with("/")) nodes[{path, path != files.program}].push_back(node.name);
-                for (const auto& path : paths_named_by(runs ? value : ""))
-                    if (!known.contains(path)) nodes[{std::string(named_prefix) + path, true}].push_back(node.name);
+                auto named = paths_named_by(runs ? value : "");
+                named.merge(names_used_by(runs ? value : ""));
+                for (const auto& path : named) nodes[{std::string(named_prefix) + path, true}].push_back(node.name);
             }
             for (auto& [file, names] : nodes) {
                 out.push_back({file.first, "", keyword, from.where, std::move(names), required, false, file.second});

@@ -88,6 +88,7 @@ struct named_program {
     // For a unit that may run on one node only: the nodes on which no package in force has it.
     std::vector<std::string> new_on;
     bool by_user = false;  // only a service_user runs it, so it may belong to anybody
+    bool goes = false;     // the change takes this script out, and calls it once more
 };
 
 // Returns the script of an init-script resource, as the plugin resolves it, and sets `where` to its line. Empty = none.

@@ -19,6 +19,7 @@ namespace {
 std::set<std::string> paths_of_command(const package_config& package, const std::string& command) {
     const auto line = as_it_runs(package, command);
     auto paths = paths_named_by(line);
+    paths.merge(names_used_by(line));
     // A variable that could not be put in its place may hold a whole line.
     for (const auto& [name, value] : package.variables)
         if (line.find(environment_name(name)) != std::string::npos) paths.merge(paths_named_by(value));
@@ -109,7 +110,37 @@ bool setpriv_starts_own_program(const std::string& command) {
                                              [&](const char* folder) { return program->starts_with(folder); });
 }
 
+// A line that also has a `stop` may end its unit in a trap.
+bool leaves_a_unit_behind(const std::string& command) {
+    auto words = bare_words_of(command);
+    if (std::count(words.begin(), words.end(), "stop") > 0) return false;
+    std::erase_if(words, [](const auto& word) { return word.starts_with('-'); });
+    for (std::size_t i = 1; i < words.size(); ++i) {
+        bool by_name = i > 1 && (words[i - 2] == "invoke-rc.d" || (i == 2 && words[0] == "service"));
+        bool by_script = command.find("/etc/init.d/" + words[i - 1]) != std::string::npos;
+        if ((words[i] == "start" || words[i] == "restart") && (words[i - 1] == "systemctl" || by_name || by_script))
+            return true;
+    }
+    return false;
+}
+
 }  // namespace
+
+problems against_unit_starts(const configuration& in_force, const configuration& wanted) {
+    problems found;
+    for (const auto& package : wanted.packages)
+        for (const auto& item : package.services) {
+            if (package.everywhere() || !item.user.empty() || !leaves_a_unit_behind(item.command)) continue;
+            const auto* known = find_package(in_force, package.name);
+            auto is_same = [&item](const auto& other) { return other.command == item.command; };
+            if (known != nullptr && std::any_of(known->services.begin(), known->services.end(), is_same)) continue;
+            checking::add_error(
+                found, checking::position(item.lines, "service_cmd", item.where), "service_cmd",
+                "this hands a server to systemd, and no halt would end it: it would run on several nodes",
+                "a resource with the plugin systemd-unit or init-script");
+        }
+    return found;
+}
 
 std::string as_it_runs(const package_config& package, const std::string& command) {
     shell_variables variables{{"SGCONF", std::string(serviceguard::conf_directory)}};
@@ -156,7 +187,7 @@ bool needs_root_to_change_user(const std::string& command) {
     return false;
 }
 
-void add_root_commands(const configuration& config, std::vector<named_program>& programs) {
+void add_further_questions(const configuration& config, std::vector<named_program>& programs) {
     for (std::size_t i = 0, count = programs.size(); i < count; ++i) {
         auto item = programs[i];
         if (item.path.starts_with(unit_prefix)) {
@@ -164,12 +195,14 @@ void add_root_commands(const configuration& config, std::vector<named_program>& 
             programs.push_back(item);
             item.path = question_for_lacks(config, programs[i]);
             if (!item.path.empty()) programs.push_back(std::move(item));
-        } else if (item.required && item.path.starts_with('/')) {
-            item.path.insert(0, named_prefix);  // for the first line of a script
+        } else if ((item.required || item.keyword == findings::plugin_keyword) && item.path.starts_with('/')) {
+            item.path.insert(0, named_prefix);  // for the first line of a script, and what a binary loads
             programs.push_back(std::move(item));
         }
     }
     for (const auto& package : config.packages) add_named_paths(config.cluster, package, programs);
+    for (const auto& node : config.cluster.nodes)
+        programs.push_back({std::string(machine_question), "", "node_name", node.where, {node.name}, false});
 }
 
 void judge_root_commands(const named_program& item, const program_looks& looks, problems& found) {
@@ -183,6 +216,13 @@ void judge_root_commands(const named_program& item, const program_looks& looks, 
         if (seen->error == ETIMEDOUT) silent.push_back(node);
         if (!seen->writer.empty()) refusals[seen->writer].push_back(node);
         if (seen->writer.empty() && !seen->digest.empty()) doubts[seen->digest].push_back(node);
+    }
+    if (item.path == machine_question) {
+        for (const auto& [text, nodes] : doubts)
+            report(found, item, false,
+                   text + " on " + listed(nodes) +
+                       ". That user could become root on all nodes; give it to root (namei -l shows the owners)");
+        return;
     }
     auto says_more = [&item](const problem& known) {
         return known.message.starts_with(item.path.substr(named_prefix.size()) + " runs as root");

@@ -5,6 +5,7 @@
 
 #include "model/parts.hpp"
 #include "model/rules/check.hpp"
+#include "model/rules/root_commands.hpp"
 #include "model/syntax/print.hpp"
 #include "model/toolkit.hpp"
 
@@ -42,6 +43,9 @@ std::vector<std::pair<std::string, std::string>> environment_of(const configurat
 bool can_run(const program_looks& looks, const std::string& node, const std::string& path) {
     auto look = looks.find(node);
     if (look == looks.end()) return true;
+    // A check must not run what it is about to warn of.
+    auto doubt = look->second.seen.find(std::string(named_prefix) + path);
+    if (doubt != look->second.seen.end() && !doubt->second.digest.empty()) return false;
     auto seen = look->second.seen.find(path);
     return seen == look->second.seen.end() || seen->second.what == program_seen::kind::good;
 }

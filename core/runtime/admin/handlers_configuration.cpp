@@ -6,6 +6,7 @@
 
 #include "cluster/change_effects.hpp"
 #include "cluster/change_refusals.hpp"
+#include "cluster/fence_test.hpp"
 #include "cluster/newer_keywords.hpp"
 #include "cluster/plan_id.hpp"
 #include "model/links_in_use.hpp"
@@ -213,6 +214,7 @@ void compare_with_present(const shared_candidate& c) {
     if (c->apply && !c->since.empty() && c->since != c->judged_by)
         return r.error(refused, "somebody else has applied another configuration meanwhile: try again");
     add_problems(c->checked, c->files, failing_devices(*now, c->checked.config));
+    add_problems(c->checked, c->files, cluster::against_swapped_targets(*now, c->checked.config.cluster));
     if (c->checked.ok()) add_problems(c->checked, c->files, nodes_added_with_links(*now, c->checked.config.cluster));
     auto work = [now, wanted = c->checked.config, good = c->checked.ok(), meant = r.names_in("remove"),
                  standing = standing_of(r.core(), r.backend().links(), boot_now()),
@@ -299,17 +301,19 @@ void parse_candidate(const shared_candidate& c, const result<plugin_list>& insta
         out.programs = programs_of(out.checked.config);
         if (out.checked.ok())
             for (auto& item : places_of(out.programs)) out.programs.push_back(std::move(item));
-        add_root_commands(out.checked.config, out.programs);
-        for (auto& item : out.checked.plugin_files) out.programs.push_back(item);
-        for (auto& item : addresses_of(out.checked.config.cluster)) out.programs.push_back(std::move(item));
         if (out.checked.ok())
             for (auto& item : plugins_of(out.checked.config, dir)) out.programs.push_back(std::move(item));
+        add_further_questions(out.checked.config, out.programs);
+        for (auto& item : out.checked.plugin_files) out.programs.push_back(item);
+        for (auto& item : addresses_of(out.checked.config.cluster)) out.programs.push_back(std::move(item));
         spare_unchanged(out.programs, now->config, out.checked.config);
         for (auto& item : against_handing_over(*now, out.checked.config)) {
             if (item.severity == problem::level::error) out.checked.canonical.clear();
             out.checked.found.push_back(std::move(item));
         }
+        add_problems(out.checked, files, against_unit_starts(now->config, out.checked.config));
         require_added_services(*now, out.programs);
+        for (auto& item : scripts_to_stop(*now, out.checked.config)) out.programs.push_back(std::move(item));
         for (auto& item : added_subnets(*now, out.checked.config)) out.programs.push_back(std::move(item));
         return out;
     };

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "cluster/leaving_parts.hpp"
+#include "cluster/service_warnings.hpp"
 #include "model/mount_path.hpp"
 #include "model/node_changes.hpp"
 #include "model/parts.hpp"
@@ -114,6 +115,26 @@ problems against_handing_over(const cluster::state& now, const configuration& wa
         }
     }
     return found;
+}
+
+std::vector<named_program> scripts_to_stop(const cluster::state& now, const configuration& wanted) {
+    std::vector<named_program> out;
+    for (const auto& [name, running] : now.packages) {
+        const auto* before = now.find_package(name);
+        const auto* after = find_package(wanted, cluster::package_of(name));
+        if (running.phase != cluster::package_phase::running || before == nullptr || after == nullptr) continue;
+        const auto not_started = cluster::parts_warned_of(now, name, "script_not_started");
+        for (const auto& going : parts_only_in(*before, *after))
+            if (is_script(going.kind) && going.name.starts_with('/') &&
+                std::count(not_started.begin(), not_started.end(), name_of(going)) == 0)
+                out.push_back({.path = going.name,
+                               .package = after->name,
+                               .keyword = "package_name",
+                               .where = after->where,
+                               .nodes = {now.node_name(running.owner)},
+                               .goes = true});
+    }
+    return out;
 }
 
 std::vector<named_program> added_subnets(const cluster::state& now, const configuration& wanted) {

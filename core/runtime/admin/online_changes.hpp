@@ -16,6 +16,9 @@ void require_added_services(const cluster::state& now, std::vector<named_program
 // ending.
 [[nodiscard]] problems against_handing_over(const cluster::state& now, const configuration& wanted);
 
+// The scripts that the change takes out of active packages. Their nodes have to run them once more, with `stop`.
+[[nodiscard]] std::vector<named_program> scripts_to_stop(const cluster::state& now, const configuration& wanted);
+
 // The subnets that running packages would begin to monitor or to use, to be looked for on the nodes that run them.
 [[nodiscard]] std::vector<named_program> added_subnets(const cluster::state& now, const configuration& wanted);
 

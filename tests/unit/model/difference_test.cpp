@@ -3,7 +3,9 @@
 
 #include <catch2/catch.hpp>
 
+#include "model/syntax/change_summary.hpp"
 #include "model/syntax/parse.hpp"
+#include "model/syntax/print.hpp"
 
 using namespace mainstay;
 
@@ -72,4 +74,24 @@ TEST_CASE("order counts where it decides") {
     auto mail = std::string("package_name mail\nrun_script /x\n");
     CHECK(difference(read(cluster_file + web_file + mail), read(cluster_file + mail + web_file)) ==
           text_lines{"packages: the same ones in another order"});
+}
+
+TEST_CASE("the history names what has changed, but no value") {
+    const auto all = cluster_file + web_file;
+    auto summary = [&all](const std::string& after) {
+        return change_summary(print_configuration(read(all)), print_configuration(read(after)));
+    };
+    CHECK(summary(all).empty());
+    CHECK(summary(replaced(all, "/bin/probe", "/bin/probe secret")) == "package web (service_cmd)");
+    CHECK(summary(replaced(all, "n1\nnode_name n2", "n2\nnode_name n1")) == "package web (node_name)");
+    CHECK(summary(replaced(replaced(all, "1s", "2s"), "0.2/", "0.3/")) ==
+          "cluster (member_timeout); node n2 (heartbeat_ip)");
+    CHECK(summary(replaced(cluster_file, "strip", "pdu")) ==
+          "stonith pdu added; stonith strip removed; package web removed");
+    CHECK(change_summary("package_name p\npriority 1\nservice_name a\n  service_user app\nservice_name b\n",
+                         "package_name p\npriority 2\nservice_name a\nservice_name b\n  service_user app\n") ==
+          "package p (priority, service_user)");
+    auto many = all;
+    for (char name = 'a'; name < 'k'; ++name) many += std::string("package_name ") + name + "\nnode_name n1\n";
+    CHECK(summary(many).ends_with("package h added; and 2 more"));
 }

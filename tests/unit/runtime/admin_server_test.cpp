@@ -309,7 +309,7 @@ TEST_CASE("programs that a node lacks are found together with everything else, a
     auto checked = item.call("cluster.check", {{"files", files}, {"remove", {"db"}}})["result"];
     CHECK(lab.backend.looked_at.size() == 3);
     CHECK(lab.backend.looked_at["n2"] ==
-          std::vector<std::string>{"/s/halt", "/s/run", "10.77.0.2", "named:/s/halt", "named:/s/run"});
+          std::vector<std::string>{"/s/halt", "/s/run", "10.77.0.2", "machine:", "named:/s/halt", "named:/s/run"});
     CHECK(checked["ok"] == false);
     auto missing = checked["problems"].back();
     CHECK(missing["severity"] == "error");
