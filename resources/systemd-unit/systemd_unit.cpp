@@ -13,6 +13,7 @@
 #include "base/unit_name.hpp"
 #include "unit_family.hpp"
 #include "unit_manager.hpp"
+#include "unit_server.hpp"
 #include "unit_sessions.hpp"
 #include "unit_watch.hpp"
 
@@ -33,6 +34,22 @@ void protect_from_clients(unit_manager& systemd, const std::string& unit) {
     if (unit.find('@') == std::string::npos)
         systemd.add_drop_in(unit.substr(0, unit.rfind('.')) + "@.service", "50-mainstay-limit.conf",
                             "[Unit]\nCollectMode=inactive-or-failed\n");
+}
+
+void append_line(const std::filesystem::path& file, const std::string& line) {
+    std::error_code ignored;
+    std::filesystem::create_directories(file.parent_path(), ignored);
+    std::ofstream(file, std::ios::app) << line << '\n';
+}
+
+sdk::answer on_its_way(const std::string& unit, const mainstay::systemd_unit::unit_state& now) {
+    auto how = now.active.ends_with("activating") ? " is " + now.active : " waits for its start (systemctl list-jobs)";
+    return {sdk::outcome::unknown, unit + how + mainstay::unit_on_its_way};
+}
+
+// False for a job, and for a service that a socket or a timer starts when it is needed.
+bool is_server(unit_manager& systemd, const std::string& unit, const mainstay::systemd_unit::unit_state& now) {
+    return !now.type.empty() && now.type != "oneshot" && systemd.related(unit, {"TriggeredBy"}).empty();
 }
 
 class unit_resource {
@@ -74,7 +91,7 @@ public:
         auto before = systemd.look_at(unit_);
         if (before.load != "loaded") return {sdk::outcome::not_running, unit_ + " is " + before.load + " on this node"};
         // The start would fail, and systemd would remove the pid file, which is all that shows that server.
-        if (auto pid = systemd.is_down_for_good(unit_) ? server_outside(before) : 0)
+        if (auto pid = systemd.is_down_for_good(unit_) ? server_outside(unit_, before) : 0)
             return {sdk::outcome::not_running, unit_ +
                                                    " is not started: its server runs outside of systemd, as process " +
                                                    std::to_string(pid) + ". End that first"};
@@ -97,6 +114,7 @@ public:
         note_stop_command(systemd);
         remember_family(systemd, unit_);
         restarts_ = restarts_when_well_ = 0;
+        newest_start_ = 0;
         auto end = systemd.start(unit_, limit("start_timeout"));
         // The job is done also when a condition of the unit is not met, or a part has failed.
         auto wrong = end != "done"                     ? why(end)
@@ -114,8 +132,10 @@ public:
     // again. So the stop is repeated until all are down.
     sdk::answer stop() {
         constexpr int rounds = 5;
+        const bool was_running = watch_.has_value();
         watch_.reset();
         auto systemd = reach_systemd();
+        if (was_running && systemd.is_down_for_good(unit_)) wait_for_server_outside(unit_, systemd.look_at(unit_));
         if (has_lost_stop_command(systemd))
             return {
                 sdk::outcome::failed,
@@ -148,12 +168,10 @@ public:
         if (auto dead = dead_part(systemd, now); !dead.empty()) return {sdk::outcome::failed, dead};
         if (has_lost_server(systemd, now))
             return {sdk::outcome::not_running, "all processes of " + unit_ + " have ended"};
-        if (now.active == "active" || now.active == "reloading") return running();
+        if (now.active == "active" || now.active == "reloading") return status_while_active(systemd, now);
         if (now.active.empty()) return {sdk::outcome::unknown, "systemd did not tell the state of " + unit_};
-        if (now.active == "activating" || now.active == "deactivating")
-            return {sdk::outcome::unknown, unit_ + " is " + now.active};
-        if (!systemd.is_down_for_good(unit_))
-            return {sdk::outcome::unknown, unit_ + " waits for its start: systemctl list-jobs"};
+        if (now.active == "activating" || now.active == "deactivating") return on_its_way(unit_, now);
+        if (!systemd.is_down_for_good(unit_)) return on_its_way(unit_, now);
         if (auto rest = runs_without_unit(systemd, now); !rest.empty()) return {sdk::outcome::failed, rest};
         if (auto bad = unit_with_error(systemd); !bad.empty())
             return {sdk::outcome::not_running, mainstay::unit_not_loaded + bad + ": systemctl status says why"};
@@ -196,6 +214,7 @@ private:
         if (now.active == "active" && unit != unit_ && !mainstay::systemd_unit::is_trigger(unit_)) {
             host_.log(sdk::severity::info, unit + " is stopped together with " + unit_);
             start_later(unit, unit_);
+            note_if_enabled(unit, now);
         }
         auto end = systemd.stop(unit, limit("stop_timeout"));
         if (end == "canceled" && !systemd.is_down_for_good(unit)) return {};
@@ -233,7 +252,7 @@ private:
         for (const auto& name : only_a_name ? parts_of(systemd, unit_) : std::vector{unit_}) {
             auto part = only_a_name ? systemd.look_at(name) : now;
             if (part.active == "active") return "its part " + name + " is active";
-            if (auto pid = server_outside(part))
+            if (auto pid = server_outside(name, part))
                 return "the server of " + name + " runs outside of systemd, as process " + std::to_string(pid);
         }
         return {};
@@ -259,9 +278,20 @@ private:
         return "/run/systemd/system/" + unit + ".d/mainstay-stopped";
     }
     static void start_later(const std::string& dependent, const std::string& with) {
+        append_line(dependents_file(with), dependent);
+    }
+
+    // A unit that is disabled between the halt and the next start is meant to stay off.
+    static std::string was_enabled_file(const std::string& unit) {
+        return "/run/systemd/system/" + unit + ".d/mainstay-was-enabled";
+    }
+    static void note_if_enabled(const std::string& unit, const mainstay::systemd_unit::unit_state& now) {
+        (void)std::remove(was_enabled_file(unit).c_str());
+        if (now.file == "enabled") append_line(was_enabled_file(unit), "");
+    }
+    static bool is_retired(unit_manager& systemd, const std::string& unit) {
         std::error_code ignored;
-        std::filesystem::create_directories(std::filesystem::path(dependents_file(with)).parent_path(), ignored);
-        std::ofstream(dependents_file(with), std::ios::app) << dependent << '\n';
+        return std::filesystem::exists(was_enabled_file(unit), ignored) && systemd.look_at(unit).file == "disabled";
     }
 
     // Starts the dependent units, as `systemctl restart` would, and does not wait for them. It skips a unit that would
@@ -271,6 +301,7 @@ private:
         (void)std::remove(dependents_file(unit_).c_str());
         for (std::string unit; stopped >> unit;) {
             try {
+                if (is_retired(systemd, unit)) continue;
                 auto idle = idle_unit_behind(systemd, unit);
                 auto wrong = idle.empty() ? systemd.against_starting(unit) : "";
                 if (!wrong.empty()) host_.log(sdk::severity::warning, wrong);
@@ -308,11 +339,27 @@ private:
             bool down = systemd.is_down_for_good(part);
             if ((down && now.active == "failed") || now.detail.starts_with("auto-restart"))
                 return "its part " + part + " has failed";
-            bool serves = !now.type.empty() && now.type != "oneshot" && systemd.related(part, {"TriggeredBy"}).empty();
-            if (down && serves && now.was_tried) return "its part " + part + " has ended";
+            if (down && now.was_tried && is_server(systemd, part, now)) return "its part " + part + " has ended";
             any = any || !down;
         }
         return any ? "" : "its part " + parts.front() + " is inactive";
+    }
+
+    // A restart of the unit or of a part is no failure. But clients and checks notice it, so the daemon has to know.
+    sdk::answer status_while_active(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole) {
+        remember_server(systemd, unit_, whole);
+        auto newest = std::pair{whole.active_since, unit_};
+        bool only_a_name = whole.detail == "exited" || unit_.ends_with(".target");
+        for (const auto& part : only_a_name ? parts_of(systemd, unit_) : std::vector<std::string>()) {
+            const auto now = systemd.look_at(part);
+            if (!is_server(systemd, part, now)) continue;
+            if (now.active != "active" && now.active != "reloading" && !systemd.is_down_for_good(part))
+                return on_its_way(part, now);
+            remember_server(systemd, part, now);
+            newest = std::max(newest, std::pair{now.active_since, part});
+        }
+        const auto before = std::exchange(newest_start_, newest.first);
+        return running(before != 0 && before < newest.first ? newest.second + mainstay::unit_was_restarted : "");
     }
 
     // A unit that was seen running is watched from then on.
@@ -336,6 +383,7 @@ private:
     std::string unit_;
     std::optional<unsigned> restarts_;  // at the last status
     unsigned restarts_when_well_ = 0;
+    std::uint64_t newest_start_ = 0;  // of the unit and its servers, at the last status
     std::optional<mainstay::systemd_unit::unit_watch> watch_;
 };
 

@@ -1,25 +1,17 @@
 #include "unit_family.hpp"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <csignal>
 #include <cstdio>
-#include <ctime>
 #include <fstream>
 #include <iterator>
-#include <optional>
 #include <set>
-#include <sstream>
 #include <thread>
 
 #include "base/unit_name.hpp"
-#include "common/unique_fd.hpp"
-#include "guard/writers.hpp"
 #include "unit_sessions.hpp"
 #include "units/parts.hpp"
 
@@ -47,21 +39,6 @@ void put_in_order(unit_manager& systemd, const std::string& unit, std::set<std::
     if (left.erase(unit) == 0) return;
     for (const auto& later : systemd.related(unit, {"Before"})) put_in_order(systemd, later, left, out);
     out.push_back(unit);
-}
-
-// In seconds since 1970; nothing for a process that is gone.
-std::optional<std::time_t> start_of(pid_t pid) {
-    std::string line;
-    std::getline(std::ifstream("/proc/" + std::to_string(pid) + "/stat"), line);
-    // The process name may contain any character. The state is field 3, the start time field 22.
-    std::istringstream fields(line.substr(line.rfind(')') + 1));
-    std::string word;
-    if (!(fields >> word) || word == "Z") return std::nullopt;
-    for (int field = 4; field < 22; ++field) fields >> word;
-    long ticks = 0;
-    timespec up{};
-    if (!(fields >> ticks) || ::clock_gettime(CLOCK_BOOTTIME, &up) != 0) return std::nullopt;
-    return std::time(nullptr) - up.tv_sec + ticks / ::sysconf(_SC_CLK_TCK);
 }
 
 units::relations_source relations_from(unit_manager& systemd) {
@@ -140,28 +117,6 @@ std::string idle_unit_behind(unit_manager& systemd, const std::string& unit) {
             if (seen.insert(other).second) left.push_back(std::move(other));
     }
     return {};
-}
-
-pid_t server_outside(const unit_state& now) {
-    constexpr std::time_t rounding_s = 2;
-    // The server's user could point the path at a device, and opening a device can have effects. So check the type
-    // first.
-    const kit::unique_fd place(::open(now.pid_file.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
-    struct stat info {};
-    if (!place || ::fstat(place.get(), &info) != 0 || !S_ISREG(info.st_mode)) return 0;
-    const auto again = "/proc/self/fd/" + std::to_string(place.get());
-    const kit::unique_fd file(::open(again.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
-    std::array<char, 16> text{};
-    if (!file || ::read(file.get(), text.data(), text.size()) <= 0) return 0;
-    pid_t pid = 0;
-    std::from_chars(text.data(), text.data() + text.size(), pid);
-    // The server's user can write any pid into the file. Below a directory such as /tmp, any user can.
-    if (guard::anybody_may_create(now.pid_file) && !guard::other_writer(now.pid_file).empty()) return 0;
-    struct stat process {};
-    bool is_his = ::stat(("/proc/" + std::to_string(pid)).c_str(), &process) == 0 && process.st_uid == info.st_uid;
-    // A process that is younger than the file has only reused the pid.
-    auto start = pid > 1 && (info.st_uid == 0 || is_his) ? start_of(pid) : std::nullopt;
-    return start && *start <= info.st_mtime + rounding_s ? pid : 0;
 }
 
 std::vector<std::string> parts_of(unit_manager& systemd, const std::string& unit) {

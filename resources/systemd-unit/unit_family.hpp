@@ -27,9 +27,6 @@ void forget_family(const std::string& unit);
 // A unit of a package that is not active here, and that a start of `unit` would start too; or empty.
 [[nodiscard]] std::string idle_unit_behind(unit_manager& systemd, const std::string& unit);
 
-// The process in the PIDFile= of a unit that is down: somebody has started the server without systemd. 0 = none.
-[[nodiscard]] pid_t server_outside(const unit_state& now);
-
 // True for a service that has been active since before its lock was opened.
 [[nodiscard]] bool ran_before_its_package(const std::string& unit);
 

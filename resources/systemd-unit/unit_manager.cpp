@@ -303,6 +303,9 @@ unit_state unit_manager::look_at(const std::string& unit) {
         int was_tried = 0;
         (void)sd_bus_get_property_trivial(bus_.get(), service, path.c_str(), any, "ConditionResult", nullptr, 'b',
                                           &was_tried);
+        std::uint64_t active_since = 0;
+        (void)sd_bus_get_property_trivial(bus_.get(), service, path.c_str(), any, "ActiveEnterTimestampMonotonic",
+                                          nullptr, 't', &active_since);
         return {
             property(path, any, "LoadState"),
             property(path, any, "ActiveState"),
@@ -314,7 +317,8 @@ unit_state unit_manager::look_at(const std::string& unit) {
             restarts,
             property(path, "org.freedesktop.systemd1.Service", "Type"),
             property(path, "org.freedesktop.systemd1.Service", "PIDFile"),
-            was_tried != 0};
+            was_tried != 0,
+            active_since};
     });
 }
 

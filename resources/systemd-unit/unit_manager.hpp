@@ -4,6 +4,7 @@
 #include <systemd/sd-bus.h>
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -23,7 +24,8 @@ struct unit_state {
     unsigned restarts = 0;  // by its own Restart=
     std::string type;       // of a service: simple, oneshot, ...
     std::string pid_file;
-    bool was_tried = false;  // systemd has tried to start it, and its conditions were met
+    bool was_tried = false;          // systemd has tried to start it, and its conditions were met
+    std::uint64_t active_since = 0;  // on the monotonic clock, in microseconds
 };
 
 // Errors are exceptions with a sentence; the plugin boundary turns them into an answer.

@@ -1,0 +1,127 @@
+#include "unit_server.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <ctime>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <sstream>
+#include <thread>
+
+#include "common/unique_fd.hpp"
+#include "guard/writers.hpp"
+
+namespace mainstay::systemd_unit {
+
+namespace {
+
+// In seconds since 1970; nothing for a process that is gone.
+std::optional<std::time_t> start_of(pid_t pid) {
+    std::string line;
+    std::getline(std::ifstream("/proc/" + std::to_string(pid) + "/stat"), line);
+    // The process name may contain any character. The state is field 3, the start time field 22.
+    std::istringstream fields(line.substr(line.rfind(')') + 1));
+    std::string word;
+    if (!(fields >> word) || word == "Z") return std::nullopt;
+    for (int field = 4; field < 22; ++field) fields >> word;
+    long ticks = 0;
+    timespec up{};
+    if (!(fields >> ticks) || ::clock_gettime(CLOCK_BOOTTIME, &up) != 0) return std::nullopt;
+    return std::time(nullptr) - up.tv_sec + ticks / ::sysconf(_SC_CLK_TCK);
+}
+
+pid_t named_in_pid_file(const unit_state& now) {
+    constexpr std::time_t rounding_s = 2;
+    // The server's user could point the path at a device, and opening a device can have effects. So check the type
+    // first.
+    const kit::unique_fd place(::open(now.pid_file.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
+    struct stat info {};
+    if (!place || ::fstat(place.get(), &info) != 0 || !S_ISREG(info.st_mode)) return 0;
+    const auto again = "/proc/self/fd/" + std::to_string(place.get());
+    const kit::unique_fd file(::open(again.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+    std::array<char, 16> text{};
+    if (!file || ::read(file.get(), text.data(), text.size()) <= 0) return 0;
+    pid_t pid = 0;
+    std::from_chars(text.data(), text.data() + text.size(), pid);
+    // The server's user can write any pid into the file. Below a directory such as /tmp, any user can.
+    if (guard::anybody_may_create(now.pid_file) && !guard::other_writer(now.pid_file).empty()) return 0;
+    struct stat process {};
+    bool is_his = ::stat(("/proc/" + std::to_string(pid)).c_str(), &process) == 0 && process.st_uid == info.st_uid;
+    // A process that is younger than the file has only reused the pid.
+    auto start = pid > 1 && (info.st_uid == 0 || is_his) ? start_of(pid) : std::nullopt;
+    return start && *start <= info.st_mtime + rounding_s ? pid : 0;
+}
+
+std::string server_file(const std::string& unit) { return "/run/systemd/system/" + unit + ".d/mainstay-server"; }
+
+std::string start_of_file(const std::filesystem::path& path) {
+    std::array<char, 4096> text{};
+    std::ifstream in(path);
+    in.read(text.data(), text.size());
+    return {text.data(), static_cast<std::size_t>(in.gcount())};
+}
+
+std::string user_of(const std::filesystem::path& process) {
+    struct stat info {};
+    return ::stat(process.c_str(), &info) == 0 ? std::to_string(info.st_uid) + '\n' : "none";
+}
+
+// Its user, its container, its program and its directory. Empty for a process in /, where most daemons are alike.
+std::string place_of(const std::filesystem::path& process) {
+    auto text = user_of(process);
+    std::error_code gone;
+    for (const char* link : {"ns/pid", "exe", "cwd"})
+        text += std::filesystem::read_symlink(process / link, gone).string() + '\n';
+    return gone || text.ends_with("\n/\n") ? "" : text;
+}
+
+// The command line is read last, because its owner can make that slow.
+pid_t like_former_server(const std::string& unit) {
+    const auto known = start_of_file(server_file(unit));
+    if (known.empty()) return 0;
+    std::error_code wrong;
+    for (std::filesystem::directory_iterator at("/proc", wrong), end; !wrong && at != end; at.increment(wrong)) {
+        const auto& process = at->path();
+        const auto place = known.starts_with(user_of(process)) ? place_of(process) : "";
+        if (place.empty() || !known.starts_with(place) || known != place + start_of_file(process / "cmdline")) continue;
+        // The instances of a template may differ in their environment only.
+        if (start_of_file(process / "cgroup").find("/system.slice/system-") != std::string::npos) continue;
+        return static_cast<pid_t>(std::strtol(process.filename().c_str(), nullptr, 10));
+    }
+    return 0;
+}
+
+}  // namespace
+
+void remember_server(unit_manager& systemd, const std::string& unit, const unit_state& now) {
+    const auto pid = named_in_pid_file(now);
+    const std::filesystem::path process("/proc/" + std::to_string(pid));
+    const auto place = place_of(process);
+    if (place.empty()) return;
+    const auto looks = place + start_of_file(process / "cmdline");
+    if (looks == start_of_file(server_file(unit))) return;
+    const auto own = systemd.processes(unit);
+    if (std::count(own.begin(), own.end(), pid) == 0) return;
+    (void)::mknod(server_file(unit).c_str(), S_IFREG | 0600, 0);
+    std::ofstream(server_file(unit)) << looks;
+}
+
+pid_t server_outside(const std::string& unit, const unit_state& now) {
+    const auto pid = named_in_pid_file(now);
+    return pid != 0 || now.pid_file.empty() ? pid : like_former_server(unit);
+}
+
+void wait_for_server_outside(const std::string& unit, const unit_state& now) {
+    using namespace std::chrono_literals;
+    if (now.pid_file.empty() || (now.result != "success" && now.result != "exit-code")) return;
+    const auto end = std::chrono::steady_clock::now() + 3s;
+    while (server_outside(unit, now) == 0 && std::chrono::steady_clock::now() < end) std::this_thread::sleep_for(100ms);
+}
+
+}  // namespace mainstay::systemd_unit
