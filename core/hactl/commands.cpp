@@ -153,8 +153,8 @@ exit_code cluster_key(context& c) {
     return act(c, "cluster.key", std::move(params));
 }
 
-// At a terminal it asks first if a package would be left without a node, or may fail at its next start. A script gets a
-// warning.
+// At a terminal it asks first if a package would be left without a node, or may fail at its next start. A script may
+// halt the last node on purpose, so it gets a warning of the first, and a refusal for the second.
 exit_code node_halt(context& c) {
     json params{{"node", c.given.words.at(0)}};
     if (c.given.yes || c.to.json || c.given.plan || !c.given.plan_id.empty())
@@ -169,6 +169,8 @@ exit_code node_halt(context& c) {
     }
     auto risk = down.empty() ? "" : "This leaves " + down + " down. ";
     risk += doubts_in(plan);
+    if (!doubts_in(plan).empty() && !may_ask(c))
+        return refuse(c, risk + "Nothing was changed; --yes halts the node all the same");
     if (!risk.empty() && !may_ask(c)) c.to.err("warning: " + risk.substr(0, risk.size() - 1) + '\n');
     if (!risk.empty() && may_ask(c) && !says_yes(c, risk + "Halt the node all the same?"))
         return refuse(c, "nothing was changed; --plan shows what would happen");

@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "hactl/fields.hpp"
+#include "model/parts.hpp"
 #include "model/syntax/print.hpp"
 #include "runtime/configuration_files.hpp"
 #include "runtime/own_files.hpp"
@@ -75,6 +76,18 @@ bool starts_a_part(const json& change) {
            (has(": runs ") && line.ends_with(" start"));
 }
 
+// Such a service counts its restarts from 0.
+bool is_new_service(const one_change& change, const std::string& package, const std::string& service) {
+    const auto* before = find_package(change.before, package);
+    if (before == nullptr) return true;
+    for (const auto& item : change.given)
+        for (const auto& after :
+             runtime::parse_here(std::vector<named_text>{{item.file, item.text}}, change.before).config.packages)
+            for (const auto& coming : after.name == package ? parts_only_in(after, *before) : std::vector<part>())
+                if (coming.kind == part_kind::service && coming.name == service) return true;
+    return false;
+}
+
 }  // namespace
 
 std::string failed_packages(const context& c, const one_change& change, bool starts_parts) {
@@ -112,6 +125,9 @@ std::string failed_packages(const context& c, const one_change& change, bool sta
             if (starts_parts && text_of(service, "state") == "failed")
                 out += fmt::format(". Service {} does not stay up, and {} runs without it: see hactl status",
                                    text_of(service, "name"), instance);
+            else if (number_of(service, "restarts") > 0 && is_new_service(change, name, text_of(service, "name")))
+                out += fmt::format(". Service {} has ended already, and was restarted: see hactl history",
+                                   text_of(service, "name"));
     }
     return out;
 }

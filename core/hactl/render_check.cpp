@@ -61,6 +61,8 @@ health health_of(const json& status) {
         bool chosen = is_set(alarm, "configured");
         (text_of(alarm, "severity") == "critical" && !chosen ? critical : warnings).push_back(text_of(alarm, "text"));
     }
+    if (auto devices = joined(member(member(status, "fencing"), "changed"), ", "); !devices.empty())
+        warnings.push_back("fencing device " + devices + " was changed, and has not answered yet");
     // Without a quorum the hints may know the cause, such as a wrong key.
     const char* causes = is_set(member(status, "quorum"), "have") ? "machine_troubles" : "hints";
     if (auto troubles = joined(member(status, causes), "; "); !troubles.empty()) warnings.push_back(troubles);

@@ -126,6 +126,7 @@ constexpr std::array kinds{
     event_kind{"service_warning_over", severity::info, "the warning about a service's answers has ended"},
     event_kind{"resource_restarted", severity::warning,
                "a plugin resource was gone or did not work, and is started again in place"},
+    event_kind{"address_put_back", severity::warning, "an address of a running package was gone, and is there again"},
     event_kind{"service_down", severity::info, "a service has ended while its package is in maintenance"},
     event_kind{"parts_looked_at", severity::info,
                "the parts of a package are looked at, because its maintenance is to end"},

@@ -33,9 +33,11 @@ mainstay_library(node
   packages/lease.cpp
   packages/lease_dates.cpp
   packages/leaving.cpp
+  packages/maintenance_check.cpp
   packages/packages.cpp
   packages/part_list.cpp
   packages/record.cpp
+  packages/repairs.cpp
   packages/runner.cpp
   packages/runner_answers.cpp
   packages/script_requests.cpp

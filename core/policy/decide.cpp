@@ -257,15 +257,22 @@ private:
         }
     }
 
-    // Ends maintenance when --until has passed. If the package can't leave maintenance, an alarm says why.
+    // Ends maintenance when --until has passed. If the package can't leave maintenance, an alarm says why. Somebody
+    // is probably still at work then, and a trial start of theirs must not end the maintenance.
     void end_maintenance(const subject& item) {
         auto left = duration{item.now->maintained->until->us - seen_.wall.us};
         if (left.count() > 0) return at(seen_.now + left);
         if (item.now->phase == package_phase::starting || item.now->phase == package_phase::halting) return;
+        if (state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::maintenance_overdue, item.name()))) return;
+        if (item.now->phase == package_phase::running && state_.may_host(item.now->owner)) {
+            if (!item.now->maintained->look) return add(cluster::parts_look{item.name(), {}});
+            if (item.now->maintained->awaits_look()) return;
+        }
         auto wrong = state_.against_leaving_maintenance(item.name());
         if (wrong.empty()) return add(cluster::package_maintenance{item.name(), "", false, "its time is over", {}});
-        if (!state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::maintenance_overdue, item.name())))
-            add(cluster::cluster_event{seen_.self, item.name(), "maintenance_overdue", "alarm", {{"why", wrong}}});
+        auto said =
+            "at its time, " + wrong + ". It stays in maintenance until: hactl package maintenance off " + item.name();
+        add(cluster::cluster_event{seen_.self, item.name(), "maintenance_overdue", "alarm", {{"said", said}}});
     }
 
     void end_pin(const std::string& package, const cluster::pin& item) {

@@ -63,8 +63,11 @@ std::string why_down(const cluster::state& state, const plan& made, const std::s
                        : std::string();
         auto needed = config == nullptr ? std::string() : enabling_needs(state, *config);
         auto also = everywhere ? " and hactl package enable " + cluster::package_of(package) + " NODE" : std::string();
+        // Its dependencies may leave it only a node for which it is switched off.
+        bool is_bound = !everywhere && !now.node_off.empty() && config != nullptr && !config->dependencies.empty();
         return end + "switching is off, set by " + flag_text(now.switching_by) + "; " + needed +
-               enabling(state, package) + also + (needed.empty() && also.empty() ? " starts it" : " start it");
+               enabling(state, package) + (is_bound && !config->everywhere() ? " --all-nodes" : "") + also +
+               (needed.empty() && also.empty() ? " starts it" : " start it");
     }
     const auto* item = made.find(package);
     if (item == nullptr) return "not configured";
@@ -91,6 +94,18 @@ std::string refusal_of(const plan& made, const std::string& package, node_id nod
     if (item == nullptr) return {};
     for (const auto& one : made.refused(*item))
         if (one.node == node) return made.text_of(one);
+    return {};
+}
+
+// Names a package that keeps this one from going back to the first node of its list (SG 5.7).
+std::string against_failback(const cluster::state& state, const plan& made, const std::string& package, node_id node) {
+    const auto* item = made.find(package);
+    if (item == nullptr || !item->of->fails_back || item->of->list.empty() || item->of->list.front() != node ||
+        item->where == node)
+        return {};
+    for (const auto& name : state.active_dependents(package))
+        if (const auto* other = made.find(name); other != nullptr && other->of->rank <= item->of->rank)
+            return "; no failback, because it would halt " + name + ", which is at least as important (priority)";
     return {};
 }
 
@@ -232,6 +247,7 @@ explanation explain(const cluster::state& state, const std::string& package, std
             found = {false, "something of it may be left on " + state.node_name(now.owner), obstacle::none};
         if (found.eligible && cluster::is_unfit(state, package, node))
             found.reason += "; but a start is likely to fail, because " + cluster::why_unfit(state, package, node);
+        if (found.eligible) found.reason += against_failback(state, made, package, node);
         one.text = found.reason;
         if (now.active() && node == now.owner) {
             one.verdict = candidate::verdict_type::here;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "cluster/dependents.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
@@ -32,7 +33,7 @@ std::string against_leaving_down(const cluster::state& state, const std::string&
 std::string against_stranding(const cluster::state& state, const cluster::package_move& move) {
     auto found = state.packages.find(move.package);
     if (found == state.packages.end() || !found->second.active()) return {};
-    auto halted = state.active_dependents(move.package);
+    auto halted = cluster::all_active_dependents(state, move.package);
     if (halted.empty()) return {};
     auto then = state;
     auto& wish = then.packages.at(move.package).wish;
@@ -41,15 +42,12 @@ std::string against_stranding(const cluster::state& state, const cluster::packag
     wish.anywhere = move.node.empty() || !found->second.switching;
     const plan before(state);
     const plan after(then);
-    for (std::size_t i = 0; i < halted.size(); ++i) {
-        if (const auto& item = *after.find(halted[i]); !item.where && before.find(halted[i])->where)
+    for (const auto& name : halted)
+        if (const auto& item = *after.find(name); !item.where && before.find(name)->where)
             return fmt::format(
                 "package {0} could not follow {1}, and would stay down ({2}). To move it all the same: hactl package "
                 "halt {0} first",
-                halted[i], move.package, after.reason(item));
-        for (auto& name : state.active_dependents(halted[i]))
-            if (std::count(halted.begin(), halted.end(), name) == 0) halted.push_back(std::move(name));
-    }
+                name, move.package, after.reason(item));
     return {};
 }
 
@@ -79,6 +77,9 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
     if (node != owner && cluster::gets_no_log(state, node))
         return "node " + state.node_name(node) +
                " does not confirm the log, so the package would not start there: see hactl status";
+    if (auto awaited = node && node != owner ? awaited_resource(state, move.package, node) : ""; !awaited.empty())
+        return "the start on " + state.node_name(node) + " would wait: " + awaited +
+               ". To try it all the same: hactl package halt " + move.package + ", then hactl package start";
     auto lack = cluster::why_unfit(state, move.package, node);
     if (node == owner || lack.empty()) return {};
     return lack + ". The node looks again every 5 s. To try it all the same: hactl package halt " + move.package +

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "cluster/dependents.hpp"
 #include "cluster/failed_starts.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/unfit_node.hpp"
@@ -11,13 +12,10 @@ namespace mainstay::policy {
 
 std::string start_in_doubt(const cluster::state& state, const std::string& moved) {
     if (state.alarms.empty()) return {};
-    std::vector<std::string> halted{moved};
-    for (std::size_t i = 0; i < halted.size(); ++i) {
-        if (!cluster::failed_to_add(state, halted[i]).empty() || cluster::fails_changed_check(state, halted[i]))
-            return halted[i];
-        for (auto& name : state.active_dependents(halted[i]))
-            if (std::count(halted.begin(), halted.end(), name) == 0) halted.push_back(std::move(name));
-    }
+    auto halted = cluster::all_active_dependents(state, moved);
+    halted.insert(halted.begin(), moved);
+    for (const auto& name : halted)
+        if (!cluster::failed_to_add(state, name).empty() || cluster::fails_changed_check(state, name)) return name;
     return {};
 }
 

@@ -379,12 +379,14 @@ class RestartsCountedAnew(PackageCase):
 class AddressTakenAway(PackageCase):
     packages = {"slow": SLOW}
 
-    def test_it_moves(self):
+    def test_it_is_not_put_back_beside_another_machine_that_has_it(self):
+        self.lab.run("node3", "ip", "addr", "add", "10.77.0.121/24", "dev", "eth0")
         self.lab.run("node1", "ip", "addr", "del", "10.77.0.121/24", "dev", "eth0")
+        self.lab.wait("the package has failed", lambda: any(
+            "address 10.77.0.121 is gone" in item["text"] for item in self.lab.history()), limit_s=120)
+        self.lab.run("node3", "ip", "addr", "del", "10.77.0.121/24", "dev", "eth0")
         self.lab.wait_running("slow", "node2", limit_s=120)
         self.assertIn(" 10.77.0.121/", self.lab.run("node2", "ip", "-o", "addr").stdout)
-        said = [item["text"] for item in self.lab.history() if item.get("package") == "slow"]
-        self.assertTrue(any("address 10.77.0.121 is gone" in text for text in said), said)
 
     def test_a_start_that_fails_does_not_end_the_alarm_about_a_stray_address(self):
         def said(words):

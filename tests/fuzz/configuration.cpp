@@ -14,7 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     auto parsed = parse_translated(files, std::vector{parse_subnet("10.77.0.1/24").value_or(ip_subnet{})});
     if (!parsed.ok()) return 0;
     auto programs = programs_of(parsed.config);
-    add_root_commands(parsed.config, programs);
+    add_further_questions(parsed.config, programs);
     auto wrong = check_configuration(parsed.config);
     if (has_errors(wrong)) return 0;
     auto printed = print_configuration(parsed.config);

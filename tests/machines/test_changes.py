@@ -27,6 +27,11 @@ class Changes(MachinesCase):
             self.machines.write("node1", f"/opt/{name}", SCRIPT, 0o755)
         self.package("add", PACKAGE + BACK + "external_script /opt/goes\n")
         self.until("node1", "pgrep -cx tail", "2")
+        with self.subTest("a script that was renamed first"):
+            self.on("node1", "mv /opt/goes /opt/went")
+            said = self.on("node1", "sed s/goes/went/ app.conf >b.conf; hactl package change b.conf --plan 2>&1", False)
+            self.on("node1", "mv /opt/went /opt/goes")
+            self.assertIn("has to call it with stop", said)
         with self.subTest("the server that a script leaves behind"):
             self.package("change", PACKAGE + BACK)
             self.until("node1", "hactl history", "/opt/goes stopped")
@@ -39,6 +44,17 @@ class Changes(MachinesCase):
         with self.subTest("an address that Linux takes for the first of its subnet"):
             self.on("node1", "hactl package halt web")
             self.assertEqual(self.on("node1", "cat /proc/sys/net/ipv4/conf/eth0/promote_secondaries"), "1\n")
+        with self.subTest("a script whose stop fails"):
+            self.on("node1", "rm /opt/stays.pid; sed -i 's/^stop.*/stop) exit 1 ;;/' /opt/stays")
+            self.package("change", PACKAGE.replace("external_script /opt/stays\n", ""))
+            self.until("node1", "pgrep -cx tail", "0")
+        with self.subTest("a service that ends again and again"):
+            self.machines.write("node1", "/root/b.conf", "package_name b\nnode_name node1\nservice_name b\n"
+                                                         "service_cmd /bin/sleep 1x\nservice_restart unlimited\n")
+            self.assertIn("has ended already", self.refused("node1", "hactl package add b.conf"))
+            self.until("node1", "hactl status --json", "again and again")
+            self.on("node1", "sed -i s/1x/9000/ b.conf; hactl package change b.conf", check=False)
+            self.until("node1", "hactl status --json | grep -c 'again and again'", "0")
 
     def package(self, verb, text):
         self.machines.write("node1", "/root/app.conf", text)

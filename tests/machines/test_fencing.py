@@ -48,6 +48,7 @@ class Fencing(MachinesCase):
         self.on("node2", "test -e /run/same-boot")
         self.on("node1", "hactl node fence node2 --device bmc --yes")
         self.until("node1", "hactl status --json | tr -d ' \\n'", '"verified_with":["bmc"]')
+        self.assertIn("settings of node1 were seen to switch node2 off", self.on("node1", SWAP + " 2>&1"))
 
     def test_the_standby_loses_its_way_to_the_bmcs(self):
         self.form_as_the_readme_says(networks=2)
@@ -58,6 +59,9 @@ class Fencing(MachinesCase):
         self.until("node2", "hactl status", "fencing FAILED")
         self.on("node2", "ip link set eth0 up")
         self.until("node2", "hactl status", "any one of 2 nodes")
+        self.until("node2", "hactl status --check", "OK")
+        self.assertIn("fencing device bmc", self.refused(
+            "node2", "EDITOR='sed -i s/0.11/0.19/' hactl edit --yes >/dev/null 2>&1; hactl status --check"))
         # Under another host name the node would not come back.
         self.on("node2", "hostname other")
         self.assertIn("set-hostname node2", self.refused("node2", "hactl status --check"))

@@ -69,8 +69,12 @@ class Service(MachinesCase):
         self.on("node1", "hactl node run node1")
         self.runs_on("node1")
 
-    def test_an_address_that_is_taken_away_is_missed(self):
+    def test_an_address_that_is_taken_away_is_put_back_three_times(self):
         self.form_as_the_readme_says()
+        for count in "123":
+            self.on("node1", "ip address del 10.77.0.100/24 dev eth0")
+            self.until("node1", "hactl history | grep -c 'address put back'", count)
+            self.runs_on("node1")
         self.on("node1", "ip address del 10.77.0.100/24 dev eth0")
         self.runs_on("node2")
 
@@ -78,7 +82,8 @@ class Service(MachinesCase):
         self.form_as_the_readme_says(networks=2)
         self.on("node1", "ip address flush dev eth0; ip link set eth0 down; sleep 0.3")
         self.on("node1", "ip link set eth0 up; ip address add 10.77.0.1/24 dev eth0")
-        self.until("node2", "hactl explain web", "generation 2")
+        self.until("node2", "hactl history | grep -q 'put back' || hactl explain web | grep -q 'generation 2' "
+                            "&& echo over", "over")
         self.assertNotIn("switching disabled", self.on("node2", "hactl explain web"))
 
     def test_an_address_that_is_put_back_by_hand_after_a_reload(self):

@@ -7,6 +7,7 @@
 #include "cluster/failed_starts.hpp"
 #include "cluster/leaving_parts.hpp"
 #include "cluster/log/fold.hpp"
+#include "model/syntax/change_summary.hpp"
 
 namespace mainstay::cluster {
 namespace {
@@ -319,13 +320,17 @@ void apply(fold& at, const configure& body) {
     if (!at.founding && (!nodes_may_go(at, after.config.cluster) || !packages_may_change(at, after))) return;
     if (auto wrong = against_links(at, after.config.cluster); !wrong.empty()) return at.refuse(wrong);
     auto before = at.state.config.cluster;
+    if (!at.founding) at.outcome.changes = change_summary(at.state.configuration_text, body.text);
     take_configuration(at, body, std::move(after.config));
     if (at.founding) return;
     at.state.alarms.erase(subject_of(alarm_kind::links_taken_back));
     keep_links_of(at, before);
 }
 
-void describe(story& told, const configure&) { told.say("configuration_applied", "configuration applied"); }
+void describe(story& told, const configure&) {
+    const auto& changes = told.outcome.changes;
+    told.say("configuration_applied", "configuration applied" + (changes.empty() ? "" : ": " + changes));
+}
 
 // ---- feature_level ------------------------------------------------------------------------------
 

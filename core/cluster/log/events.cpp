@@ -280,6 +280,11 @@ void describe(story& told, const cluster_event& body) {
         told.out.package = body.source;
         return told.say(body.event, body.severity, package_down_text(body));
     }
+    if (body.event == "maintenance_overdue" && !body.details.empty()) {
+        told.out.package = body.source;
+        return told.say(body.event, body.severity,
+                        "the maintenance of package " + body.source + " is overdue: " + body.details.front().second);
+    }
     std::string text = body.source.empty() ? body.event : body.source + ": " + body.event;
     for (const auto& [name, value] : body.details) text.append(" ").append(name).append("=").append(value);
     told.out.details = body.details;

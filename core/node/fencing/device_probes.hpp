@@ -35,6 +35,9 @@ public:
 
         // The device fails for every node. So the fault is in the device itself, or on the way to it.
         [[nodiscard]] bool fails_for_all() const { return !failing.empty() && failing.size() == asked_about; }
+        [[nodiscard]] bool awaits_answer_after_change() const {
+            return !works && when.us != 0 && (next != never || !open.empty() || !left.empty());
+        }
         MAINSTAY_FIELDS(next, open, doubted, troubles, failing, lives, asked_about, left, asked, slowest, works, when,
                         fence, settings)
     };

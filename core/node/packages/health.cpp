@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/mutation.hpp"
+#include "base/unit_name.hpp"
 #include "cluster/service_warnings.hpp"
 #include "node/packages/exit_text.hpp"
 
@@ -39,6 +40,7 @@ void health::tick(situation& now, time_point at, effects& out) {
     if (doubts) look_at_all_ = std::min(look_at_all_, at + doubt_period);
     look_at_ = std::min({look_at_, look_at_resources_, look_at_all_});
     if (look_at_ > at) return;
+    looked_at_ = at;
     looked_unsteady_ = at < now.unsteady_until;
     bool all = look_at_all_ <= at;
     bool resources = period <= look_period || look_at_resources_ <= at;
@@ -51,6 +53,28 @@ void health::tick(situation& now, time_point at, effects& out) {
         if ((held.what.kind == part_kind::resource ? resources : all) || seen_[name].gone)
             looks_[now.call(held, "status", out)] = name;
     }
+}
+
+void health::look_now(time_point at) {
+    if (look_at_ != never) look_at_ = look_at_resources_ = std::min(look_at_, at);
+}
+
+repair health::seen_repair(const situation& now) const {
+    constexpr duration patience{300'000'000};  // a unit need not have a time limit of its own
+    if (!now.runs() || now.failed) return repair::none;
+    // With a long interval, the last look says little about now.
+    const bool is_fresh = now.config.resource_check_interval <= look_period;
+    auto most = repair::none;
+    for (const auto& held : now.parts) {
+        if (held.restarting) return repair::under_way;
+        auto found = held.what.kind == part_kind::resource ? seen_.find(held.what.name) : seen_.end();
+        if (found == seen_.end()) continue;
+        const auto& seen = found->second;
+        if (is_fresh && seen.on_its_way != never && looked_at_ < seen.on_its_way + patience) return repair::under_way;
+        bool may_restart = !now.config.resource_restart || seen.restarts < *now.config.resource_restart;
+        if (may_restart && (seen.gone || (is_fresh && seen.broken > 0))) most = repair::likely;
+    }
+    return most;
 }
 
 void health::look_at_addresses_soon(time_point at) {
@@ -81,12 +105,17 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     // Nothing fails in maintenance, so a part that is gone there needs no second look.
     bool gone_again = gone && (seen.gone || now.maintained);
     seen.gone = gone;
+    if (!gone) seen.failed_tries = 0;
+    bool on_its_way = answer.outcome == call_outcome::unknown && answer.text.ends_with(unit_on_its_way);
+    bool is_back = answer.outcome == call_outcome::ok && answer.text.ends_with(unit_was_restarted);
+    seen.on_its_way = on_its_way || is_back ? std::min(seen.on_its_way, looked_at_) : never;
     // Of an address or storage, `failed` means that the look itself has failed.
     bool broken = answer.outcome == call_outcome::failed && held->what.kind == part_kind::resource;
     seen.broken = broken ? seen.broken + 1 : 0;
     if (gone && !gone_again) return look_soon(), std::nullopt;
     bool dead = gone_again && !mutated(mutation::dead_server_runs);
     if (!now.maintained && (dead || seen.broken >= broken_max)) {
+        if (held->what.kind == part_kind::address && put_back(*held)) return std::nullopt;
         auto what = name + (dead ? " is gone" : " runs and does not work");
         if (restart(now, *held, what + (answer.text.empty() ? "" : ": " + answer.text), busy, out)) return std::nullopt;
         now.hurried = now.hurried || !dead;
@@ -94,7 +123,7 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     }
     // A plugin that can't tell does not fail the package. The status shows the doubt.
     // In maintenance, `resource_down` stands for all that would fail the package afterwards.
-    bool down = gone_again || (broken && now.maintained);
+    bool down = gone_again || ((broken || on_its_way) && now.maintained);
     const char* doubt = down ? "resource_down" : answer.outcome == call_outcome::ok ? "" : "resource_in_doubt";
     if (std::exchange(seen.doubt, doubt) == doubt) return std::nullopt;
     seen.doubt.empty() ? now.tell("resource_seen_again", name, name)
@@ -102,16 +131,41 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     return std::nullopt;
 }
 
+// A network manager removes the addresses that it does not know at each of its restarts. That is no reason to halt a
+// server. False if the address goes again and again.
+bool health::put_back(held_part& held) {
+    constexpr std::uint32_t times_max = 3;
+    constexpr duration calm_time{120'000'000};
+    auto& seen = seen_[name_of(held.what)];
+    if (looked_at_ >= std::exchange(seen.put_back, looked_at_) + calm_time) seen.restarts = 0;
+    if (!std::exchange(seen.tries_again, false) && ++seen.restarts > times_max) return false;
+    seen.gone = false;
+    held.restarting = held.check_first = true;  // somebody may have given it to another machine
+    return true;
+}
+
+// Its interface may be down for a moment only.
+bool health::tries_address_again(const std::string& name) {
+    constexpr int tries_max = 3;
+    auto& seen = seen_[name];
+    seen.gone = seen.tries_again = look_soon_ = true;
+    return ++seen.failed_tries < tries_max;
+}
+
 // False if the part can't be restarted, or has been restarted often enough.
 bool health::restart(situation& now, held_part& held, const std::string& why, bool busy, effects& out) {
     if (held.what.kind != part_kind::resource) return false;
     auto& seen = seen_[held.what.name];
     // It may have ended because a package that it needs was restarted. That is no failure of its own.
-    bool counts = !looked_unsteady_ && !needed_repairs_;
+    bool waits = now.needed_repair != repair::none;
+    bool counts = !looked_unsteady_ && !waits;
     if (counts && now.config.resource_restart && seen.restarts >= *now.config.resource_restart) return false;
-    if (auto name = name_of(held.what); busy && std::exchange(seen_[name].doubt, "resource_in_doubt").empty())
-        now.tell("resource_in_doubt", why + "; its restart waits for another step of the package", name);
-    if (needed_repairs_ || now.behind || busy) return look_soon(), true;
+    if (auto name = name_of(held.what);
+        (busy || waits) && std::exchange(seen_[name].doubt, "resource_in_doubt").empty())
+        now.tell("resource_in_doubt",
+                 why + "; its restart waits for " + (busy ? "another step of the package" : "a package that it needs"),
+                 name);
+    if (waits || now.behind || busy) return look_soon(), true;
     seen.gone = false;
     seen.broken = 0;
     if (counts) {
@@ -129,10 +183,6 @@ void health::resource_ended(situation& now, const std::string& name, time_point 
     if (look_at_ == never || held == nullptr || !may_look(*held)) return look_soon();
     seen_[name].gone = true;
     look_at_ = std::min(look_at_, at);
-}
-
-void health::needed_repairs(situation& now, bool under_way, time_point at) {
-    if (std::exchange(needed_repairs_, under_way) || under_way) now.unsteady_until = at + restart_grace;
 }
 
 bool health::forget(const std::string& name) {

@@ -1,5 +1,6 @@
 // While a package runs, the plugins of its parts are asked for their status now and then. A resource that is gone is
-// restarted in place as often as resource_restart allows. After that, or with any other part, the package has failed.
+// restarted in place as often as resource_restart allows, and an address is put back a few times. After that, or with
+// any other part, the package has failed.
 #pragma once
 
 #include <map>
@@ -14,18 +15,20 @@ public:
     void tick(situation& now, time_point at, effects& out);
     [[nodiscard]] time_point deadline() const { return std::min(look_at_, look_at_addresses_); }
     [[nodiscard]] bool has_asked(request_id call) const { return looks_.contains(call); }
-    // Returns why the package has failed, or nothing. It may mark a resource as `restarting` instead, unless the runner
+    // Returns why the package has failed, or nothing. It may mark a part as `restarting` instead, unless the runner
     // is `busy` with another change.
     [[nodiscard]] std::optional<std::string> answered(situation& now, const plugin_answer& answer, bool busy,
                                                       effects& out);
 
+    [[nodiscard]] repair seen_repair(const situation& now) const;
+
     void look_soon() { look_soon_ = true; }
+    void look_now(time_point at);
     void look_at_addresses_soon(time_point at);
     // The plugin of this resource has seen it end.
     void resource_ended(situation& now, const std::string& name, time_point at);
-    // A package that this one needs restarts a resource on this node. Our resources may fail because of that. Their
-    // own restart waits until that restart is done.
-    void needed_repairs(situation& now, bool under_way, time_point at);
+    // An address could not be put back. False if that has happened too often.
+    [[nodiscard]] bool tries_address_again(const std::string& name);
     // The part is not looked at any more. True if a warning about it stands.
     bool forget(const std::string& name);
 
@@ -40,20 +43,25 @@ public:
     void restarts_counted(const situation& now, const std::map<std::string, std::uint32_t>& counts);
 
     MAINSTAY_FIELDS(looks_, seen_, look_at_, look_at_resources_, look_at_all_, look_soon_, unwatched_, check_asked_by_,
-                    look_told_, looked_unsteady_, needed_repairs_, look_at_addresses_)
+                    look_told_, looked_unsteady_, look_at_addresses_, looked_at_)
 
 private:
     struct seen_part {
-        bool gone = false;           // at the last look
-        std::string doubt;           // the event that was told last; empty = all is well
-        int broken = 0;              // looks in a row
-        std::uint32_t restarts = 0;  // since the package was started
-        MAINSTAY_FIELDS(gone, doubt, broken, restarts)
+        bool gone = false;              // at the last look
+        time_point on_its_way = never;  // since this look, systemd has been starting or stopping it
+        std::string doubt;              // the event that was told last; empty = all is well
+        int broken = 0;                 // looks in a row
+        std::uint32_t restarts = 0;     // since the package was started; for an address, since its last calm time
+        time_point put_back;            // an address, for the last time
+        int failed_tries = 0;           // to put it back, since it was seen
+        bool tries_again = false;       // the next try is for the same loss
+        MAINSTAY_FIELDS(gone, on_its_way, doubt, broken, restarts, put_back, failed_tries, tries_again)
     };
 
     void look_at_addresses(situation& now, effects& out);
     [[nodiscard]] bool may_look(const held_part& held) const;
     bool restart(situation& now, held_part& held, const std::string& why, bool busy, effects& out);
+    bool put_back(held_part& held);
 
     std::map<request_id, std::string> looks_;  // calls of `status` under way, and their parts
     std::map<std::string, seen_part> seen_;
@@ -61,12 +69,12 @@ private:
     time_point look_at_resources_ = never;
     time_point look_at_all_ = never;        // at addresses and storage too
     time_point look_at_addresses_ = never;  // an extra look at them alone
+    time_point looked_at_;
     bool look_soon_ = false;
     bool unwatched_ = false;  // adopted, and not looked at since
     log_index check_asked_by_;
     bool look_told_ = true;
     bool looked_unsteady_ = false;  // the last look began before situation::unsteady_until
-    bool needed_repairs_ = false;
 };
 
 }  // namespace mainstay::node

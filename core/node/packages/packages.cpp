@@ -1,9 +1,11 @@
 #include "node/packages/packages.hpp"
+#include "node/packages/repairs.hpp"
 
 #include <algorithm>
 
 #include "base/assert.hpp"
 #include "base/mutation.hpp"
+#include "cluster/dependents.hpp"
 #include "cluster/fence_test.hpp"
 #include "cluster/plan_id.hpp"
 #include "model/address.hpp"
@@ -262,7 +264,7 @@ bool packages::reconcile(turn& now) {
         runner.halt(now.out);
     }
     look_back_at_pause(now);
-    tell_repairs(now);
+    tell_repairs(runners_, now.self.name, now.at);
     tell_parts_gone(now);
     tell_conditions(now);
     forget_ended(now);
@@ -302,17 +304,6 @@ void packages::follow_log(turn& now, const std::string& name, const cluster::pac
         // Nothing of it was ever begun in this life of the machine.
         ended_[name] = item.generation;
         report_over(now, {name, item.generation, now.self.id, report::halted, "nothing of it runs here"});
-    }
-}
-
-// systemd stops the units that require the one which is restarted, whatever package they belong to.
-void packages::tell_repairs(const view& now) {
-    std::vector<std::string> repairing;
-    for (const auto& [name, item] : runners_)
-        if (item.repairs()) repairing.push_back(cluster::package_of(name));
-    for (auto& [name, item] : runners_) {
-        auto is_needed = [&config = item.config()](const std::string& other) { return config.needs(other); };
-        item.needed_repairs(std::any_of(repairing.begin(), repairing.end(), is_needed), now.at);
     }
 }
 
@@ -589,6 +580,7 @@ void packages::tell_conditions(turn& now) {
         const auto& maintained = found->second.maintained;
         item.maintained(maintained.has_value());
         if (maintained && maintained->awaits_look() && now.settled()) item.check_all_parts(maintained->look);
+        if (maintained && maintained->look && now.settled()) item.check_services(maintained->look, now.out);
         item.ask_services(now.at, now.out);
         item.lacks(conditions_.lacking(now, item.config()), now.at, now.out);
     }
@@ -601,6 +593,9 @@ void packages::tell_dependents(const view& now, const happened& what) {
     if (!restarts) return;
     for (auto& [name, runner] : runners_)
         if (runner.config().needs(cluster::package_of(what.package))) runner.needed_restarts(now.at);
+    if (!now.state.packages.contains(what.package)) return;
+    for (const auto& name : cluster::all_active_dependents(now.state, what.package))
+        if (auto found = runners_.find(name); found != runners_.end()) found->second.needed_restarts(now.at);
 }
 
 // The record can't tell which packages are active here, so only the end of the machine surely ends them. Detached
@@ -676,7 +671,8 @@ bool packages::let_go(turn& now) {
                     known->second.phase == cluster::package_phase::running && known->second.owner == now.self.id &&
                     known->second.generation == item.generation() && record != now.disk.record().packages.end() &&
                     record->second.generation == item.generation();
-        bool recorded = runs && !item.is_changing() && record->second.parts == item.recorded();
+        bool recorded =
+            runs && !item.is_changing() && !item.is_unsettled(now.at) && record->second.parts == item.recorded();
         if (!recorded) {
             all = all && !runs;
             ++next;

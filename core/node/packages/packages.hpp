@@ -72,7 +72,6 @@ public:
 private:
     void follow_log(turn& now, const std::string& name, const cluster::package_state& item);
     void announce_after_a_return(const view& now);
-    void tell_repairs(const view& now);
     void tell_parts_gone(turn& now);
     void say_active_twice(turn& now, const std::string& name);
     void look_back_at_pause(turn& now);

@@ -42,7 +42,7 @@ struct held_part : recorded_part {
     part_stage stage = part_stage::idle;
     bool wanted = true;
     bool check_first = false;  // before its start: fsck, or a probe whether another machine has the address
-    bool restarting = false;   // a resource that is stopped and started again in place
+    bool restarting = false;   // a resource that is stopped and started again in place, or an address that is put back
     bool in_call = false;      // an address that a script adds or removes just now
     MAINSTAY_FIELDS(what, confirmed, leaving, halt_timeout, command, restart_max, restarts, stage, wanted, check_first,
                     restarting, in_call)

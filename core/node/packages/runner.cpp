@@ -218,6 +218,18 @@ bool runner::repairs() const {
     return std::any_of(now_.parts.begin(), now_.parts.end(), [](const auto& held) { return held.restarting; });
 }
 
+void runner::note_repair(time_point at) {
+    if (std::exchange(now_.own_repair, seen_repair()) == repair::under_way) now_.own_repair_grace = at + restart_grace;
+}
+
+void runner::needed_repairs(repair how_far, time_point at) {
+    if (std::max(std::exchange(now_.needed_repair, how_far), how_far) == repair::under_way) needed_restarts(at);
+}
+
+std::optional<log_index> runner::finished_check() {
+    return services_.awaits_maintenance_check() ? std::nullopt : health_.finished_check();
+}
+
 // ---- wishes --------------------------------------------------------------------------------------
 
 void runner::start(effects& out) {
@@ -349,6 +361,7 @@ void runner::lacks(const std::vector<cluster::lacking>& missing, time_point at, 
 // ---- time ----------------------------------------------------------------------------------------
 
 void runner::ask_services(time_point at, effects& out) {
+    note_repair(at);
     services_.ask(now_, at, out);
     judge_services(out);
     if (now_.phase == runner_phase::starting) go_on(out);
@@ -357,6 +370,7 @@ void runner::ask_services(time_point at, effects& out) {
 void runner::tick(time_point at, effects& out) {
     constexpr duration start_pause{5'000'000};
     constexpr duration change_pause{10'000'000};
+    note_repair(at);
     services_.tick(now_, at, out);
     bool starts = now_.phase == runner_phase::starting;
     bool waits = (starts || now_.runs()) &&

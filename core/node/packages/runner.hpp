@@ -38,6 +38,8 @@ public:
     // SG cmmodpkg -R: for the service of that name, or for all if it is empty.
     void reset_restarts(const std::string& named) { services_.reset_restarts(now_, named); }
     void check_all_parts(log_index asked) { health_.check_all_parts(asked); }
+    void check_services(log_index asked, effects& out) { services_.check_in_maintenance(now_, asked, out); }
+    void look_at_resources(time_point at) { health_.look_now(at); }
     // The plugin announces an address whenever it finds it well.
     void announce_addresses(time_point at) { health_.look_at_addresses_soon(at); }
     // See script_requests.
@@ -66,7 +68,8 @@ public:
     void needed_by_others(bool needed) { needed_ = needed; }
     // A package that this one needs has restarted a service, or restarts a resource just now.
     void needed_restarts(time_point at) { now_.unsteady_until = at + restart_grace; }
-    void needed_repairs(bool under_way, time_point at) { health_.needed_repairs(now_, under_way, at); }
+    void needed_repairs(repair how_far, time_point at);
+    void rests_on_restarts(bool rests) { now_.rests_on_restarts = rests; }
     void maintained(bool on) { now_.maintained = on; }
     void ask_services(time_point at, effects& out);
     void stop_asking(effects& out) { services_.stop_asking(out); }
@@ -77,7 +80,8 @@ public:
 
     // ---- reading ----
     [[nodiscard]] std::vector<runner_news> take_news() { return std::exchange(now_.news, {}); }
-    [[nodiscard]] std::optional<log_index> finished_check() { return health_.finished_check(); }
+    [[nodiscard]] std::optional<log_index> finished_check();
+    [[nodiscard]] bool take_suspicion() { return services_.take_suspicion(); }
     [[nodiscard]] runner_phase phase() const { return now_.phase; }
     [[nodiscard]] mainstay::generation generation() const { return now_.generation; }
     [[nodiscard]] const package_config& config() const { return now_.config; }
@@ -87,7 +91,9 @@ public:
     [[nodiscard]] bool has_failed() const { return now_.failed; }
     [[nodiscard]] bool is_behind() const { return now_.behind; }
     [[nodiscard]] bool is_changing() const { return !under_way_.empty() || record_ != record_stage::stored; }
+    [[nodiscard]] bool is_unsettled(time_point at) const { return services_.are_unsettled(now_, at); }
     [[nodiscard]] bool repairs() const;
+    [[nodiscard]] repair seen_repair() const { return health_.seen_repair(now_); }
 
     // The configuration is not part of the byte form. The owner puts it back after reading.
     void set_config(package_config config);
@@ -130,6 +136,9 @@ private:
     void added(held_part& held, const outcome& end, effects& out);
     void removed(held_part& held, const outcome& end);
     void halted(held_part& held, const outcome& end, effects& out);
+    void note_repair(time_point at);
+    void tell_not_stopped(const held_part& script, const outcome& end);
+    void putting_back_went_on(held_part& held, verb done, const outcome& end, effects& out);
     void restart_went_on(held_part& held, verb done, const outcome& end, effects& out);
     [[nodiscard]] bool gets_stuck(const part& item);
     void judge_services(effects& out);

@@ -61,6 +61,7 @@ void append_failure(std::string& all, const std::string& more) { all += (all.emp
 
 bool runner::process_ended(const process_exited& exit, time_point at, effects& out) {
     const auto* done = under_way(exit.request);
+    note_repair(at);
     if (services_.process_ended(now_, exit, at, out)) {
         if (done != nullptr) step_ended(exit.request, {}, out);
         judge_services(out);
@@ -136,14 +137,18 @@ void runner::step_ended(request_id request, const outcome& end, effects& out) {
     bool probe = done.to == verb::check && done.what.kind != part_kind::file_system;
     if (!end.how.empty() && !probe)
         now_.log_step(called(done.what, done.to == verb::start) + ' ' + word_for(done.to) + ": " + end.how, out);
+    if (done.online && held.restarting && done.what.kind == part_kind::address)
+        return putting_back_went_on(held, done.to, end, out);
     if (done.to == verb::check) return checked(held, end, out);
     if (done.to == verb::ask_if_up) return seen_after_start(held, end, out);
     if (done.online && held.restarting) return restart_went_on(held, done.to, end, out);
     if (done.to == verb::start) return done.online ? added(held, end, out) : started(held, end, out);
     if (!done.online) return halted(held, end, out);
     // Another package may take the script next. So what it has left behind is ended first, as in a halt.
-    if (request && done.to == verb::stop && held.how() == run_as::script && end.ok && now_.runs())
+    if (request && done.to == verb::stop && held.how() == run_as::script && (end.ok || !held.wanted) && now_.runs()) {
+        if (!end.ok) tell_not_stopped(held, end);
         return begin({verb::end_rest, done.what}, out);
+    }
     removed(held, end);
     // A check may rely on what has gone.
     bool is_replaced = done.what.kind == part_kind::service && now_.has_service(done.what.name);
@@ -226,6 +231,12 @@ void runner::added(held_part& held, const outcome& end, effects& out) {
     }
 }
 
+void runner::tell_not_stopped(const held_part& script, const outcome& end) {
+    const auto name = name_of(script.what);
+    now_.tell("script_not_stopped", name + ' ' + end.how, name);
+    stuck_[name] = false;  // if it is still wanted, its next start takes the warning back
+}
+
 // A part has gone while the package runs.
 void runner::removed(held_part& held, const outcome& end) {
     auto name = name_of(held.what);
@@ -233,11 +244,11 @@ void runner::removed(held_part& held, const outcome& end) {
         changed_.push_back(name + (services_.has_failed_trial(held.what.name) ? " removed" : " halted"));
         services_.forget(now_, held.what.name);
     } else if (held.how() == run_as::script) {
-        end.ok ? changed_.push_back(name + " stopped") : now_.tell("script_not_stopped", name + ' ' + end.how, name);
+        if (!end.ok) tell_not_stopped(held, end);
+        if (!stuck_.contains(name)) changed_.push_back(name + " stopped");
         // If it was put back meanwhile, the next node would start it. So it stays on record until a stop succeeds.
         if (!end.ok && held.wanted) {
             held.stage = part_stage::begun;
-            stuck_[name] = false;  // its next start takes the warning back
             return;
         }
     } else if (!end.ok) {
@@ -294,6 +305,20 @@ void runner::restart_went_on(held_part& held, verb done, const outcome& end, eff
     fail(report::service_failed,
          words_of(held.what.name + (done == verb::start ? " did not start again" : " did not end"), end.said), false,
          out);
+}
+
+// An address was gone: ask the network whether it is free, then add it.
+void runner::putting_back_went_on(held_part& held, verb done, const outcome& end, effects& out) {
+    held.check_first = false;
+    if (now_.runs() && done == verb::check && !end.refused) return;
+    held.restarting = false;
+    held.stage = part_stage::up;  // so that a halt stops it, and no change adds it
+    if (!now_.runs()) return;
+    const auto gone = name_of(held.what) + " is gone";
+    if (end.ok) return now_.tell("address_put_back", held.what.name + "; has a network manager removed it?");
+    if (done == verb::start && health_.tries_address_again(name_of(held.what))) return;
+    if (!now_.maintained && held.wanted)
+        fail(report::service_failed, words_of(gone + " and can't be put back", end.said), false, out);
 }
 
 // ---- failures ------------------------------------------------------------------------------------

@@ -35,6 +35,10 @@ duration growing_pause(const service_watch::terms& now, duration wanted, duratio
 
 }  // namespace
 
+bool is_failed_check(const process_exited& item) {
+    return !could_not_run(item) && !ended_with(item, exit_busy) && !ended_with(item, 0);
+}
+
 void service_watch::begin(const terms& now) {
     bool was_failing = standing_.event == "service_check_failed" && !now.probes.check_command.empty();
     failure_.clear();
@@ -105,6 +109,7 @@ service_watch::verdict service_watch::tick(const terms& now, time_point at, effe
 void service_watch::command_runs(request_id process, const terms& now, time_point at) {
     command_ = process;
     asked_at_ = at;
+    saw_repair_ = now.awaits_repair;
     due_ = is_awaited() ? never : at + now.probes.timeout + kill_patience;
 }
 
@@ -192,7 +197,7 @@ service_watch::verdict service_watch::check_ended(const process_exited& item, co
     auto how = how_it_ended(item);
     auto found = could_not_run(item)                       ? finding::unknown
                  : ended_with(item, exit_busy)             ? finding::busy
-                 : !ended_with(item, 0)                    ? finding::failed
+                 : is_failed_check(item)                   ? finding::failed
                  : at - asked_at_ > now.probes.timeout / 2 ? finding::slow
                                                            : finding::well;
     count(found);
@@ -244,6 +249,10 @@ service_watch::verdict service_watch::check_failed(const std::string& how, const
     if (unproven_) {
         if (standing_.text == never_passed || !standing_.text.starts_with(never_passed))
             warn("service_in_doubt", std::string(never_passed) + cluster::and_has_failed + ": " + how);
+        return verdict::nothing;
+    }
+    if (std::exchange(saw_repair_, false) || now.awaits_repair) {
+        if (!flaps()) warn("service_check_failed", "fails its check, which does not count while another part recovers");
         return verdict::nothing;
     }
     auto text = "failed check " + std::to_string(++failed_) + " of " + std::to_string(now.probes.tries) + ": " + how;

@@ -11,15 +11,19 @@
 
 namespace mainstay::node {
 
+// True for an end of a check that counts against its service.
+[[nodiscard]] bool is_failed_check(const process_exited& item);
+
 class service_watch {
 public:
     // The state of the package just now.
     struct terms {
         const service_probes& probes;
         std::optional<duration> ready_within;
-        bool starting = false;   // the start of the package waits for the service
-        bool judged = true;      // false: no check runs and no time limit counts
-        bool part_goes = false;  // a change is ending a script or another service, which the check may rely on
+        bool starting = false;       // the start of the package waits for the service
+        bool judged = true;          // false: no check runs and no time limit counts
+        bool part_goes = false;      // a change is ending a script or another service, which the check may rely on
+        bool awaits_repair = false;  // the check may be about a resource that is being restarted
     };
     enum class verdict : std::uint8_t { nothing, run_command, late, dead, does_not_end };
     // An event for the cluster. The text follows "service NAME ".
@@ -50,6 +54,7 @@ public:
 
     [[nodiscard]] bool is_awaited() const { return stage_ == stage::awaited; }
     [[nodiscard]] bool runs_ready_command() const { return is_awaited() || ready_unproven_; }
+    [[nodiscard]] bool is_unproven() const { return unproven_; }
     [[nodiscard]] bool was_ready() const { return was_ready_; }
     [[nodiscard]] request_id command() const { return command_; }
     // Why the service has failed, in the command's own words. Empty if it has not.
@@ -58,7 +63,8 @@ public:
     [[nodiscard]] std::optional<word> take_word();
 
     MAINSTAY_FIELDS(stage_, was_ready_, command_, asked_at_, due_, awaited_since_, limit_, late_at_, tell_at_, failed_,
-                    said_, failure_, standing_, untold_, unproven_, ready_unproven_, last_check_, alike_, changes_)
+                    said_, failure_, standing_, untold_, unproven_, ready_unproven_, last_check_, alike_, changes_,
+                    saw_repair_)
 
 private:
     enum class stage : std::uint8_t { idle, awaited, ready, ending, count_ };
@@ -90,6 +96,7 @@ private:
     std::string failure_;
     word standing_;  // the warning in the status; no event = none
     bool untold_ = false;
+    bool saw_repair_ = false;  // when the command began
     bool unproven_ = false;
     bool ready_unproven_ = false;
     finding last_check_ = finding::well;

@@ -58,8 +58,19 @@ bool loses_a_part(const situation& now) {
 }
 
 service_watch::terms terms_of(const situation& now, const held_part& held) {
-    return {settings_of(now, held).probes, now.config.run_script_timeout, now.phase == runner_phase::starting,
-            !now.maintained && !now.hurried && !now.failed};
+    return {.probes = settings_of(now, held).probes,
+            .ready_within = now.config.run_script_timeout,
+            .starting = now.phase == runner_phase::starting,
+            .judged = !now.maintained && !now.hurried && !now.failed,
+            .awaits_repair = now.awaits_repair()};
+}
+
+bool may_end_for_free(const situation& now, time_point at) {
+    return now.awaits_repair() || at < std::max(now.unsteady_until, now.own_repair_grace);
+}
+
+bool may_rest_on_a_restart(const situation& now) {
+    return now.runs() && (now.rests_on_restarts || may_restart_a_resource(now.config));
 }
 
 }  // namespace
@@ -85,8 +96,10 @@ void services::start(situation& now, const held_part& held, bool first, effects&
     auto command = by_script(held) ? service_command{held.command, {}} : command_of(held.what);
     auto run = process_of(now, name, own.restarts, "service:", command, out);
     run.service = true;
+    // pg_ctlcluster would hand its server to systemd, and no halt would end it there.
+    run.environment.emplace_back("_SYSTEMCTL_SKIP_REDIRECT", "1");
     own.process = run.request;
-    own.restart_at = never;
+    own.restart_at = own.fails_at = never;
     // The commands of its successor may not fit a service that waits for its halt.
     static const service_probes none;
     own.watch.begin(held.wanted ? terms_of(now, held) : service_watch::terms{none, std::nullopt});
@@ -113,13 +126,14 @@ request_id services::stop(const situation& now, const held_part& held, effects& 
 void services::forget(situation& now, const std::string& name) {
     all_[name].watch.take_back_warning("is halted");
     tell_watch(now, name);
-    if (has_failed_trial(name)) now.tell("step_over", "service " + name + " was removed", "service " + name);
+    if (has_failed_trial(name) || all_[name].steady_at != never)
+        now.tell("step_over", "service " + name + " was removed", "service " + name);
     all_.erase(name);
 }
 
 void services::halt_for_script(held_part& held, std::uint64_t admin, effects& out) {
     auto& own = all_[held.what.name];
-    own.restart_at = never;
+    own.restart_at = own.fails_at = never;
     own.ended_early.clear();
     if (!own.process) {
         held.command.clear();
@@ -134,6 +148,8 @@ bool services::process_ended(situation& now, const process_exited& exit, time_po
         if (!is_service(held)) continue;
         auto& own = all_[held.what.name];
         if (own.process == exit.request) return ended(now, held, exit, at, out), true;
+        if (own.before_leaving.command() == exit.request)
+            return own.before_leaving.command_ended(now, settings_of(now, held), exit, at), true;
         if (own.watch.command() != exit.request) continue;
         auto terms = terms_of(now, held);
         terms.part_goes = loses_a_part(now);
@@ -176,15 +192,7 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
     now.log_step("service " + name + ": " + how, out);
     if (own.on_trial) fail_trial(now, held, how, at);
     if (now.maintained) return own.on_trial ? void() : ended_in_maintenance(now, name, how);
-    if (at < now.unsteady_until) {
-        constexpr duration again{1'000'000};
-        now.log_step("service " + name + " is started again, which does not count: what the package needs restarts",
-                     out);
-        own.restart_at = at + again;
-        own.free_restarts = at < own.started + steady_after ? own.free_restarts + 1 : 1;
-        if (own.free_restarts >= often) warn_of_restarts(now, held, how);
-        return;
-    }
+    if (may_end_for_free(now, at)) return restart_for_free(now, held, how, at, out);
     bool healed = config.restart_heal && own.started != time_point::min() && at - own.started >= *config.restart_heal;
     if (healed && own.watch.was_ready()) own.restarts = 0;
     auto limit = by_script(held) ? held.restart_max : config.restart_max;
@@ -194,9 +202,35 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
     if (own.on_trial) return;
     if (now.phase == runner_phase::starting && by_script(held)) {
         own.ended_early = how;
+    } else if (may_rest_on_a_restart(now) && !config.fail_fast) {
+        // A client often notices the death of its server before Mainstay does.
+        constexpr duration time_to_look{2'000'000};
+        own.last_end = how;
+        own.fails_at = at + time_to_look;
+        suspects_ = true;
     } else {
         failures_.push_back({name, how, config.fail_fast});
     }
+}
+
+void services::judge_last_end(situation& now, const held_part& held, time_point at, effects& out) {
+    auto& own = all_[held.what.name];
+    own.fails_at = never;
+    if (!now.runs() || now.failed || held.leaving) return;
+    if (now.maintained) return ended_in_maintenance(now, held.what.name, own.last_end);
+    if (may_end_for_free(now, at) || !held.wanted) return restart_for_free(now, held, own.last_end, at, out);
+    failures_.push_back({held.what.name, own.last_end});
+}
+
+void services::restart_for_free(situation& now, const held_part& held, const std::string& how, time_point at,
+                                effects& out) {
+    constexpr duration again{1'000'000};
+    auto& own = all_[held.what.name];
+    now.log_step(
+        "service " + held.what.name + " is started again, which does not count: what the package needs restarts", out);
+    own.restart_at = at + again;
+    own.free_restarts = at < own.started + steady_after ? own.free_restarts + 1 : 1;
+    if (own.free_restarts >= often) warn_of_restarts(now, held, how);
 }
 
 // Serviceguard restarts at once. So do we, except for a service that dies young again and again: it would fill the log
@@ -283,6 +317,7 @@ void services::tick(situation& now, time_point at, effects& out) {
             own.steady_at = never;
             now.tell("step_over", name_of(held.what) + " stays up", name_of(held.what));
         }
+        if (at >= own.fails_at) judge_last_end(now, held, at, out);
         if (own.restart_at > at) continue;
         own.restart_at = never;
         own.started = at;
@@ -302,6 +337,36 @@ void services::ask(situation& now, time_point at, effects& out) {
     for (const auto& held : now.parts)
         if (is_service(held) && failures_.empty())
             act_on(now, held, all_[held.what.name].watch.tick(terms_of(now, held), at, out), at, out);
+    for (const auto& held : now.parts)
+        if (is_service(held)) ask_in_maintenance(now, held, at, out);
+}
+
+void services::check_in_maintenance(const situation& now, log_index asked, effects& out) {
+    if (now.behind || !now.runs() || std::exchange(checks_asked_by_, asked) == asked) return;
+    // A check that has never passed ends nothing. It could not be corrected in maintenance either.
+    for (const auto& each : now.config.services)
+        if (!each.probes.check_command.empty() && runs(each.name) && !all_[each.name].watch.is_unproven())
+            all_[each.name].before_leaving.ask_anew(out);
+}
+
+bool services::awaits_maintenance_check() const {
+    return std::any_of(all_.begin(), all_.end(),
+                       [](const auto& item) { return item.second.before_leaving.is_awaited(); });
+}
+
+void services::ask_in_maintenance(situation& now, const held_part& held, time_point at, effects& out) {
+    auto& own = all_[held.what.name];
+    if (!now.maintained) {
+        own.before_leaving.stop(out);
+        own.before_leaving.take_back_warning(now, held.what.name);
+    }
+    if (at < own.before_leaving.deadline()) return;
+    const auto& config = settings_of(now, held);
+    if (own.before_leaving.command()) return own.before_leaving.command_hangs(now, config.name);
+    auto run = process_of(now, config.name, own.restarts, "check:", {config.probes.check_command, config.user}, out);
+    run.timeout = config.probes.timeout;
+    own.before_leaving.command_runs(run.request, at + config.probes.timeout);
+    out.add(std::move(run));
 }
 
 void services::act_on(situation& now, const held_part& held, service_watch::verdict verdict, time_point at,
@@ -345,7 +410,10 @@ void services::tell_watch(situation& now, const std::string& name) {
 }
 
 void services::stop_asking(effects& out) {
-    for (auto& [name, own] : all_) own.watch.stop(out);
+    for (auto& [name, own] : all_) {
+        own.watch.stop(out);
+        own.before_leaving.stop(out);
+    }
 }
 
 // A service that has ended in maintenance is not started again, so nobody waits for it.
@@ -404,6 +472,9 @@ void services::resume_asking(const situation& now, const cluster::state& known) 
     auto failed = cluster::parts_warned_of(known, now.config.name, "service_not_started");
     for (auto& [name, own] : all_)
         if (std::count(failed.begin(), failed.end(), "service " + name) > 0) own.on_trial = own.trial_failed = true;
+    auto unsteady = cluster::parts_warned_of(known, now.config.name, "service_unsteady");
+    for (auto& [name, own] : all_)
+        own.was_unsteady = std::count(unsteady.begin(), unsteady.end(), "service " + name) > 0;
     for (const auto& held : now.parts)
         if (is_service(held))
             all_[held.what.name].watch.resume(terms_of(now, held),
@@ -414,6 +485,7 @@ void services::caught_up(situation& now, bool judged, time_point at, effects& ou
     for (auto& held : now.parts) {
         if (!is_service(held)) continue;
         auto& own = all_[held.what.name];
+        if (std::exchange(own.was_unsteady, false)) own.steady_at = at + steady_after;
         if (!own.process || held.leaving) own.watch.stop(out);
         if (std::exchange(own.unjudged, false) && judged && held.wanted && failures_.empty())
             ended(now, held, {.code = unseen_end}, at, out);
@@ -425,6 +497,15 @@ void services::caught_up(situation& now, bool judged, time_point at, effects& ou
 bool services::runs(const std::string& name) const {
     auto found = all_.find(name);
     return found != all_.end() && found->second.process;
+}
+
+bool services::are_unsettled(const situation& now, time_point at) const {
+    constexpr duration settled_after{2'000'000};
+    return std::any_of(all_.begin(), all_.end(), [&](const auto& item) {
+        const auto& own = item.second;
+        bool is_young = own.restart_at != never || at < own.started + settled_after;
+        return own.fails_at != never || (own.free_restarts > 0 && is_young && may_end_for_free(now, at));
+    });
 }
 
 bool services::is_on_trial(const std::string& name) const {
@@ -452,7 +533,8 @@ std::vector<living_process> services::living(const situation& now) const {
 time_point services::deadline() const {
     auto due = never;
     for (const auto& [name, own] : all_)
-        due = std::min({due, own.restart_at, own.steady_at, own.trial_ends, own.watch.deadline()});
+        due = std::min({due, own.restart_at, own.steady_at, own.trial_ends, own.fails_at, own.watch.deadline(),
+                        own.before_leaving.deadline()});
     return due;
 }
 

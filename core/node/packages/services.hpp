@@ -4,9 +4,11 @@
 
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cluster/state.hpp"
+#include "node/packages/maintenance_check.hpp"
 #include "node/packages/service_watch.hpp"
 #include "node/packages/situation.hpp"
 
@@ -36,6 +38,9 @@ public:
     void tick(situation& now, time_point at, effects& out);
     // Runs the ready and check commands that are due.
     void ask(situation& now, time_point at, effects& out);
+    // That entry of the log asks whether the maintenance can end. The same entry again changes nothing.
+    void check_in_maintenance(const situation& now, log_index asked, effects& out);
+    [[nodiscard]] bool awaits_maintenance_check() const;
     void stop_asking(effects& out);
     void stop_asking(const std::string& name, effects& out) { all_[name].watch.stop(out); }
     // The check of this service is new or changed, so it has to pass once before it counts.
@@ -50,6 +55,8 @@ public:
     // SG 4.5: a service that ended during a script of the start has failed when that script is over.
     void judge_early_ends(situation& now);
     [[nodiscard]] std::optional<service_failure> take_failure();
+    // True once after the end of a service whose cause may be a resource that has died unnoticed.
+    [[nodiscard]] bool take_suspicion() { return std::exchange(suspects_, false); }
 
     void restarts_counted(const situation& now, const std::map<std::string, std::uint32_t>& counts);
     void reset_restarts(situation& now, const std::string& named);
@@ -62,11 +69,13 @@ public:
 
     [[nodiscard]] bool runs(const std::string& name) const;
     [[nodiscard]] bool has_ended_early(const std::string& name) const;
+    // One has just ended because of a restart of something else. A new daemon would not know that reason.
+    [[nodiscard]] bool are_unsettled(const situation& now, time_point at) const;
     [[nodiscard]] bool are_ready() const;
     [[nodiscard]] std::vector<living_process> living(const situation& now) const;
     [[nodiscard]] time_point deadline() const;
 
-    MAINSTAY_FIELDS(all_, failures_)
+    MAINSTAY_FIELDS(all_, failures_, suspects_, checks_asked_by_)
 
 private:
     struct service {
@@ -83,13 +92,21 @@ private:
         bool on_trial = false;
         bool trial_failed = false;  // an alarm stands for it
         time_point trial_ends = never;
+        std::string last_end;         // how it has ended with no restart left
+        time_point fails_at = never;  // unless a restart of what it rests on is seen until then
+        bool was_unsteady = false;    // a former daemon has warned of that
+        maintenance_check before_leaving;
         service_watch watch;
         MAINSTAY_FIELDS(process, restarts, free_restarts, started, restart_at, back_off, ended_early, halters, unjudged,
-                        steady_at, on_trial, trial_failed, trial_ends, watch)
+                        steady_at, on_trial, trial_failed, trial_ends, last_end, fails_at, was_unsteady, before_leaving,
+                        watch)
     };
 
     void ended(situation& now, held_part& held, const process_exited& exit, time_point at, effects& out);
     void restart(situation& now, held_part& held, const std::string& how, time_point at, effects& out);
+    void restart_for_free(situation& now, const held_part& held, const std::string& how, time_point at, effects& out);
+    void judge_last_end(situation& now, const held_part& held, time_point at, effects& out);
+    void ask_in_maintenance(situation& now, const held_part& held, time_point at, effects& out);
     void fail_trial(situation& now, const held_part& held, const std::string& how, time_point at);
     void time_trial(situation& now, const held_part& held, time_point at);
     void warn_of_restarts(situation& now, const held_part& held, const std::string& how);
@@ -100,6 +117,8 @@ private:
 
     std::map<std::string, service> all_;  // by name
     std::vector<service_failure> failures_;
+    bool suspects_ = false;
+    log_index checks_asked_by_;
 };
 
 // The settings of a service. A service that is no longer in the configuration gets the defaults.

@@ -107,6 +107,12 @@ request_id situation::run_script(const part& script, bool start, effects& out) c
     return request;
 }
 
+bool may_restart_a_resource(const package_config& package) {
+    return std::any_of(package.resources.begin(), package.resources.end(), [&package](const auto& item) {
+        return package.resource_restart != 0U || item.plugin == "systemd-unit";
+    });
+}
+
 std::string label_of(const part& script, bool start) {
     if (script.kind == part_kind::control_script) return start ? "run_script" : "halt_script";
     return name_of(script) + (start ? "" : " stop");

@@ -51,6 +51,9 @@ enum class runner_phase : std::uint8_t { starting, running, undoing, halting, ov
 // Why a package halts. Its scripts find the name in SG_HALT_REASON.
 enum class halt_reason : std::uint8_t { failure, user_halt, automatic_halt, count_ };
 
+// How far the restart of a part has come. `likely`: a resource has failed a look, and has a restart left.
+enum class repair : std::uint8_t { none, likely, under_way, count_ };
+
 struct situation {
     package_config config;  // the newest one that was taken; it is not saved, the owner puts it back
     mainstay::generation generation;
@@ -65,9 +68,14 @@ struct situation {
     bool maintained = false;  // SG 7.2: what ends or takes too long is no failure
     bool behind = false;      // after a daemon restart: the log is not applied as far as before, so nothing is judged
     time_point unsteady_until = time_point::min();
+    repair own_repair = repair::none;
+    repair needed_repair = repair::none;              // in a package that it needs on this node
+    time_point own_repair_grace = time_point::min();  // until then the end of a service may still follow from it
+    bool rests_on_restarts = false;  // a package that it needs on this node may restart a part in place
     std::vector<runner_news> news;
 
     [[nodiscard]] bool runs() const { return phase == runner_phase::running && !halt_asked; }
+    [[nodiscard]] bool awaits_repair() const { return own_repair != repair::none || needed_repair != repair::none; }
     [[nodiscard]] bool has_service(const std::string& name) const;  // in its configuration
     [[nodiscard]] bool is_ending() const { return phase == runner_phase::undoing || phase == runner_phase::halting; }
 
@@ -86,9 +94,11 @@ struct situation {
     [[nodiscard]] std::string plugin_instance_of(const part& item) const;
 
     MAINSTAY_FIELDS(generation, own_node, environment, parts, phase, halt_asked, reason, failed, hurried, maintained,
-                    behind, unsteady_until, news)
+                    behind, unsteady_until, own_repair, needed_repair, own_repair_grace, rests_on_restarts, news)
 };
 
+// Mainstay or systemd may restart a resource of the package in place.
+[[nodiscard]] bool may_restart_a_resource(const package_config& package);
 // The name by which the guard knows the process of a script.
 [[nodiscard]] std::string label_of(const part& script, bool start);
 // The plugin's own words, or else the outcome.

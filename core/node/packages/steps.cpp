@@ -62,8 +62,10 @@ std::optional<step> storage_to_add(const situation& now) {
 }
 
 std::optional<step> next_of_change(const situation& now, const stuck_parts& stuck) {
-    for (const auto& held : now.parts)
-        if (held.restarting) return held.stage == part_stage::idle ? start_of(held) : stop_of(held);
+    for (const auto& held : now.parts) {
+        bool is_down = held.stage == part_stage::idle || held.what.kind == part_kind::address;
+        if (held.restarting) return is_down ? start_of(held) : stop_of(held);
+    }
     if (auto storage = storage_to_add(now)) return storage;
     for (auto held = now.parts.end(); held != now.parts.begin();) {
         --held;
@@ -126,9 +128,12 @@ std::optional<step> next_step(const situation& now, const std::vector<step>& und
 bool goes_beside(const situation& now, const step& next, const std::vector<step>& under_way) {
     // A restart in place does not wait for a change, whose script may run for hours.
     auto is_restart = [&now](const step& each) {
-        return now.phase == runner_phase::running && each.what.kind == part_kind::resource;
+        const auto* held = now.parts.find(each.what.kind, each.what.name);
+        return now.phase == runner_phase::running && held != nullptr && held->restarting;
     };
-    if (is_restart(next)) return std::none_of(under_way.begin(), under_way.end(), is_restart);
+    // The start of a resource may need the address that is put back.
+    auto is_in_the_way = [&](const step& each) { return is_restart(each) && each.what.kind == next.what.kind; };
+    if (is_restart(next)) return std::none_of(under_way.begin(), under_way.end(), is_in_the_way);
     if (under_way.size() >= most_at_once(now, next)) return false;
     return std::all_of(under_way.begin(), under_way.end(), [&](const step& other) {
         if (other.what.kind != next.what.kind || other.to != next.to || other.what == next.what) return false;

@@ -77,7 +77,13 @@ void package_maintenance(admin_request& r) {
     // look, the last look counts.
     r.backend().ask(
         cluster::command_body{cluster::parts_look{name, {}}}, r.actor(), r.patience(), [](const auto&) {},
-        [self = r.shared_from_this(), asked](const node::admin_done&) { submit(*self, asked); });
+        [self = r.shared_from_this(), asked](const node::admin_done& look) {
+            auto now = self->state().packages.find(asked.package);
+            bool is_open =
+                now != self->state().packages.end() && now->second.maintained && now->second.maintained->awaits_look();
+            if (look.result == node::admin_result::done || !is_open) return submit(*self, asked);
+            self->error(refused, "package " + asked.package + " stays in maintenance: its checks have not ended yet");
+        });
 }
 
 void node_run(admin_request& r) {

@@ -58,6 +58,7 @@ public:
                  {"verified_at", verified.us > 0 ? json(verified.us) : json(nullptr)},
                  {"untested", never_switched()}};
         if (auto names = verified_devices(); !names.empty()) out["verified_with"] = names;
+        if (auto names = changed_devices(); !none && !names.empty()) out["changed"] = names;
         // Only a test shows how long the standby has to wait before it fences.
         bool waits = core_.times().tie_break == cluster_config::tie::proof && !state_.config.cluster.tie_break_delay;
         if (waits && verified.us > 0 && state_.off_times.longest.count() == 0) out["untimed"] = true;
@@ -113,6 +114,14 @@ private:
                 }))
                 names.push_back(device.name);
         return names.size() < state_.config.cluster.stonith.size() ? names : std::vector<std::string>();
+    }
+
+    // These had answered before, but not yet with their present settings.
+    [[nodiscard]] std::vector<std::string> changed_devices() const {
+        std::vector<std::string> names;
+        for (const auto& [name, seen] : core_.devices().all())
+            if (seen.awaits_answer_after_change()) names.push_back(name);
+        return names;
     }
 
     // All devices have told a status after that.

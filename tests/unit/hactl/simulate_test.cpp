@@ -139,12 +139,12 @@ TEST_CASE("--plan-id makes the command conditional") {
     CHECK(certify.code == exit_code::usage);
 }
 
-TEST_CASE("a start that may fail is named below the plan's table, and before a script halts the node") {
+TEST_CASE("a start that may fail is named below the plan's table, and keeps a script from halting the node") {
     const std::string plan = R"({"id":@ID,"result":{"entries":[{"kind":"package_failed","severity":"warning",)"
                              R"("text":"start of web may fail"}]}})"
                              "\n";
     CHECK_THAT(run_command({"node", "halt", "n1", "--plan"}, {{"node.halt", {plan}}}).out,
                Catch::Contains("The start of web may fail. The table assumes"));
     CHECK(run_command({"node", "halt", "n1"}, {{"node.halt", {plan}}})
-              .err.starts_with("warning: The start of web may fail.\n"));
+              .err.starts_with("hactl: The start of web may fail. Nothing was changed"));
 }

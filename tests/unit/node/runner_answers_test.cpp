@@ -325,3 +325,47 @@ TEST_CASE("a service that is added and never gets ready does not fail its packag
     CHECK_THAT(lab.ends("run service:late", -15), !Catch::VectorContains<std::string>("kill service:s"));
     CHECK_THAT(lab.told(), Contains("service_not_started"));
 }
+
+TEST_CASE("the end of a maintenance waits for a check, and is told of one that fails") {
+    answers_lab lab;
+    lab.serve();
+    lab.item.maintained(true);
+    lab.item.check_all_parts({7});
+    lab.item.check_services({7}, lab.out);
+    CHECK(lab.pass(0) == words{"run check:s"});
+    CHECK_FALSE(lab.item.finished_check());
+    lab.ends("run check:s", 1);
+    CHECK(lab.item.finished_check());
+    for (int i = 0; i < 4; ++i) CHECK(lab.check(1).empty());
+    CHECK(lab.told() == "resource_down: what service s checks: exit 1");
+    lab.check(0);
+    CHECK(lab.told().starts_with("step_over: service s was checked"));
+    lab.pass(10);
+    CHECK(lab.pass(40).empty());
+    CHECK_THAT(lab.told(), Contains("resource_down") && Contains("hangs"));
+}
+
+TEST_CASE("a service with no restart left waits a moment for the restart of what it needs") {
+    answers_lab lab;
+    lab.serve();
+    lab.item.rests_on_restarts(true);
+    lab.ends("run service:s", 1);
+    CHECK(lab.item.take_suspicion());
+    CHECK(lab.told().empty());
+    const bool restarts = GENERATE(true, false);
+    lab.item.needed_repairs(restarts ? repair::likely : repair::none, lab.now);
+    lab.pass(2);
+    CHECK(lab.item.has_failed() != restarts);
+    CHECK(lab.pass(1).empty() != restarts);
+}
+
+TEST_CASE("a new daemon takes back the warning about a service that has stayed up since") {
+    answers_lab lab;
+    cluster::state known;
+    known.alarms["part db/service s"].text = "package db on n1: service unsteady: service s ends again and again";
+    lab.item.adopt({{request_id{7}, "db", "service:s"}}, runner_phase::running, lab.out);
+    lab.item.resume_asking(known);
+    lab.item.caught_up(lab.now, lab.out);
+    lab.pass(30);
+    CHECK(lab.told() == "step_over: service s stays up");
+}

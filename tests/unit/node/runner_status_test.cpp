@@ -1,4 +1,5 @@
 // What is looked at while a package runs, and what comes of it.
+#include "base/unit_name.hpp"
 #include "runner_lab.hpp"
 
 using namespace mainstay;
@@ -36,7 +37,7 @@ public:
 
 }  // namespace
 
-TEST_CASE("what is gone twice in a row fails the package") {
+TEST_CASE("what is gone twice in a row, and can't be put back, fails the package") {
     status_lab lab;
     lab.up();
     auto before = lab.now;
@@ -50,11 +51,42 @@ TEST_CASE("what is gone twice in a row fails the package") {
     before = lab.now;
     CHECK(lab.look() == words{"status address", "status nginx", "status disk"});
     CHECK(lab.now == before + 1'000 * ms);
-    CHECK(lab.answer("status address", call_outcome::not_running) == words{"kill service:probe", "kill service:feed"});
+    CHECK(lab.answer("status address", call_outcome::not_running) == words{"prepare address"});
+    std::string last = "prepare address";
+    SECTION("another machine has the address") {}
+    SECTION("it can't be added") {
+        for (const char* other : {"status nginx", "status disk"}) lab.answer(other, call_outcome::ok);
+        for (int tries = 1; tries < 3; ++tries) {
+            lab.answer("prepare address", call_outcome::unknown);
+            CHECK(lab.answer("start address", call_outcome::failed).empty());
+            lab.item.tick(lab.now, lab.out);
+            lab.look();
+            lab.answer("status address", call_outcome::not_running);
+        }
+        last = lab.answer(last, call_outcome::unknown).at(0);
+    }
+    CHECK(lab.answer(last, call_outcome::failed, "no") == words{"kill service:probe", "kill service:feed"});
     CHECK(lab.news() == words{"service_failed"});
-    CHECK(lab.details.back() == "address 10.77.0.100 is gone");
+    CHECK(lab.details.back().starts_with("address 10.77.0.100 is gone and can't be put back"));
     // The answers that are still on their way are nobody's business any more.
     CHECK(lab.answer("status nginx", call_outcome::not_running).empty());
+}
+
+TEST_CASE("an address is put back, unless it goes again and again") {
+    status_lab lab;
+    lab.up();
+    auto lose = [&lab] {
+        for (int look = 0; look < 2; ++look) lab.look_with("status address", call_outcome::not_running);
+    };
+    for (int loss = 1; loss <= 6; ++loss) {
+        lose();
+        CHECK(lab.answer("prepare address", call_outcome::ok) == words{"start address"});
+        CHECK(lab.answer("start address", call_outcome::ok).empty());
+        CHECK(lab.told().starts_with("address_put_back"));
+        for (int look = 0; loss == 3 && look < 4; ++look) lab.look_with("", call_outcome::ok);
+    }
+    lose();
+    CHECK(lab.news() == words{"service_failed"});
 }
 
 TEST_CASE("a single not_running does not fail the package") {
@@ -319,4 +351,25 @@ TEST_CASE("a halt that comes while a resource is started again waits for that ca
     CHECK(lab.asked().empty());
     lab.go_on(lab.answer("stop nginx", call_outcome::ok));
     CHECK(lab.item.phase() == runner_phase::over);
+}
+
+TEST_CASE("a resource that is never restarted does not excuse its services for ever") {
+    auto config = web_package();
+    config.resource_restart = 1;
+    status_lab lab(config);
+    lab.up();
+    SECTION("its status fails now and then") {
+        lab.look_with("status nginx", call_outcome::failed);
+        CHECK(lab.item.seen_repair() == repair::likely);
+        lab.look_with("", call_outcome::ok);
+    }
+    SECTION("its unit hangs in a start") {
+        for (int look = 0; look < 13; ++look) {
+            lab.look_with("status nginx", call_outcome::unknown, unit_on_its_way);
+            CHECK((lab.item.seen_repair() == repair::under_way) == (look < 10));
+        }
+    }
+    lab.ends("run service:probe", 1);
+    lab.look();
+    CHECK(lab.item.has_failed());
 }

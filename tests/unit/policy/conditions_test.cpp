@@ -131,6 +131,9 @@ TEST_CASE("an end of maintenance is kept, unless something is wrong") {
     CHECK(lab.all<cluster::package_maintenance>().empty());
     CHECK(lab.decide().look_again == lab.view.now + 5 * second);
     lab.view.wall = until;
+    lab.say(lab.all<cluster::parts_look>().at(0));
+    CHECK(lab.all<cluster::package_maintenance>().empty());
+    lab.say(cluster::parts_look{"web", lab.state.applied});
     REQUIRE(lab.all<cluster::package_maintenance>().size() == 1);
     CHECK_FALSE(lab.all<cluster::package_maintenance>().front().on);
     lab.say(cluster::service_down{"web", {1}, "probe", ""});
@@ -143,8 +146,8 @@ TEST_CASE("an end of maintenance is kept, unless something is wrong") {
     CHECK(lab.all<cluster::cluster_event>().empty());  // said once
     lab.say(cluster::package_halt_asked{"web"});
     lab.report("web", report::halted);
-    REQUIRE(lab.all<cluster::package_maintenance>().size() == 1);
-    lab.say(lab.all<cluster::package_maintenance>().front());
+    CHECK(lab.all<cluster::package_maintenance>().empty());  // somebody is still at work
+    lab.say(cluster::package_maintenance{"web", "", false, "", {}});
     CHECK_FALSE(lab.state.alarms.contains("web maintenance_overdue"));
 }
 

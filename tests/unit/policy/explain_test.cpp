@@ -112,3 +112,18 @@ TEST_CASE("what was started partly is said") {
     lab.run("fill", n1);
     CHECK(has(policy::explain(lab.state, "fill").headline, "; started partly: run_script, without service"));
 }
+
+TEST_CASE("explain what a dependency holds back") {
+    policy_lab lab(configuration_text() +
+                   "package_name base\nnode_name n1\nnode_name n2\nfailback_policy automatic\n"
+                   "package_name top\nnode_name n1\nnode_name n2\ndependency_name b\ndependency_condition base = UP\n");
+    lab.run("base", n2);
+    SECTION("a failback") {
+        lab.run("top", n2);
+        CHECK(has(line_of(policy::explain(lab.state, "base"), "n1"), "no failback, because it would halt top"));
+    }
+    SECTION("a start on another node") {
+        for (const char* node : {"", "n2"}) lab.say(cluster::package_switching{"top", node, false});
+        CHECK(has(policy::explain(lab.state, "top").headline, "enable top --all-nodes starts it"));
+    }
+}

@@ -509,6 +509,8 @@ TEST_CASE("a package is not moved while its node lacks a script that the halt wo
 TEST_CASE("a package that has got a generic resource which nobody sets is not protected") {
     situation s(text(two_strips) + "  generic_resource_name lun\n");
     CHECK(s.told().starts_with("n1: web would go to n2, and its start would wait: generic resource lun"));
+    CHECK(policy::against_sending(s.lab.state, cluster::package_move{"web", ""})
+              .starts_with("the start on n2 would wait"));
     s.lab.state.resources["lun"][n1].value = 1;
     CHECK(s.told().starts_with("n1 ok"));
 }
