@@ -103,7 +103,7 @@ private:
             end = std::min(text.find_first_of("=:,", at), text.size());
             auto piece = text.substr(at, end - at);
             auto slash = piece.find('/');
-            if (may_name_a_program(piece)) names.insert(piece);
+            note_name(text, piece);
             bool may_be_path = piece.starts_with('~') || (has_read_variables_ && piece.starts_with('$'));
             // Nobody looks through a directory of the whole system, so there each word counts as a name in it.
             may_be_path =
@@ -115,6 +115,16 @@ private:
             // -I/opt/lib, @/opt/arguments
             path(piece.find_first_of("-@+![{") == 0 ? piece.substr(slash) : piece);
         }
+    }
+
+    void note_name(const std::string& text, const std::string& piece) {
+        if (text.starts_with("PATH=") && piece.starts_with('/') && piece.size() < path_bytes_max &&
+            search_path_.size() < 2 * depth_max)
+            search_path_.insert(piece + '/');
+        if (!may_name_a_program(piece)) return;
+        names.insert(piece);
+        if (piece == text)
+            for (const auto& directory : search_path_) names.insert(directory + piece);
     }
 
     static bool is_absolute(const std::string& text) { return text.find_first_of("/~$") == 0; }
@@ -142,6 +152,7 @@ private:
     static constexpr std::size_t depth_max = 8;
     static constexpr std::size_t path_bytes_max = 1024;
     std::vector<std::string> directories_;  // a command may run in any of them, because a `cd` can fail
+    std::set<std::string> search_path_;     // of a PATH= in the line
     std::size_t depth_ = 0;
     bool searches_ = false;
     bool has_read_variables_ = false;  // from a file, so any variable may hold a path

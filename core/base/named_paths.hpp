@@ -13,6 +13,7 @@ namespace mainstay {
 [[nodiscard]] std::set<std::string> paths_named_by(const std::string& line);
 
 // The plain words of the same commands. Any of them may be a program that is looked up in PATH, as by `xargs NAME`.
+// If the line sets PATH, each word also comes with those directories.
 [[nodiscard]] std::set<std::string> names_used_by(const std::string& line);
 
 // True for /etc, /var/lib and the like. Files of users lie somewhere below these on every machine.

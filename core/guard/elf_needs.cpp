@@ -41,11 +41,18 @@ std::size_t offset_of_texts(const std::vector<elf_segment>& segments, const std:
     return 0;
 }
 
-std::string with_origin(std::string place, const std::string& path) {
-    for (std::string_view mark : {"$ORIGIN", "${ORIGIN}"})
-        if (place.starts_with(mark))
-            place.replace(0, mark.size(), std::filesystem::path(real_path(path)).parent_path().string());
-    return place;
+// For a program, $ORIGIN is where its link leads. For a library, it is where the link lies.
+void add_places(const std::string& list, const std::filesystem::path& binary, std::vector<std::string>& out) {
+    std::istringstream places(list);
+    for (std::string place; std::getline(places, place, ':');) {
+        const std::string_view mark = place.starts_with("${") ? "${ORIGIN}" : "$ORIGIN";
+        if (!place.starts_with(mark)) {
+            out.push_back(place);
+            continue;
+        }
+        for (const auto& origin : {binary, std::filesystem::path(real_path(binary))})
+            out.push_back(real_path(origin.parent_path()) + place.substr(mark.size()));
+    }
 }
 
 }  // namespace
@@ -66,10 +73,11 @@ elf_needs elf_needs_of(const std::string& path) {
     }
     const auto texts = offset_of_texts(segments, entries);
     for (const auto& entry : entries) {
-        if (entry.d_tag == DT_NEEDED) out.files.push_back(with_origin(text_at(file, texts + entry.d_un.d_val), path));
-        if (entry.d_tag != DT_RUNPATH && entry.d_tag != DT_RPATH) continue;
-        std::istringstream list(text_at(file, texts + entry.d_un.d_val));
-        for (std::string place; std::getline(list, place, ':');) out.directories.push_back(with_origin(place, path));
+        const auto tag = entry.d_tag;
+        bool names_files =
+            tag == DT_NEEDED || tag == DT_AUDIT || tag == DT_DEPAUDIT || tag == DT_FILTER || tag == DT_AUXILIARY;
+        if (names_files || tag == DT_RUNPATH || tag == DT_RPATH)
+            add_places(text_at(file, texts + entry.d_un.d_val), path, names_files ? out.files : out.directories);
     }
     return out;
 }

@@ -147,20 +147,39 @@ bool is_there(const fs::path& path) {
     return ::lstat(path.c_str(), &info) == 0;
 }
 
-// What ldconfig reads: its files of settings, and the directories in them.
-std::vector<std::string> places_of_libraries() {
-    std::vector<std::string> settings{"/etc/ld.so.conf", "/etc/ld.so.preload"};
+// The pieces of a file that are paths. A user's file is not read, because it may be a pipe.
+std::vector<std::string> paths_in_file(const std::string& file, char between) {
+    std::vector<std::string> paths;
+    std::ifstream in(writers_on_the_way(file).empty() ? file : "");
+    auto is_control = [](unsigned char c) { return c < ' ' && c != '\t'; };
+    for (std::string piece; std::getline(in >> std::ws, piece, between);)
+        if (piece.starts_with('/') && std::none_of(piece.begin(), piece.end(), is_control))
+            paths.push_back(piece.substr(0, piece.find_first_of(" \t#")));
+    return paths;
+}
+
+// All libraries that the loader finds by their name. The numbers in its cache may look like short paths.
+std::vector<std::string> known_libraries() {
+    auto all = paths_in_file("/etc/ld.so.cache", '\0');
+    std::erase_if(all, [](const auto& path) { return path.find(".so") == std::string::npos; });
+    return all;
+}
+
+// What the next ldconfig reads: its files of settings, and the directories in them.
+std::vector<std::string> settings_of_loader() {
+    std::vector<std::string> all{"/etc/ld.so.conf", "/etc/ld.so.preload"};
     std::error_code wrong;
     for (fs::directory_iterator at("/etc/ld.so.conf.d", wrong), end; !wrong && at != end; at.increment(wrong))
-        settings.push_back(at->path());
-    auto places = settings;
-    places.insert(places.end(), {"/lib", "/usr/lib", "/etc/ld.so.cache"});
-    for (const auto& file : settings) {
-        if (!writers_on_the_way(file).empty()) continue;  // it may be a pipe
-        std::ifstream in(file);
-        for (std::string line; std::getline(in, line);)
-            if (line.starts_with('/')) places.push_back(line.substr(0, line.find_first_of(" \t#")));
-    }
+        all.push_back(at->path());
+    for (const auto& file : std::vector(all))
+        for (auto& place : paths_in_file(file, '\n')) all.push_back(std::move(place));
+    all.emplace_back("/etc/ld.so.cache");
+    return all;
+}
+
+std::set<std::string> places_of_libraries() {
+    std::set<std::string> places{"/lib", "/usr/lib"};
+    for (const auto& path : known_libraries()) places.insert(path.substr(0, path.rfind('/')));
     return places;
 }
 
@@ -177,7 +196,7 @@ std::vector<std::string> with_variants(const fs::path& directory) {
 
 // A program that a user has built often loads libraries from that user's directory, also after root has installed it.
 std::string against_loading(const std::string& program) {
-    constexpr std::size_t files_max = 256;
+    constexpr std::size_t files_max = 1024;
     std::vector<std::string> files{program};
     std::set<std::string> places;
     auto add = [&files](const std::string& file) {
@@ -191,8 +210,7 @@ std::string against_loading(const std::string& program) {
             return who.append(" may change ").append(files[i]).append(" (").append(program) + " loads code from there)";
         for (const auto& file : files_of_line(interpreter_of(files[i]), around)) add(file);
         const auto needs = elf_needs_of(files[i]);
-        if (places.empty() && !needs.files.empty())
-            for (auto& place : places_of_libraries()) places.insert(std::move(place));
+        if (places.empty() && !needs.files.empty()) places = places_of_libraries();
         for (const auto& directory : needs.directories)
             for (auto& place : with_variants(fs::path("/") / directory)) {
                 add(place);
@@ -204,7 +222,7 @@ std::string against_loading(const std::string& program) {
                 if (is_there(fs::path(place) / name)) add(fs::path(place) / name);
         }
     }
-    return {};
+    return files.size() > files_max ? "their number hides who may change the libraries of " + program : "";
 }
 
 std::string against_trusting_name(const std::string& name) {
@@ -259,7 +277,7 @@ std::string against_trusting(const std::string& path) {
 std::string against_trusting_machine(std::vector<std::string> own) {
     const surroundings usual;
     own.insert(own.end(), usual.folders.begin(), usual.folders.end());
-    for (auto& place : places_of_libraries()) own.push_back(std::move(place));
+    for (const auto& more : {settings_of_loader(), known_libraries()}) own.insert(own.end(), more.begin(), more.end());
     for (const auto& place : own)
         if (const auto writers = writers_on_the_way(place); !writers.empty())
             return *writers.begin() + " may change " + place;

@@ -146,7 +146,7 @@ program_seen look_at_machine() {
     const auto program = std::filesystem::read_symlink("/proc/self/exe", none).string();
     if (!program.starts_with("/usr/")) return as_answer({});
     const options own;
-    auto doubt = guard::against_trusting_machine({program, own.config_dir, own.state_dir, own.run_dir, own.log_dir,
+    auto doubt = guard::against_trusting_machine({program, own.config_dir, own.state_dir, own.run_dir,
                                                   "/etc/cmcluster.conf", "/lib/systemd/system/mainstay.service"});
     if (doubt.empty()) doubt = guard::against_trusting(std::filesystem::path(usual_plugin_dir()).parent_path());
     for (const char* name : {"mainstayd", "mainstay-guard", "mainstay-plugin-host", "hactl"})

@@ -96,10 +96,23 @@ bool lies_in_any(const word_list& directories, const std::string& path) {
     return std::any_of(directories.begin(), directories.end(), [&real](auto& each) { return real.starts_with(each); });
 }
 
+// The parts of a large target mostly run the same programs, and the libraries of one take a while.
+class known_doubts {
+public:
+    const std::string& about(const std::string& path) {
+        auto [known, is_new] = by_path_.try_emplace(path);
+        if (is_new) known->second = guard::against_trusting(path);
+        return known->second;
+    }
+
+private:
+    std::map<std::string, std::string> by_path_;
+};
+
 class unit_judge {
 public:
-    unit_judge(const settings& unit, const coming_directories& coming, bool wants_doubts)
-        : unit_(unit), coming_(coming), wants_doubts_(wants_doubts) {}
+    unit_judge(const settings& unit, const coming_directories& coming, known_doubts& doubts, bool wants_doubts)
+        : unit_(unit), coming_(coming), doubts_(doubts), wants_doubts_(wants_doubts) {}
 
     objections judge() && {
         look_at_unit_files();
@@ -235,7 +248,7 @@ private:
         std::string more;
         for (const auto& [name, value] : variables_)
             more += as_shell_word(std::string(name).append("=").append(value)) + ' ';
-        for (const auto& path : unit_.all("ExecSearchPath")) doubt_paths_in(as_shell_word(path));
+        for (const auto& path : unit_.all("ExecSearchPath")) more += as_shell_word("PATH=" + path) + ' ';
         auto line = line_of(each, more);
         // A command with + still has the user's HOME, and many programs read their settings from there.
         const word_list read_no_settings{"chmod", "chown", "install", "kill", "mkdir", "rm", "touch", "true"};
@@ -245,7 +258,7 @@ private:
             found_.doubt = "the unit's user may change the HOME of " + each.program;
         doubt_paths_in(line);
         for (const auto& name : names_used_by(wants_doubts_ ? line : ""))
-            if (found_.doubt.empty()) found_.doubt = guard::against_trusting(name);
+            if (found_.doubt.empty()) found_.doubt = doubts_.about(name);
         if (auto root = unit_.one("RootDirectory"); !root.empty()) doubt_paths_in(line, root);
     }
 
@@ -281,7 +294,7 @@ private:
         if (!wants_doubts_) return;
         for (const auto& path : paths_named_by(line)) {
             if (!found_.doubt.empty() || !seen_.insert(root + path).second) continue;
-            found_.doubt = guard::against_trusting(root + path);
+            found_.doubt = doubts_.about(root + path);
             if (found_.doubt.empty() && lies_in_any(coming_.of_users, path))
                 found_.doubt = "a unit's user may change " + path;
             if (found_.doubt.empty() && lies_in_any(coming_.mounted, path))
@@ -291,6 +304,7 @@ private:
 
     const settings& unit_;
     const coming_directories& coming_;
+    known_doubts& doubts_;
     bool wants_doubts_;
     bool is_of_root_ = !has_own_user(unit_);
     bool keeps_root_ = false;  // in at least one command
@@ -346,8 +360,9 @@ objections judge_all(const std::vector<related_unit>& all, bool wants_doubts) {
             coming.mounted.push_back(each.told.one("Where") + '/');
     }
     objections out;
+    known_doubts doubts;
     for (const auto& each : all) {
-        const auto found = unit_judge(each.told, coming, wants_doubts).judge();
+        const auto found = unit_judge(each.told, coming, doubts, wants_doubts).judge();
         // For another unit a refusal would protect nothing. It would only prevent a failover.
         if (each.starts_now && !found.refusal.empty()) return {.refusal = each.name + ": " + found.refusal};
         if (!found.doubt.empty() && out.doubt.empty()) out.doubt = each.name + ": " + found.doubt;
@@ -358,13 +373,14 @@ objections judge_all(const std::vector<related_unit>& all, bool wants_doubts) {
 }  // namespace
 
 objections objections_to(const std::string& unit, const settings_source& settings_of) {
-    auto found = judge_all(units_around(unit, settings_of), true);
+    auto all = units_around(unit, settings_of);
     // The start or the halt stops these units, and so runs their ExecStop=.
     for (const auto& name :
-         settings_of(unit).all_of({"Conflicts", "ConflictedBy", "RequiredBy", "BoundBy", "ConsistsOf"}))
-        if (found.doubt.empty() && name.ends_with(".service"))
-            found.doubt = judge_all({{name, settings_of(name)}}, true).doubt;
-    return found;
+         settings_of(unit).all_of({"Conflicts", "ConflictedBy", "RequiredBy", "BoundBy", "ConsistsOf"})) {
+        bool is_known = std::any_of(all.begin(), all.end(), [&name](const auto& each) { return each.name == name; });
+        if (!is_known && name.ends_with(".service") && all.size() < units_max) all.push_back({name, settings_of(name)});
+    }
+    return judge_all(all, true);
 }
 
 std::string against_starting(const std::string& unit, const settings_source& settings_of) {

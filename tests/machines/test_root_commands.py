@@ -99,6 +99,9 @@ class RootCommands(MachinesCase):
                 said = self.check("")
                 self.on("node2", f"chown root {place}")
                 self.assertRegex(said, rf"may change {place}\S* on node2")
+        self.on("node2", "install -D -o postgres -t /opt/vendor /lib/*/libanl.so.1; ldconfig /opt/vendor")
+        self.assertIn("may change /opt/vendor/libanl", self.check(""))
+        self.on("node2", "ldconfig")
 
     def units_are_judged_as_systemd_reads_them(self):
         all_units = REFUSED | WARNED_OF | GOOD
@@ -151,6 +154,7 @@ class RootCommands(MachinesCase):
                              f"install s /opt/{copy}")
         self.machines.write("node1", "/opt/by-runpath", "#!/opt/runpath\n", 0o755)
         self.assertIn("accepted", self.check("external_script /opt/by-runpath\n"))  # its validate would fail
+        self.on("node1", "install -D /opt/runpath /opt/bin/runpath")
         variables = f"pev_home /var/lib/app\npev_line {HIS} 2>&1\n"
         drop = "/usr/bin/setpriv --reuid postgres --regid postgres --init-groups"
         for line, wanted in ((f"/usr/bin/xargs {HIS}", "could become root"),
@@ -162,6 +166,8 @@ class RootCommands(MachinesCase):
                              ("/opt/runpath", "loads code from there"),
                              ("/usr/sbin/service forgot start", "no halt would end it"),
                              ("/opt/by-runpath", "loads code from there"),
+                             ("/bin/systemctl start dbus && exec /bin/cat", "accepted"),
+                             ("/usr/bin/env PATH=/opt/bin:/usr/bin runpath", "loads code from there"),
                              ("/opt/v", "runs as root, and"),
                              ("/bin/sh /etc/app-*.sh", "hides who may change"),
                              ("/bin/run-parts /var/lib/$SG_PACKAGE", "may change /var/lib/app"),

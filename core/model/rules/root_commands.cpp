@@ -110,18 +110,21 @@ bool setpriv_starts_own_program(const std::string& command) {
                                              [&](const char* folder) { return program->starts_with(folder); });
 }
 
-// A line that also has a `stop` may end its unit in a trap.
+// A line that does more may only start what its own server needs, or may stop its unit in a trap.
 bool leaves_a_unit_behind(const std::string& command) {
-    auto words = bare_words_of(command);
-    if (std::count(words.begin(), words.end(), "stop") > 0) return false;
-    std::erase_if(words, [](const auto& word) { return word.starts_with('-'); });
-    for (std::size_t i = 1; i < words.size(); ++i) {
-        bool by_name = i > 1 && (words[i - 2] == "invoke-rc.d" || (i == 2 && words[0] == "service"));
-        bool by_script = command.find("/etc/init.d/" + words[i - 1]) != std::string::npos;
-        if ((words[i] == "start" || words[i] == "restart") && (words[i - 1] == "systemctl" || by_name || by_script))
-            return true;
+    bool starts = false;
+    for (auto& each : simple_commands_of(command)) {
+        auto& words = each.words;
+        std::erase_if(words, [](const auto& word) { return word.starts_with('-') || word == "exec"; });
+        if (words.empty()) continue;
+        const auto name = words[0].substr(words[0].rfind('/') + 1);
+        if (name == "sleep" || name == "tail") continue;
+        const std::size_t verb = name == "service" || name == "invoke-rc.d" ? 2 : 1;
+        bool by_systemd = verb == 2 || name == "systemctl" || words[0].starts_with("/etc/init.d/");
+        if (!by_systemd || words.size() <= verb || (words[verb] != "start" && words[verb] != "restart")) return false;
+        starts = true;
     }
-    return false;
+    return starts;
 }
 
 }  // namespace

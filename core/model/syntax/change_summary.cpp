@@ -40,8 +40,7 @@ titled_sections sections_in(std::string_view text) {
     return all;
 }
 
-std::string first_few(const std::vector<std::string>& items, const char* between) {
-    constexpr std::size_t shown = 8;
+std::string first_few(const std::vector<std::string>& items, const char* between, std::size_t shown) {
     std::string out;
     for (std::size_t i = 0; i < std::min(items.size(), shown); ++i) out.append(i == 0 ? "" : between).append(items[i]);
     if (items.size() > shown) out += between + ("and " + std::to_string(items.size() - shown)) + " more";
@@ -67,7 +66,7 @@ std::string changed_keywords(const text_lines& before, const text_lines& after) 
         if (odd.erase(item) == 0) odd.insert(item);
     std::set<std::string> keywords;
     for (const auto& item : odd) keywords.emplace(keyword_in(item.second));
-    return keywords.empty() ? first_moved : first_few({keywords.begin(), keywords.end()}, ", ");
+    return keywords.empty() ? first_moved : first_few({keywords.begin(), keywords.end()}, ", ", keywords.size());
 }
 
 }  // namespace
@@ -77,14 +76,16 @@ std::string change_summary(std::string_view before, std::string_view after) {
     auto present = sections_in(after);
     for (const auto& [key, written] : former) present.try_emplace(key);
     std::vector<std::string> changes;
+    std::size_t shown = 8;  // packages, and all other sections
     for (const auto& [key, now] : present) {
         const auto& then = former[key];
         if (then == now) continue;
+        shown += key.first ? 0 : 1;
         changes.push_back(key.second + (then.empty()  ? " added"
                                         : now.empty() ? " removed"
                                                       : " (" + changed_keywords(then, now) + ')'));
     }
-    return first_few(changes, "; ");
+    return first_few(changes, "; ", shown);
 }
 
 }  // namespace mainstay
