@@ -52,6 +52,21 @@ bool is_server(unit_manager& systemd, const std::string& unit, const mainstay::s
     return !now.type.empty() && now.type != "oneshot" && systemd.related(unit, {"TriggeredBy"}).empty();
 }
 
+// True for an active unit without a process of its own.
+bool stands_for_parts(const std::string& unit, const mainstay::systemd_unit::unit_state& now) {
+    return now.active == "active" && (now.detail == "exited" || unit.ends_with(".target"));
+}
+
+using seen_parts = std::vector<std::pair<std::string, mainstay::systemd_unit::unit_state>>;
+
+seen_parts look_at_parts(unit_manager& systemd, const std::string& unit,
+                         const mainstay::systemd_unit::unit_state& now) {
+    seen_parts all;
+    if (stands_for_parts(unit, now))
+        for (const auto& part : parts_of(systemd, unit)) all.emplace_back(part, systemd.look_at(part));
+    return all;
+}
+
 class unit_resource {
 public:
     static constexpr sdk::about about{"systemd-unit", "1.0", "a service that systemd has a unit for"};
@@ -91,7 +106,7 @@ public:
         auto before = systemd.look_at(unit_);
         if (before.load != "loaded") return {sdk::outcome::not_running, unit_ + " is " + before.load + " on this node"};
         // The start would fail, and systemd would remove the pid file, which is all that shows that server.
-        if (auto pid = systemd.is_down_for_good(unit_) ? server_outside(unit_, before) : 0)
+        if (auto pid = systemd.is_down_for_good(unit_) ? server_outside(systemd, unit_, before) : 0)
             return {sdk::outcome::not_running, unit_ +
                                                    " is not started: its server runs outside of systemd, as process " +
                                                    std::to_string(pid) + ". End that first"};
@@ -117,9 +132,10 @@ public:
         newest_start_ = 0;
         auto end = systemd.start(unit_, limit("start_timeout"));
         // The job is done also when a condition of the unit is not met, or a part has failed.
+        const auto now = systemd.look_at(unit_);
         auto wrong = end != "done"                     ? why(end)
                      : systemd.is_down_for_good(unit_) ? "it is not active after its start"
-                                                       : dead_part(systemd, systemd.look_at(unit_));
+                                                       : dead_part(systemd, now, look_at_parts(systemd, unit_, now));
         if (!wrong.empty())
             return {sdk::outcome::failed,
                     unit_ + " did not start: " + wrong + "; journalctl -u " + unit_ + " says more"};
@@ -135,7 +151,8 @@ public:
         const bool was_running = watch_.has_value();
         watch_.reset();
         auto systemd = reach_systemd();
-        if (was_running && systemd.is_down_for_good(unit_)) wait_for_server_outside(unit_, systemd.look_at(unit_));
+        if (was_running && systemd.is_down_for_good(unit_))
+            wait_for_server_outside(systemd, unit_, systemd.look_at(unit_));
         if (has_lost_stop_command(systemd))
             return {
                 sdk::outcome::failed,
@@ -165,10 +182,11 @@ public:
         if (now.active == "active") remember_family(systemd, unit_);
         if (keeps_failing(now))
             return {sdk::outcome::failed, unit_ + " has ended, and systemd starts it again: journalctl -u " + unit_};
-        if (auto dead = dead_part(systemd, now); !dead.empty()) return {sdk::outcome::failed, dead};
+        const auto parts = look_at_parts(systemd, unit_, now);
+        if (auto dead = dead_part(systemd, now, parts); !dead.empty()) return {sdk::outcome::failed, dead};
         if (has_lost_server(systemd, now))
             return {sdk::outcome::not_running, "all processes of " + unit_ + " have ended"};
-        if (now.active == "active" || now.active == "reloading") return status_while_active(systemd, now);
+        if (now.active == "active" || now.active == "reloading") return status_while_active(systemd, now, parts);
         if (now.active.empty()) return {sdk::outcome::unknown, "systemd did not tell the state of " + unit_};
         if (now.active == "activating" || now.active == "deactivating") return on_its_way(unit_, now);
         if (!systemd.is_down_for_good(unit_)) return on_its_way(unit_, now);
@@ -252,7 +270,7 @@ private:
         for (const auto& name : only_a_name ? parts_of(systemd, unit_) : std::vector{unit_}) {
             auto part = only_a_name ? systemd.look_at(name) : now;
             if (part.active == "active") return "its part " + name + " is active";
-            if (auto pid = server_outside(name, part))
+            if (auto pid = server_outside(systemd, name, part))
                 return "the server of " + name + " runs outside of systemd, as process " + std::to_string(pid);
         }
         return {};
@@ -324,9 +342,9 @@ private:
     }
 
     // This applies only to a unit without a process of its own. An inactive part of Type=oneshot has done its work.
-    [[nodiscard]] std::string dead_part(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole) const {
-        if (whole.active != "active" || (whole.detail != "exited" && !unit_.ends_with(".target"))) return {};
-        auto parts = parts_of(systemd, unit_);
+    [[nodiscard]] std::string dead_part(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole,
+                                        const seen_parts& parts) const {
+        if (!stands_for_parts(unit_, whole)) return {};
         // A part still serves if it was masked or renamed, or is no longer wanted.
         const auto former = mainstay::systemd_unit::remembered_family(unit_);
         bool any = std::any_of(former.begin(), former.end(),
@@ -334,24 +352,22 @@ private:
         if (parts.empty() && !any && (unit_.ends_with(".target") || systemd.does_nothing(unit_)))
             return "it has no parts on this node, and runs nothing itself";
         any = any || parts.empty();
-        for (const auto& part : parts) {
-            auto now = systemd.look_at(part);
+        for (const auto& [part, now] : parts) {
             bool down = systemd.is_down_for_good(part);
             if ((down && now.active == "failed") || now.detail.starts_with("auto-restart"))
                 return "its part " + part + " has failed";
             if (down && now.was_tried && is_server(systemd, part, now)) return "its part " + part + " has ended";
             any = any || !down;
         }
-        return any ? "" : "its part " + parts.front() + " is inactive";
+        return any ? "" : "its part " + parts.front().first + " is inactive";
     }
 
     // A restart of the unit or of a part is no failure. But clients and checks notice it, so the daemon has to know.
-    sdk::answer status_while_active(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole) {
+    sdk::answer status_while_active(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole,
+                                    const seen_parts& parts) {
         remember_server(systemd, unit_, whole);
         auto newest = std::pair{whole.active_since, unit_};
-        bool only_a_name = whole.detail == "exited" || unit_.ends_with(".target");
-        for (const auto& part : only_a_name ? parts_of(systemd, unit_) : std::vector<std::string>()) {
-            const auto now = systemd.look_at(part);
+        for (const auto& [part, now] : parts) {
             if (!is_server(systemd, part, now)) continue;
             if (now.active != "active" && now.active != "reloading" && !systemd.is_down_for_good(part))
                 return on_its_way(part, now);

@@ -78,11 +78,22 @@ std::string place_of(const std::filesystem::path& process) {
     std::error_code gone;
     for (const char* link : {"ns/pid", "exe", "cwd"})
         text += std::filesystem::read_symlink(process / link, gone).string() + '\n';
+    constexpr std::string_view upgraded = " (deleted)";
+    if (auto at = text.find(upgraded); at != std::string::npos) text.erase(at, upgraded.size());
     return gone || text.ends_with("\n/\n") ? "" : text;
 }
 
+// The servers of two units may differ in their environment only.
+bool is_server_of_a_unit(unit_manager& systemd, const std::filesystem::path& process) {
+    const auto group = start_of_file(process / "cgroup");
+    const auto end = group.find(".service");
+    if (end == std::string::npos) return false;
+    const auto begin = group.rfind('/', end) + 1;
+    return !systemd.look_at(group.substr(begin, end - begin) + ".service").pid_file.empty();
+}
+
 // The command line is read last, because its owner can make that slow.
-pid_t like_former_server(const std::string& unit) {
+pid_t like_former_server(unit_manager& systemd, const std::string& unit) {
     const auto known = start_of_file(server_file(unit));
     if (known.empty()) return 0;
     std::error_code wrong;
@@ -90,8 +101,7 @@ pid_t like_former_server(const std::string& unit) {
         const auto& process = at->path();
         const auto place = known.starts_with(user_of(process)) ? place_of(process) : "";
         if (place.empty() || !known.starts_with(place) || known != place + start_of_file(process / "cmdline")) continue;
-        // The instances of a template may differ in their environment only.
-        if (start_of_file(process / "cgroup").find("/system.slice/system-") != std::string::npos) continue;
+        if (is_server_of_a_unit(systemd, process)) continue;
         return static_cast<pid_t>(std::strtol(process.filename().c_str(), nullptr, 10));
     }
     return 0;
@@ -112,16 +122,17 @@ void remember_server(unit_manager& systemd, const std::string& unit, const unit_
     std::ofstream(server_file(unit)) << looks;
 }
 
-pid_t server_outside(const std::string& unit, const unit_state& now) {
+pid_t server_outside(unit_manager& systemd, const std::string& unit, const unit_state& now) {
     const auto pid = named_in_pid_file(now);
-    return pid != 0 || now.pid_file.empty() ? pid : like_former_server(unit);
+    return pid != 0 || now.pid_file.empty() ? pid : like_former_server(systemd, unit);
 }
 
-void wait_for_server_outside(const std::string& unit, const unit_state& now) {
+void wait_for_server_outside(unit_manager& systemd, const std::string& unit, const unit_state& now) {
     using namespace std::chrono_literals;
     if (now.pid_file.empty() || (now.result != "success" && now.result != "exit-code")) return;
     const auto end = std::chrono::steady_clock::now() + 3s;
-    while (server_outside(unit, now) == 0 && std::chrono::steady_clock::now() < end) std::this_thread::sleep_for(100ms);
+    while (server_outside(systemd, unit, now) == 0 && std::chrono::steady_clock::now() < end)
+        std::this_thread::sleep_for(100ms);
 }
 
 }  // namespace mainstay::systemd_unit

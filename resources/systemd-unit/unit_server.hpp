@@ -14,9 +14,9 @@ namespace mainstay::systemd_unit {
 void remember_server(unit_manager& systemd, const std::string& unit, const unit_state& now);
 
 // For a unit that is down: the process that its pid file names, or one that looks like its former server. 0 = none.
-[[nodiscard]] pid_t server_outside(const std::string& unit, const unit_state& now);
+[[nodiscard]] pid_t server_outside(unit_manager& systemd, const std::string& unit, const unit_state& now);
 
 // For a unit that was found down. If a tool has stopped its server, that tool may be about to start it again.
-void wait_for_server_outside(const std::string& unit, const unit_state& now);
+void wait_for_server_outside(unit_manager& systemd, const std::string& unit, const unit_state& now);
 
 }  // namespace mainstay::systemd_unit

@@ -662,6 +662,9 @@ std::string packages::against_address(const view& now, script_call& asked) const
 // The running packages are on record, and are later adopted from there, as after a daemon restart. False: a package is
 // still in the middle of a change.
 bool packages::let_go(turn& now) {
+    // The packages around such a one have to stay watched too: one may be the cause, or be hit next.
+    auto is_unsettled = [&now](const auto& each) { return each.second.is_unsettled(now.at); };
+    if (std::any_of(runners_.begin(), runners_.end(), is_unsettled)) return false;
     bool all = true;
     for (auto next = runners_.begin(); next != runners_.end();) {
         auto& [name, item] = *next;
@@ -671,8 +674,7 @@ bool packages::let_go(turn& now) {
                     known->second.phase == cluster::package_phase::running && known->second.owner == now.self.id &&
                     known->second.generation == item.generation() && record != now.disk.record().packages.end() &&
                     record->second.generation == item.generation();
-        bool recorded =
-            runs && !item.is_changing() && !item.is_unsettled(now.at) && record->second.parts == item.recorded();
+        bool recorded = runs && !item.is_changing() && record->second.parts == item.recorded();
         if (!recorded) {
             all = all && !runs;
             ++next;

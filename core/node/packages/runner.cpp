@@ -223,7 +223,13 @@ void runner::note_repair(time_point at) {
 }
 
 void runner::needed_repairs(repair how_far, time_point at) {
-    if (std::max(std::exchange(now_.needed_repair, how_far), how_far) == repair::under_way) needed_restarts(at);
+    if (std::max(std::exchange(now_.needed_repair, how_far), how_far) == repair::under_way)
+        now_.unsteady_until = at + restart_grace;
+}
+
+void runner::needed_restarts(time_point at) {
+    now_.unsteady_until = at + restart_grace;
+    services_.renew_grace();
 }
 
 std::optional<log_index> runner::finished_check() {

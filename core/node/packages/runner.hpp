@@ -67,7 +67,7 @@ public:
     // SG 5.9: other packages depend on this one. After a failure it waits for the leader's word to halt.
     void needed_by_others(bool needed) { needed_ = needed; }
     // A package that this one needs has restarted a service, or restarts a resource just now.
-    void needed_restarts(time_point at) { now_.unsteady_until = at + restart_grace; }
+    void needed_restarts(time_point at);
     void needed_repairs(repair how_far, time_point at);
     void rests_on_restarts(bool rests) { now_.rests_on_restarts = rests; }
     void maintained(bool on) { now_.maintained = on; }
@@ -91,7 +91,9 @@ public:
     [[nodiscard]] bool has_failed() const { return now_.failed; }
     [[nodiscard]] bool is_behind() const { return now_.behind; }
     [[nodiscard]] bool is_changing() const { return !under_way_.empty() || record_ != record_stage::stored; }
-    [[nodiscard]] bool is_unsettled(time_point at) const { return services_.are_unsettled(now_, at); }
+    [[nodiscard]] bool is_unsettled(time_point at) const {
+        return now_.runs() && (repairs() || services_.are_unsettled(at));
+    }
     [[nodiscard]] bool repairs() const;
     [[nodiscard]] repair seen_repair() const { return health_.seen_repair(now_); }
 

@@ -18,6 +18,9 @@ constexpr duration halt_after_failure_max{10'000'000};
 constexpr std::uint32_t often = 5;
 constexpr duration steady_after{30'000'000};
 
+// Commands watch a new service for so long. If it ends that early, they must see its failure at once.
+constexpr duration first_moment{2'000'000};
+
 // A single program with plain arguments replaces the shell, so that its own exit is seen. The shell runs anything else,
 // and the whole tree ends with it.
 std::string for_shell(const std::string& command) {
@@ -65,10 +68,6 @@ service_watch::terms terms_of(const situation& now, const held_part& held) {
             .awaits_repair = now.awaits_repair()};
 }
 
-bool may_end_for_free(const situation& now, time_point at) {
-    return now.awaits_repair() || at < std::max(now.unsteady_until, now.own_repair_grace);
-}
-
 bool may_rest_on_a_restart(const situation& now) {
     return now.runs() && (now.rests_on_restarts || may_restart_a_resource(now.config));
 }
@@ -90,6 +89,7 @@ void services::start(situation& now, const held_part& held, bool first, effects&
     if (first) {
         own.restarts = 0;
         own.started = time_point::min();
+        own.tried_until = never;
         own.back_off = duration{0};
         own.ended_early.clear();
     }
@@ -192,7 +192,7 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
     now.log_step("service " + name + ": " + how, out);
     if (own.on_trial) fail_trial(now, held, how, at);
     if (now.maintained) return own.on_trial ? void() : ended_in_maintenance(now, name, how);
-    if (may_end_for_free(now, at)) return restart_for_free(now, held, how, at, out);
+    if (may_end_for_free(now, own, at)) return restart_for_free(now, held, how, at, out);
     bool healed = config.restart_heal && own.started != time_point::min() && at - own.started >= *config.restart_heal;
     if (healed && own.watch.was_ready()) own.restarts = 0;
     auto limit = by_script(held) ? held.restart_max : config.restart_max;
@@ -202,7 +202,7 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
     if (own.on_trial) return;
     if (now.phase == runner_phase::starting && by_script(held)) {
         own.ended_early = how;
-    } else if (may_rest_on_a_restart(now) && !config.fail_fast) {
+    } else if (may_rest_on_a_restart(now) && !config.fail_fast && at >= own.tried_until) {
         // A client often notices the death of its server before Mainstay does.
         constexpr duration time_to_look{2'000'000};
         own.last_end = how;
@@ -213,12 +213,25 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
     }
 }
 
+// systemd may restart a worker twice a minute for ever. That must not keep a broken service from failing.
+bool services::may_end_for_free(const situation& now, const service& own, time_point at) {
+    constexpr std::uint32_t graced_max = 60;
+    if (now.awaits_repair()) return true;
+    if (own.graced >= graced_max && at < own.started + steady_after) return false;
+    // A check that has failed often enough after the restart of its own resource says that the restart has not helped.
+    return at < now.unsteady_until || (at < now.own_repair_grace && own.watch.failure().empty());
+}
+
+void services::renew_grace() {
+    for (auto& [name, own] : all_) own.graced = 0;
+}
+
 void services::judge_last_end(situation& now, const held_part& held, time_point at, effects& out) {
     auto& own = all_[held.what.name];
     own.fails_at = never;
     if (!now.runs() || now.failed || held.leaving) return;
     if (now.maintained) return ended_in_maintenance(now, held.what.name, own.last_end);
-    if (may_end_for_free(now, at) || !held.wanted) return restart_for_free(now, held, own.last_end, at, out);
+    if (may_end_for_free(now, own, at) || !held.wanted) return restart_for_free(now, held, own.last_end, at, out);
     failures_.push_back({held.what.name, own.last_end});
 }
 
@@ -230,6 +243,7 @@ void services::restart_for_free(situation& now, const held_part& held, const std
         "service " + held.what.name + " is started again, which does not count: what the package needs restarts", out);
     own.restart_at = at + again;
     own.free_restarts = at < own.started + steady_after ? own.free_restarts + 1 : 1;
+    own.graced = at < own.started + steady_after ? own.graced + (now.awaits_repair() ? 0 : 1) : 0;
     if (own.free_restarts >= often) warn_of_restarts(now, held, how);
 }
 
@@ -241,6 +255,7 @@ void services::restart(situation& now, held_part& held, const std::string& how, 
     constexpr duration longest_wait{5'000'000};
     auto& own = all_[held.what.name];
     ++own.restarts;
+    own.free_restarts = 0;
     if (by_script(held)) held.restarts = own.restarts;
     now.news.push_back({.detail = how, .service = held.what.name, .restarts = own.restarts});
     bool died_young = own.started != time_point::min() && at - own.started < young;
@@ -313,6 +328,7 @@ void services::tick(situation& now, time_point at, effects& out) {
     for (const auto& held : now.parts) {
         if (!is_service(held)) continue;
         auto& own = all_[held.what.name];
+        own.tried_until = std::min(own.tried_until, at + first_moment);
         if (at >= own.steady_at) {
             own.steady_at = never;
             now.tell("step_over", name_of(held.what) + " stays up", name_of(held.what));
@@ -499,12 +515,13 @@ bool services::runs(const std::string& name) const {
     return found != all_.end() && found->second.process;
 }
 
-bool services::are_unsettled(const situation& now, time_point at) const {
+bool services::are_unsettled(time_point at) const {
     constexpr duration settled_after{2'000'000};
+    constexpr std::uint32_t awaited_max = 30;  // an upgrade does not wait for ever
     return std::any_of(all_.begin(), all_.end(), [&](const auto& item) {
         const auto& own = item.second;
         bool is_young = own.restart_at != never || at < own.started + settled_after;
-        return own.fails_at != never || (own.free_restarts > 0 && is_young && may_end_for_free(now, at));
+        return own.fails_at != never || (is_young && own.free_restarts > 0 && own.free_restarts < awaited_max);
     });
 }
 

@@ -58,6 +58,7 @@ public:
     // True once after the end of a service whose cause may be a resource that has died unnoticed.
     [[nodiscard]] bool take_suspicion() { return std::exchange(suspects_, false); }
 
+    void renew_grace();
     void restarts_counted(const situation& now, const std::map<std::string, std::uint32_t>& counts);
     void reset_restarts(situation& now, const std::string& named);
 
@@ -70,7 +71,7 @@ public:
     [[nodiscard]] bool runs(const std::string& name) const;
     [[nodiscard]] bool has_ended_early(const std::string& name) const;
     // One has just ended because of a restart of something else. A new daemon would not know that reason.
-    [[nodiscard]] bool are_unsettled(const situation& now, time_point at) const;
+    [[nodiscard]] bool are_unsettled(time_point at) const;
     [[nodiscard]] bool are_ready() const;
     [[nodiscard]] std::vector<living_process> living(const situation& now) const;
     [[nodiscard]] time_point deadline() const;
@@ -81,7 +82,9 @@ private:
     struct service {
         request_id process;  // 0 = not running
         std::uint32_t restarts = 0;
-        std::uint32_t free_restarts = 0;  // in a row, while a package that it needs restarts
+        std::uint32_t free_restarts = 0;             // in a row, while a package that it needs restarts
+        std::uint32_t graced = 0;                    // those of them that came when no restart was under way
+        time_point tried_until = time_point::min();  // the end of the moment after its first start; never = not set yet
         time_point started = time_point::min();
         time_point restart_at = never;  // a service that dies young waits before its restart
         duration back_off{0};
@@ -97,13 +100,14 @@ private:
         bool was_unsteady = false;    // a former daemon has warned of that
         maintenance_check before_leaving;
         service_watch watch;
-        MAINSTAY_FIELDS(process, restarts, free_restarts, started, restart_at, back_off, ended_early, halters, unjudged,
-                        steady_at, on_trial, trial_failed, trial_ends, last_end, fails_at, was_unsteady, before_leaving,
-                        watch)
+        MAINSTAY_FIELDS(process, restarts, free_restarts, graced, tried_until, started, restart_at, back_off,
+                        ended_early, halters, unjudged, steady_at, on_trial, trial_failed, trial_ends, last_end,
+                        fails_at, was_unsteady, before_leaving, watch)
     };
 
     void ended(situation& now, held_part& held, const process_exited& exit, time_point at, effects& out);
     void restart(situation& now, held_part& held, const std::string& how, time_point at, effects& out);
+    [[nodiscard]] static bool may_end_for_free(const situation& now, const service& own, time_point at);
     void restart_for_free(situation& now, const held_part& held, const std::string& how, time_point at, effects& out);
     void judge_last_end(situation& now, const held_part& held, time_point at, effects& out);
     void ask_in_maintenance(situation& now, const held_part& held, time_point at, effects& out);

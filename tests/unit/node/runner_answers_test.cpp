@@ -349,6 +349,7 @@ TEST_CASE("a service with no restart left waits a moment for the restart of what
     answers_lab lab;
     lab.serve();
     lab.item.rests_on_restarts(true);
+    lab.pass(2);
     lab.ends("run service:s", 1);
     CHECK(lab.item.take_suspicion());
     CHECK(lab.told().empty());
@@ -368,4 +369,25 @@ TEST_CASE("a new daemon takes back the warning about a service that has stayed u
     lab.item.caught_up(lab.now, lab.out);
     lab.pass(30);
     CHECK(lab.told() == "step_over: service s stays up");
+}
+
+TEST_CASE("a worker that systemd restarts again and again holds up neither a failover nor an upgrade for ever") {
+    answers_lab lab;
+    lab.serve();
+    int ends = 0;
+    while (!lab.item.has_failed() && ++ends < 100) {
+        for (auto how_far : {repair::under_way, repair::none}) lab.item.needed_repairs(how_far, lab.now);
+        lab.ends("run service:s", 1);
+        CHECK(lab.item.is_unsettled(lab.now) == (ends < 30));
+        lab.pass(1);
+    }
+    CHECK(ends == 62);
+}
+
+TEST_CASE("a service that ends right after its first start fails at once, so that the command sees it") {
+    answers_lab lab;
+    lab.serve();
+    lab.item.rests_on_restarts(true);
+    lab.ends("run service:s", 1);
+    CHECK(lab.item.has_failed());
 }

@@ -450,7 +450,6 @@ TEST_CASE("an unfinished change: a service is removed, and takes long to end") {
     }
     SECTION("a failover does not wait for it") {
         lab.ends("run service:feed", 1);
-        after(2'000 * ms);  // for a look at its resources
         CHECK(lab.graces[lab.open["run service:probe"]] == 10'000 * ms);
     }
     SECTION("a resource that dies meanwhile is restarted") {
