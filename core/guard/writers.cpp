@@ -1,6 +1,7 @@
 #include "guard/writers.hpp"
 
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 
@@ -147,33 +148,51 @@ bool is_there(const fs::path& path) {
     return ::lstat(path.c_str(), &info) == 0;
 }
 
-// The pieces of a file that are paths. A user's file is not read, because it may be a pipe.
-std::vector<std::string> paths_in_file(const std::string& file, char between) {
-    std::vector<std::string> paths;
+// A user's file is not read, because it may be a pipe.
+std::vector<std::string> pieces_of_file(const std::string& file, char between) {
+    std::vector<std::string> pieces;
     std::ifstream in(writers_on_the_way(file).empty() ? file : "");
     auto is_control = [](unsigned char c) { return c < ' ' && c != '\t'; };
     for (std::string piece; std::getline(in >> std::ws, piece, between);)
-        if (piece.starts_with('/') && std::none_of(piece.begin(), piece.end(), is_control))
-            paths.push_back(piece.substr(0, piece.find_first_of(" \t#")));
-    return paths;
+        if (std::none_of(piece.begin(), piece.end(), is_control)) pieces.push_back(piece);
+    return pieces;
 }
 
 // All libraries that the loader finds by their name. The numbers in its cache may look like short paths.
 std::vector<std::string> known_libraries() {
-    auto all = paths_in_file("/etc/ld.so.cache", '\0');
-    std::erase_if(all, [](const auto& path) { return path.find(".so") == std::string::npos; });
+    auto all = pieces_of_file("/etc/ld.so.cache", '\0');
+    std::erase_if(all,
+                  [](const auto& path) { return !path.starts_with('/') || path.find(".so") == std::string::npos; });
     return all;
 }
 
-// What the next ldconfig reads: its files of settings, and the directories in them.
-std::vector<std::string> settings_of_loader() {
-    std::vector<std::string> all{"/etc/ld.so.conf", "/etc/ld.so.preload"};
+std::vector<std::string> files_matching(const fs::path& pattern) {
+    std::vector<std::string> all;
+    if (!writers_on_the_way(pattern.parent_path()).empty()) return all;
     std::error_code wrong;
-    for (fs::directory_iterator at("/etc/ld.so.conf.d", wrong), end; !wrong && at != end; at.increment(wrong))
-        all.push_back(at->path());
-    for (const auto& file : std::vector(all))
-        for (auto& place : paths_in_file(file, '\n')) all.push_back(std::move(place));
-    all.emplace_back("/etc/ld.so.cache");
+    for (fs::directory_iterator at(pattern.parent_path(), wrong), end; !wrong && at != end; at.increment(wrong))
+        if (::fnmatch(pattern.c_str(), at->path().c_str(), 0) == 0) all.push_back(at->path());
+    return all;
+}
+
+// What the loader and the next ldconfig read: their files of settings, and the paths in them.
+std::vector<std::string> settings_of_loader() {
+    constexpr std::size_t files_max = 200;  // a file may include itself
+    std::vector<std::string> files{"/etc/ld.so.conf", "/etc/ld.so.preload"};
+    std::vector<std::string> all{"/etc/ld.so.cache"};
+    for (std::size_t i = 0; i < std::min(files.size(), files_max); ++i) {
+        const fs::path file = all.emplace_back(files[i]);
+        for (auto line : pieces_of_file(file, '\n')) {
+            std::replace(line.begin(), line.end(), ':', ' ');
+            std::istringstream words(line.substr(0, line.find('#')));
+            for (std::string word; words >> word;) {
+                if (word == "include") continue;
+                const fs::path named = all.emplace_back(file.parent_path() / word);
+                if (!line.starts_with("include")) continue;
+                for (auto& more : files_matching(named)) files.push_back(std::move(more));
+            }
+        }
+    }
     return all;
 }
 

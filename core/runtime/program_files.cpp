@@ -146,12 +146,16 @@ program_seen look_at_machine() {
     const auto program = std::filesystem::read_symlink("/proc/self/exe", none).string();
     if (!program.starts_with("/usr/")) return as_answer({});
     const options own;
-    auto doubt = guard::against_trusting_machine({program, own.config_dir, own.state_dir, own.run_dir,
-                                                  "/etc/cmcluster.conf", "/lib/systemd/system/mainstay.service"});
+    auto doubt =
+        guard::against_trusting_machine({program, own.config_dir, own.state_dir, own.run_dir, "/etc/cmcluster.conf",
+                                         "/lib/systemd/system/mainstay.service", "/etc/systemd/system",
+                                         "/run/systemd/system", "/usr/local/lib/systemd/system"});
     if (doubt.empty()) doubt = guard::against_trusting(std::filesystem::path(usual_plugin_dir()).parent_path());
     for (const char* name : {"mainstayd", "mainstay-guard", "mainstay-plugin-host", "hactl"})
         if (doubt.empty()) doubt = guard::against_trusting(std::filesystem::path(program).replace_filename(name));
     if (doubt.empty()) doubt = guard::against_trusting(own.state_dir);
+    if (doubt.empty()) doubt = guard::against_trusting("/lib/systemd/system/mainstay.service.d");
+    if (auto unit = doubt.empty() ? any_unit_of_a_user() : ""; !unit.empty()) doubt = guard::against_trusting(unit);
     return as_answer({.doubt = doubt});
 }
 

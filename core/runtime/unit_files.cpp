@@ -282,25 +282,6 @@ bool has_other_writer(const std::string& unit, const std::string& started_units)
     return std::any_of(files.begin(), files.end(), may_user_change);
 }
 
-// systemd has many more ways from one unit to another than started_with() knows. So all files are looked at that an
-// administrator has put there. Returns the first one that a user may change, or nothing.
-std::string any_unit_of_a_user() {
-    // This runs for each unit of a package, so a plain file of root's costs only one call.
-    auto is_open = [](const std::filesystem::path& file) {
-        struct stat info {};
-        bool is_roots = ::lstat(file.c_str(), &info) == 0 && info.st_uid == 0 && (info.st_mode & 022U) == 0;
-        return !is_roots && may_user_change(file);
-    };
-    for (const char* folder : {"/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system"})
-        for (const auto& entry : entries_of(folder)) {
-            if (is_open(entry)) return entry;
-            if (entry.extension() != ".d") continue;
-            for (const auto& drop_in : entries_of(entry))
-                if (is_open(drop_in)) return drop_in;
-        }
-    return {};
-}
-
 // systemd keeps this link for as long as the unit is active.
 bool is_active(const std::string& unit) {
     std::error_code none;
@@ -379,6 +360,25 @@ program_seen look_at_unit(const std::string& unit, std::set<std::string> family)
     else if (auto other = any_unit_of_a_user(); !other.empty())
         out.digest += "Elsewhere=" + other + ' ';
     return out;
+}
+
+// systemd has many more ways from one unit to another than started_with() knows. So all files are looked at that an
+// administrator has put there.
+std::string any_unit_of_a_user() {
+    // This runs for each unit of a package, so a plain file of root's costs only one call.
+    auto is_open = [](const std::filesystem::path& file) {
+        struct stat info {};
+        bool is_roots = ::lstat(file.c_str(), &info) == 0 && info.st_uid == 0 && (info.st_mode & 022U) == 0;
+        return !is_roots && may_user_change(file);
+    };
+    for (const char* folder : {"/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system"})
+        for (const auto& entry : entries_of(folder)) {
+            if (is_open(entry)) return entry;
+            if (entry.extension() != ".d") continue;
+            for (const auto& drop_in : entries_of(entry))
+                if (is_open(drop_in)) return drop_in;
+        }
+    return {};
 }
 
 }  // namespace mainstay::runtime

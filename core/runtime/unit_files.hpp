@@ -13,5 +13,7 @@ namespace mainstay::runtime {
 // The real name of the unit, and the units that start and stop with it.
 [[nodiscard]] std::set<std::string> family_of_unit(const std::string& unit);
 [[nodiscard]] bool is_active_and_disabled(const std::string& unit);
+// The first file below /etc, /run or /usr/local that systemd reads and a user may change, or nothing.
+[[nodiscard]] std::string any_unit_of_a_user();
 
 }  // namespace mainstay::runtime

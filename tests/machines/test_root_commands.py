@@ -92,8 +92,10 @@ class RootCommands(MachinesCase):
         return self.check(f"resource_name r\nresource_plugin systemd-unit\nresource_param unit {unit}\n")
 
     def the_directories_of_the_machine_count(self):
+        self.on("node2", f"mkdir -p {UNITS}/mainstay.service.d /opt/more /opt/included; "
+                         "echo /opt/included >/opt/more/a.conf; echo 'include /opt/more/*.conf' >>/etc/ld.so.conf")
         for place in ("/usr", "/var/lib/mainstay", "/run/mainstay", "/usr/local/sbin", "/usr/local/lib",
-                      "/usr/sbin/mainstay-guard"):
+                      "/usr/sbin/mainstay-guard", UNITS, f"{UNITS}/mainstay.service.d", "/opt/more", "/opt/included"):
             with self.subTest(place):
                 self.on("node2", f"chown postgres {place}")
                 said = self.check("")

@@ -69,6 +69,15 @@ std::string changed_keywords(const text_lines& before, const text_lines& after) 
     return keywords.empty() ? first_moved : first_few({keywords.begin(), keywords.end()}, ", ", keywords.size());
 }
 
+// Names are chosen freely, so their list may be very long. Cutting it off would let somebody hide a change behind them.
+std::string kinds_only(const std::vector<std::string>& changes) {
+    std::map<std::string, std::size_t> counts;
+    for (const auto& change : changes) ++counts[std::string(keyword_in(change))];
+    std::string out = "too many changes to list; sections:";
+    for (const auto& [kind, count] : counts) out += ' ' + kind + " (" + std::to_string(count) + ')';
+    return out;
+}
+
 }  // namespace
 
 std::string change_summary(std::string_view before, std::string_view after) {
@@ -85,7 +94,9 @@ std::string change_summary(std::string_view before, std::string_view after) {
                                         : now.empty() ? " removed"
                                                       : " (" + changed_keywords(then, now) + ')'));
     }
-    return first_few(changes, "; ", shown);
+    constexpr std::size_t bytes_max = 1000;
+    auto out = first_few(changes, "; ", shown);
+    return out.size() <= bytes_max ? out : kinds_only(changes).substr(0, bytes_max);
 }
 
 }  // namespace mainstay

@@ -94,4 +94,7 @@ TEST_CASE("the history names what has changed, but no value") {
     auto many = all;
     for (char name = 'a'; name < 'k'; ++name) many += std::string("package_name ") + name + "\nnode_name n1\n";
     CHECK(summary(many).ends_with("package h added; and 2 more"));
+    CHECK(
+        change_summary("notifier_name n\npackage_name p\n", "package_name p\npev_" + std::string(5000, 'x') + " 1\n") ==
+        "too many changes to list; sections: notifier (1) package (1)");
 }
