@@ -115,6 +115,8 @@ constexpr std::array kinds{
     event_kind{"restarts_reset", severity::info, "restarts of services are counted from 0 again"},
     // their parts
     event_kind{"service_restarted", severity::warning, "a service has ended and was started again"},
+    event_kind{"service_excused", severity::info,
+               "the newest restarts of a service do not count: what it needs has restarted"},
     event_kind{"service_unsteady", severity::warning, "a service ends again and again, soon after each start"},
     event_kind{"service_not_ready", severity::warning,
                "a service has started, and its ready command has not succeeded yet"},

@@ -19,7 +19,8 @@ bool is_posted(const applied_entry& done) {
     const auto* event = done.command ? std::get_if<cluster::cluster_event>(&done.command->body) : nullptr;
     const auto& name = done.record->event;
     return (event != nullptr && (!event->source.empty() || !done.record->package.empty())) || name == "resource_set" ||
-           name == "service_restarted" || name == "resource_restarted" || name == "notified" || name == "notify_failed";
+           name == "service_restarted" || name == "service_excused" || name == "resource_restarted" ||
+           name == "notified" || name == "notify_failed";
 }
 
 }  // namespace

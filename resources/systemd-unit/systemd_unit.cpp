@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -65,6 +66,23 @@ seen_parts look_at_parts(unit_manager& systemd, const std::string& unit,
     if (stands_for_parts(unit, now))
         for (const auto& part : parts_of(systemd, unit)) all.emplace_back(part, systemd.look_at(part));
     return all;
+}
+
+std::string started_again(const std::string& unit) {
+    return unit + " has failed and starts again (journalctl -u " + unit + ')' + mainstay::unit_on_its_way;
+}
+
+bool waits_for_restart(const mainstay::systemd_unit::unit_state& now) { return now.detail.starts_with("auto-restart"); }
+
+// Those that systemd will start again come last. An inactive part of Type=oneshot has done its work.
+seen_parts ended_parts(unit_manager& systemd, const seen_parts& parts) {
+    seen_parts ended;
+    for (const auto& [part, now] : parts)
+        if (waits_for_restart(now) || (now.active != "active" && systemd.is_down_for_good(part) &&
+                                       (now.active == "failed" || (now.was_tried && is_server(systemd, part, now)))))
+            ended.emplace_back(part, now);
+    std::stable_partition(ended.begin(), ended.end(), [](const auto& each) { return !waits_for_restart(each.second); });
+    return ended;
 }
 
 class unit_resource {
@@ -130,12 +148,14 @@ public:
         remember_family(systemd, unit_);
         restarts_ = restarts_when_well_ = 0;
         newest_start_ = 0;
+        still_ended_.clear();
         auto end = systemd.start(unit_, limit("start_timeout"));
         // The job is done also when a condition of the unit is not met, or a part has failed.
         const auto now = systemd.look_at(unit_);
+        const auto parts = look_at_parts(systemd, unit_, now);
         auto wrong = end != "done"                     ? why(end)
                      : systemd.is_down_for_good(unit_) ? "it is not active after its start"
-                                                       : dead_part(systemd, now, look_at_parts(systemd, unit_, now));
+                                                       : dead_part(systemd, now, parts, ended_parts(systemd, parts));
         if (!wrong.empty())
             return {sdk::outcome::failed,
                     unit_ + " did not start: " + wrong + "; journalctl -u " + unit_ + " says more"};
@@ -180,10 +200,12 @@ public:
         auto systemd = reach_systemd();
         auto now = systemd.look_at(unit_);
         if (now.active == "active") remember_family(systemd, unit_);
-        if (keeps_failing(now))
-            return {sdk::outcome::failed, unit_ + " has ended, and systemd starts it again: journalctl -u " + unit_};
+        if (keeps_failing(now)) return {sdk::outcome::failed, started_again(unit_)};
         const auto parts = look_at_parts(systemd, unit_, now);
-        if (auto dead = dead_part(systemd, now, parts); !dead.empty()) return {sdk::outcome::failed, dead};
+        const auto ended = ended_parts(systemd, parts);
+        const bool are_others = are_other_parts(ended);
+        if (auto dead = dead_part(systemd, now, parts, ended); !dead.empty())
+            return {are_others ? sdk::outcome::unknown : sdk::outcome::failed, dead};
         if (has_lost_server(systemd, now))
             return {sdk::outcome::not_running, "all processes of " + unit_ + " have ended"};
         if (now.active == "active" || now.active == "reloading") return status_while_active(systemd, now, parts);
@@ -337,14 +359,29 @@ private:
         bool again = before && now.restarts > *before;
         if (!before || (now.active == "active" && !again)) restarts_when_well_ = now.restarts;
         bool often = now.restarts > restarts_when_well_ + 1;
-        return now.detail.starts_with("auto-restart") ||
-               (often && (now.active == "active" || now.active == "activating"));
+        return waits_for_restart(now) || (often && (now.active == "active" || now.active == "activating"));
     }
 
-    // This applies only to a unit without a process of its own. An inactive part of Type=oneshot has done its work.
+    // Three failed looks in a row fail the resource. They must not add up if each one is about another part.
+    // True if the parts of the former looks are all back.
+    bool are_other_parts(const seen_parts& ended) {
+        std::set<std::string> names;
+        for (const auto& each : ended) names.insert(each.first);
+        const auto back = std::erase_if(still_ended_, [&names](const auto& name) { return !names.contains(name); });
+        if (!still_ended_.empty()) return false;
+        still_ended_ = std::move(names);
+        return back > 0;
+    }
+
+    // This applies only to a unit without a process of its own.
     [[nodiscard]] std::string dead_part(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole,
-                                        const seen_parts& parts) const {
+                                        const seen_parts& parts, const seen_parts& ended) const {
         if (!stands_for_parts(unit_, whole)) return {};
+        if (!ended.empty()) {
+            const auto& [part, now] = ended.front();
+            if (waits_for_restart(now)) return "its part " + started_again(part);
+            return "its part " + part + (now.active == "failed" ? " has failed" : " has ended");
+        }
         // A part still serves if it was masked or renamed, or is no longer wanted.
         const auto former = mainstay::systemd_unit::remembered_family(unit_);
         bool any = std::any_of(former.begin(), former.end(),
@@ -352,13 +389,7 @@ private:
         if (parts.empty() && !any && (unit_.ends_with(".target") || systemd.does_nothing(unit_)))
             return "it has no parts on this node, and runs nothing itself";
         any = any || parts.empty();
-        for (const auto& [part, now] : parts) {
-            bool down = systemd.is_down_for_good(part);
-            if ((down && now.active == "failed") || now.detail.starts_with("auto-restart"))
-                return "its part " + part + " has failed";
-            if (down && now.was_tried && is_server(systemd, part, now)) return "its part " + part + " has ended";
-            any = any || !down;
-        }
+        for (const auto& part : parts) any = any || !systemd.is_down_for_good(part.first);
         return any ? "" : "its part " + parts.front().first + " is inactive";
     }
 
@@ -399,7 +430,8 @@ private:
     std::string unit_;
     std::optional<unsigned> restarts_;  // at the last status
     unsigned restarts_when_well_ = 0;
-    std::uint64_t newest_start_ = 0;  // of the unit and its servers, at the last status
+    std::uint64_t newest_start_ = 0;     // of the unit and its servers, at the last status
+    std::set<std::string> still_ended_;  // the parts that were down at each of the last looks
     std::optional<mainstay::systemd_unit::unit_watch> watch_;
 };
 

@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <fstream>
 #include <optional>
+#include <set>
 #include <sstream>
 #include <thread>
 
@@ -59,6 +60,7 @@ pid_t named_in_pid_file(const unit_state& now) {
 }
 
 std::string server_file(const std::string& unit) { return "/run/systemd/system/" + unit + ".d/mainstay-server"; }
+std::string ports_file(const std::string& unit) { return server_file(unit) + "-ports"; }
 
 std::string start_of_file(const std::filesystem::path& path) {
     std::array<char, 4096> text{};
@@ -72,36 +74,84 @@ std::string user_of(const std::filesystem::path& process) {
     return ::stat(process.c_str(), &info) == 0 ? std::to_string(info.st_uid) + '\n' : "none";
 }
 
-// Its user, its container, its program and its directory. Empty for a process in /, where most daemons are alike.
-std::string place_of(const std::filesystem::path& process) {
+// Its user, its container, its program and one more of its links. Empty for a process that is gone.
+std::string program_with(const std::filesystem::path& process, const char* other_link) {
     auto text = user_of(process);
     std::error_code gone;
-    for (const char* link : {"ns/pid", "exe", "cwd"})
+    for (const char* link : {"ns/pid", "exe", other_link})
         text += std::filesystem::read_symlink(process / link, gone).string() + '\n';
     constexpr std::string_view upgraded = " (deleted)";
     if (auto at = text.find(upgraded); at != std::string::npos) text.erase(at, upgraded.size());
-    return gone || text.ends_with("\n/\n") ? "" : text;
+    return gone ? "" : text;
 }
 
-// The servers of two units may differ in their environment only.
-bool is_server_of_a_unit(unit_manager& systemd, const std::filesystem::path& process) {
-    const auto group = start_of_file(process / "cgroup");
-    const auto end = group.find(".service");
-    if (end == std::string::npos) return false;
-    const auto begin = group.rfind('/', end) + 1;
-    return !systemd.look_at(group.substr(begin, end - begin) + ".service").pid_file.empty();
+// Empty for a process in /, where most daemons are alike.
+std::string place_of(const std::filesystem::path& process) {
+    auto text = program_with(process, "cwd");
+    return text.ends_with("\n/\n") ? "" : text;
+}
+
+// The TCP addresses on which it listens, as /proc writes them. A server opens those before its connections.
+std::set<std::string> ports_of(const std::filesystem::path& process) {
+    constexpr int files_max = 256;
+    constexpr int listeners_max = 5000;
+    std::set<std::string> files;
+    std::error_code none;
+    for (int number = 0; number < files_max; ++number)
+        files.insert(std::filesystem::read_symlink(process / "fd" / std::to_string(number), none));
+    std::set<std::string> ports;
+    for (const char* table : {"net/tcp", "net/tcp6"}) {
+        std::ifstream in(process / table);
+        std::string line;
+        std::getline(in, line);
+        for (int count = 0; count < listeners_max && std::getline(in, line); ++count) {
+            enum : std::uint8_t { address = 1, state = 3, inode = 9 };
+            std::array<std::string, inode + 1> field;
+            std::istringstream words(line);
+            for (auto& word : field) words >> word;
+            if (field[state] != "0A") break;  // the listeners come first
+            if (files.contains("socket:[" + field[inode] + ']')) ports.insert(field[address]);
+        }
+    }
+    return ports;
 }
 
 // The command line is read last, because its owner can make that slow.
+bool has_same_line(const std::string& known, const std::filesystem::path& process) {
+    const auto place = known.starts_with(user_of(process)) ? place_of(process) : "";
+    return !place.empty() && known.starts_with(place) && known == place + start_of_file(process / "cmdline");
+}
+
+bool has_same_port(const std::string& known, const std::filesystem::path& process) {
+    const auto program = known.starts_with(user_of(process)) ? program_with(process, "ns/net") : "";
+    if (program.empty() || !known.starts_with(program)) return false;
+    const auto ports = ports_of(process);
+    return std::any_of(ports.begin(), ports.end(),
+                       [&known](const auto& port) { return known.find('\n' + port + '\n') != std::string::npos; });
+}
+
+std::string unit_of(const std::filesystem::path& process) {
+    const auto group = start_of_file(process / "cgroup");
+    const auto end = group.find(".service");
+    if (end == std::string::npos) return {};
+    const auto begin = group.rfind('/', end) + 1;
+    return group.substr(begin, end - begin) + ".service";
+}
+
 pid_t like_former_server(unit_manager& systemd, const std::string& unit) {
-    const auto known = start_of_file(server_file(unit));
-    if (known.empty()) return 0;
+    const auto line = start_of_file(server_file(unit));
+    const auto ports = start_of_file(ports_file(unit));
+    if (line.empty() && ports.empty()) return 0;
     std::error_code wrong;
     for (std::filesystem::directory_iterator at("/proc", wrong), end; !wrong && at != end; at.increment(wrong)) {
         const auto& process = at->path();
-        const auto place = known.starts_with(user_of(process)) ? place_of(process) : "";
-        if (place.empty() || !known.starts_with(place) || known != place + start_of_file(process / "cmdline")) continue;
-        if (is_server_of_a_unit(systemd, process)) continue;
+        const bool by_line = has_same_line(line, process);
+        if (!by_line && !has_same_port(ports, process)) continue;
+        // The servers of two units may differ in their environment only. Two packages may use a port in turn.
+        if (const auto owner = unit_of(process); !owner.empty()) {
+            if (!systemd.look_at(owner).pid_file.empty()) continue;
+            if (!by_line && (owner == "mainstay.service" || unit_manager::is_of_cluster(owner))) continue;
+        }
         return static_cast<pid_t>(std::strtol(process.filename().c_str(), nullptr, 10));
     }
     return 0;
@@ -111,15 +161,21 @@ pid_t like_former_server(unit_manager& systemd, const std::string& unit) {
 
 void remember_server(unit_manager& systemd, const std::string& unit, const unit_state& now) {
     const auto pid = named_in_pid_file(now);
+    if (pid == 0) return;
+    auto note = [&](const std::string& file, const std::string& text) {
+        if (text == start_of_file(file)) return;
+        const auto own = systemd.processes(unit);
+        if (std::count(own.begin(), own.end(), pid) == 0) return;
+        (void)::mknod(file.c_str(), S_IFREG | 0600, 0);
+        std::ofstream(file) << text;
+    };
     const std::filesystem::path process("/proc/" + std::to_string(pid));
-    const auto place = place_of(process);
-    if (place.empty()) return;
-    const auto looks = place + start_of_file(process / "cmdline");
-    if (looks == start_of_file(server_file(unit))) return;
-    const auto own = systemd.processes(unit);
-    if (std::count(own.begin(), own.end(), pid) == 0) return;
-    (void)::mknod(server_file(unit).c_str(), S_IFREG | 0600, 0);
-    std::ofstream(server_file(unit)) << looks;
+    if (const auto place = place_of(process); !place.empty())
+        note(server_file(unit), place + start_of_file(process / "cmdline"));
+    const auto program = program_with(process, "ns/net");
+    std::string ports;
+    for (const auto& port : ports_of(process)) ports += port + '\n';
+    if (!ports.empty()) note(ports_file(unit), program + ports);
 }
 
 pid_t server_outside(unit_manager& systemd, const std::string& unit, const unit_state& now) {

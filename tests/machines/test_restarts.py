@@ -27,6 +27,16 @@ dependency_name db
 service_name client
   service_cmd /bin/sh -c 'tail -s 0.2 --pid $(pgrep -fx "/bin/sleep 7001") -f /dev/null'
 """
+POOL = """package_name pool
+node_name node1
+resource_check_interval 4s
+resource_name pool
+  resource_plugin systemd-unit
+  resource_param unit pool.target
+service_name client
+  service_cmd /bin/sh -c 'tail -s 0.2 --pid $(pgrep -fx "/bin/sleep 7001") -f /dev/null'
+  service_restart 1
+"""
 
 
 class Restarts(MachinesCase):
@@ -90,3 +100,28 @@ class Restarts(MachinesCase):
         self.assertIn("outside of systemd",
                       self.refused("node1", "rm -f /run/postgresql/15-own.pid; hactl package halt own"))
         self.on("node1", f"{tool} stop; hactl package halt own")
+
+    def test_restarts_by_systemd_and_by_hand(self):
+        self.form_as_the_readme_says()
+        self.machines.write("node1", "/etc/systemd/system/pool.target", "[Unit]\nWants=w@1.service w@2.service\n")
+        self.machines.write("node1", "/etc/systemd/system/w@.service",
+                            "[Unit]\nPartOf=pool.target\nStartLimitIntervalSec=0\n"
+                            "[Service]\nExecStart=/bin/sleep 700%i\nRestart=always\nRestartSec=4\n")
+        self.machines.write("node1", "/root/pool.conf", POOL)
+        self.on("node1", "hactl package add pool.conf")
+        for step in (self.workers_that_crash_in_turn_fail_nothing, self.nginx_that_is_restarted_by_hand_runs_once):
+            with self.subTest(step.__name__):
+                step()
+
+    def workers_that_crash_in_turn_fail_nothing(self):
+        self.on("node1", "for i in 1 2 1 2; do systemctl kill -s KILL w@$i; "
+                         "while systemctl -q is-active w@$i; do :; done; "
+                         "while systemctl is-active w@$i | grep -q activating; do sleep 0.05; done; done")
+        self.client_is_back()
+        self.assertIn("count of restarts is 0 again", self.on("node1", "hactl history"))
+        self.assertNotIn("does not work", self.on("node1", "hactl history"))
+
+    def nginx_that_is_restarted_by_hand_runs_once(self):
+        self.on("node1", "hactl package disable web; hactl package maintenance on web; systemctl stop nginx; nginx")
+        self.until("node1", "rm /run/nginx.pid && echo gone", "gone")
+        self.assertIn("outside of systemd", self.refused("node1", "hactl package halt web"))

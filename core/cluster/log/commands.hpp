@@ -250,7 +250,7 @@ struct service_restarted {
     mainstay::generation generation;
     std::string service;
     std::uint32_t count = 0;
-    std::string detail;
+    std::string detail;  // how it has ended; empty = the entry only corrects the count
     MAINSTAY_FIELDS(package, generation, service, count, detail)
 };
 

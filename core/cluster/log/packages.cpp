@@ -210,6 +210,11 @@ void apply(fold& at, const service_restarted& body) {
 void describe(story& told, const service_restarted& body) {
     told.generation(body.package, body.generation);
     told.out.details.emplace_back("service", body.service);
+    if (body.detail.empty())
+        return told.say("service_excused",
+                        "service " + body.service + " of " + body.package +
+                            " has ended with a restart of what it needs, so its count of restarts is " +
+                            std::to_string(body.count) + " again");
     told.say("service_restarted", "service " + body.service + " of " + body.package + " died (" + body.detail +
                                       "), restart " + std::to_string(body.count));
 }

@@ -106,7 +106,7 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     bool gone_again = gone && (seen.gone || now.maintained);
     seen.gone = gone;
     if (!gone) seen.failed_tries = 0;
-    bool on_its_way = answer.outcome == call_outcome::unknown && answer.text.ends_with(unit_on_its_way);
+    bool on_its_way = !gone && answer.text.ends_with(unit_on_its_way);
     bool is_back = answer.outcome == call_outcome::ok && answer.text.ends_with(unit_was_restarted);
     seen.on_its_way = on_its_way || is_back ? std::min(seen.on_its_way, looked_at_) : never;
     // Of an address or storage, `failed` means that the look itself has failed.

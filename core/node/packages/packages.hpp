@@ -67,7 +67,8 @@ public:
     bool let_go(turn& now);
 
     MAINSTAY_FIELDS(runners_, unbegun_, unreported_, ended_, recovered_, living_, record_lost_, conditions_,
-                    parts_told_, probes_, free_, busy_, waits_to_begin_, reconciled_, due_, last_return_, ran_until_)
+                    parts_told_, probes_, free_, busy_, waits_to_begin_, reconciled_, due_, last_return_, ran_until_,
+                    lets_go_for_, settles_until_)
 
 private:
     void follow_log(turn& now, const std::string& name, const cluster::package_state& item);
@@ -106,6 +107,8 @@ private:
     bool waits_to_begin_ = false;  // a generation waits for the lease, or for this life to be in the log
     log_index reconciled_;
     time_point last_return_ = time_point::min();  // when a node was last heard after a silence
+    log_index lets_go_for_;                       // the newest detachment
+    time_point settles_until_;                    // for so long it waits for restarts to end
     time_point due_ = time_point::min();
 };
 

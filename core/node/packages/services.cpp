@@ -21,6 +21,9 @@ constexpr duration steady_after{30'000'000};
 // Commands watch a new service for so long. If it ends that early, they must see its failure at once.
 constexpr duration first_moment{2'000'000};
 
+// A client often notices the death of its server before Mainstay does. So its end is judged this much later.
+constexpr duration time_to_look{2'000'000};
+
 // A single program with plain arguments replaces the shell, so that its own exit is seen. The shell runs anything else,
 // and the whole tree ends with it.
 std::string for_shell(const std::string& command) {
@@ -89,7 +92,7 @@ void services::start(situation& now, const held_part& held, bool first, effects&
     if (first) {
         own.restarts = 0;
         own.started = time_point::min();
-        own.tried_until = never;
+        own.tried_until = own.recount_at = never;
         own.back_off = duration{0};
         own.ended_early.clear();
     }
@@ -196,6 +199,7 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
     bool healed = config.restart_heal && own.started != time_point::min() && at - own.started >= *config.restart_heal;
     if (healed && own.watch.was_ready()) own.restarts = 0;
     auto limit = by_script(held) ? held.restart_max : config.restart_max;
+    if (limit && own.restarts < *limit && may_rest_on_a_restart(now)) plan_recount(own, at);
     // A change may wait for hours before it halts a service that it replaces or removes. That service is restarted
     // meanwhile, because a failover would take the unfinished change along, and fail on each node.
     if (!held.wanted || !limit || own.restarts < *limit) return restart(now, held, how, at, out);
@@ -203,8 +207,6 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
     if (now.phase == runner_phase::starting && by_script(held)) {
         own.ended_early = how;
     } else if (may_rest_on_a_restart(now) && !config.fail_fast && at >= own.tried_until) {
-        // A client often notices the death of its server before Mainstay does.
-        constexpr duration time_to_look{2'000'000};
         own.last_end = how;
         own.fails_at = at + time_to_look;
         suspects_ = true;
@@ -220,6 +222,23 @@ bool services::may_end_for_free(const situation& now, const service& own, time_p
     if (own.graced >= graced_max && at < own.started + steady_after) return false;
     // A check that has failed often enough after the restart of its own resource says that the restart has not helped.
     return at < now.unsteady_until || (at < now.own_repair_grace && own.watch.failure().empty());
+}
+
+// The service is restarted at once. Whether that has used up one of its restarts is known a moment later.
+void services::plan_recount(service& own, time_point at) {
+    if (own.recount_at != never || !own.watch.failure().empty()) return;
+    own.recount_at = at + time_to_look;
+    own.sure_restarts = own.restarts;
+    suspects_ = true;
+}
+
+void services::recount(situation& now, held_part& held, time_point at) {
+    auto& own = all_[held.what.name];
+    own.recount_at = never;
+    if (!now.runs() || now.failed || own.restarts <= own.sure_restarts || !may_end_for_free(now, own, at)) return;
+    own.restarts = own.sure_restarts;
+    if (by_script(held)) held.restarts = own.restarts;
+    now.news.push_back({.service = held.what.name, .restarts = own.restarts});
 }
 
 void services::renew_grace() {
@@ -325,7 +344,7 @@ std::optional<service_failure> services::take_failure() {
 }
 
 void services::tick(situation& now, time_point at, effects& out) {
-    for (const auto& held : now.parts) {
+    for (auto& held : now.parts) {
         if (!is_service(held)) continue;
         auto& own = all_[held.what.name];
         own.tried_until = std::min(own.tried_until, at + first_moment);
@@ -333,6 +352,7 @@ void services::tick(situation& now, time_point at, effects& out) {
             own.steady_at = never;
             now.tell("step_over", name_of(held.what) + " stays up", name_of(held.what));
         }
+        if (at >= own.recount_at) recount(now, held, at);
         if (at >= own.fails_at) judge_last_end(now, held, at, out);
         if (own.restart_at > at) continue;
         own.restart_at = never;
@@ -521,7 +541,8 @@ bool services::are_unsettled(time_point at) const {
     return std::any_of(all_.begin(), all_.end(), [&](const auto& item) {
         const auto& own = item.second;
         bool is_young = own.restart_at != never || at < own.started + settled_after;
-        return own.fails_at != never || (is_young && own.free_restarts > 0 && own.free_restarts < awaited_max);
+        return own.fails_at != never || own.recount_at != never ||
+               (is_young && own.free_restarts > 0 && own.free_restarts < awaited_max);
     });
 }
 
@@ -550,8 +571,8 @@ std::vector<living_process> services::living(const situation& now) const {
 time_point services::deadline() const {
     auto due = never;
     for (const auto& [name, own] : all_)
-        due = std::min({due, own.restart_at, own.steady_at, own.trial_ends, own.fails_at, own.watch.deadline(),
-                        own.before_leaving.deadline()});
+        due = std::min({due, own.restart_at, own.steady_at, own.trial_ends, own.fails_at, own.recount_at,
+                        own.watch.deadline(), own.before_leaving.deadline()});
     return due;
 }
 

@@ -95,20 +95,24 @@ private:
         bool on_trial = false;
         bool trial_failed = false;  // an alarm stands for it
         time_point trial_ends = never;
-        std::string last_end;         // how it has ended with no restart left
-        time_point fails_at = never;  // unless a restart of what it rests on is seen until then
-        bool was_unsteady = false;    // a former daemon has warned of that
+        std::string last_end;             // how it has ended with no restart left
+        time_point fails_at = never;      // unless a restart of what it rests on is seen until then
+        time_point recount_at = never;    // the newest restarts may then turn out not to count
+        std::uint32_t sure_restarts = 0;  // the count before them
+        bool was_unsteady = false;        // a former daemon has warned of that
         maintenance_check before_leaving;
         service_watch watch;
         MAINSTAY_FIELDS(process, restarts, free_restarts, graced, tried_until, started, restart_at, back_off,
                         ended_early, halters, unjudged, steady_at, on_trial, trial_failed, trial_ends, last_end,
-                        fails_at, was_unsteady, before_leaving, watch)
+                        fails_at, recount_at, sure_restarts, was_unsteady, before_leaving, watch)
     };
 
     void ended(situation& now, held_part& held, const process_exited& exit, time_point at, effects& out);
     void restart(situation& now, held_part& held, const std::string& how, time_point at, effects& out);
     [[nodiscard]] static bool may_end_for_free(const situation& now, const service& own, time_point at);
     void restart_for_free(situation& now, const held_part& held, const std::string& how, time_point at, effects& out);
+    void plan_recount(service& own, time_point at);
+    void recount(situation& now, held_part& held, time_point at);
     void judge_last_end(situation& now, const held_part& held, time_point at, effects& out);
     void ask_in_maintenance(situation& now, const held_part& held, time_point at, effects& out);
     void fail_trial(situation& now, const held_part& held, const std::string& how, time_point at);

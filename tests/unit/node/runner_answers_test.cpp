@@ -391,3 +391,19 @@ TEST_CASE("a service that ends right after its first start fails at once, so tha
     lab.ends("run service:s", 1);
     CHECK(lab.item.has_failed());
 }
+
+TEST_CASE("a restart of a service is given back if what it needs turns out to have restarted") {
+    answers_lab lab(db_package(1));
+    lab.serve();
+    lab.item.rests_on_restarts(true);
+    lab.pass(2);
+    CHECK_THAT(lab.ends("run service:s", 1), Catch::VectorContains<std::string>("run service:s"));
+    CHECK(lab.item.take_suspicion());
+    const bool restarts = GENERATE(true, false);
+    lab.item.needed_repairs(restarts ? repair::likely : repair::none, lab.now);
+    lab.pass(2);
+    lab.item.needed_repairs(repair::none, lab.now);
+    lab.ends("run service:s", 1);
+    lab.pass(2);
+    CHECK(lab.item.has_failed() != restarts);
+}
