@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/mutation.hpp"
+#include "node/peers/audience.hpp"
 #include "node/peers/hearing.hpp"
 #include "node/replica.hpp"
 
@@ -144,6 +145,21 @@ void node_lease::end_if_proven_dead(turn& now, bool has_packages) {
                        own->second.status_by.reason);
 }
 
+// A detached voter may stop at any time, until it knows of this attach. Then it waits for its vote to be taken over.
+// One that is heard a beat after the attach knows of it. Without a majority, the new lease would end in a reset.
+bool node_lease::quorum_stays(const view& now) const {
+    if (lease_is_endless(now)) return true;
+    const auto told = std::max(attach_asked_at_ + now.times.heartbeat_interval, now.at - now.times.member_timeout);
+    auto stays = [&](const consensus::voter& each) {
+        if (each.node == now.self.id || !now.state.is_detached(each.node)) return true;
+        const auto* known = now.heard.find(each.node);
+        return !beat_to_each_other(now, now.self.id, each.node) || (known != nullptr && known->heard > told);
+    };
+    return std::all_of(now.raft.active().begin(), now.raft.active().end(), [&stays](const auto& item) {
+        return 2 * std::count_if(item.set.voters.begin(), item.set.voters.end(), stays) > std::ssize(item.set.voters);
+    });
+}
+
 bool node_lease::tend_detachment(turn& now) {
     if (!now.settled()) return false;
     auto found = now.state.detached.find(now.self.id);
@@ -160,7 +176,9 @@ bool node_lease::tend_detachment(turn& now) {
     }
     holds_told_ = false;
     bool asked = !detachment.attach_asked_by.empty() && !now.self.leaves && guard_known_;
-    if (asked && now.may_start()) {
+    attach_asked_at_ = asked ? std::min(attach_asked_at_, now.at) : never;
+    if (asked && now.may_start() && quorum_stays(now)) {
+        attach_asked_at_ = never;
         holds_for_ = detachment.since;
         guard_detached_ = false;
         now.out.say("info", "holds to its lease again: attaches");

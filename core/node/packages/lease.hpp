@@ -45,10 +45,11 @@ public:
     bool tend_detachment(turn& now);
 
     MAINSTAY_FIELDS(dates_, lapsed_, lost_, dead_since_, gave_way_, guard_known_, told_end_, told_packages_,
-                    told_detached_, guard_detached_, holds_for_, holds_told_, said_of_detachment_)
+                    told_detached_, guard_detached_, holds_for_, attach_asked_at_, holds_told_, said_of_detachment_)
 
 private:
     void tell_guard(turn& now, bool has_packages);
+    [[nodiscard]] bool quorum_stays(const view& now) const;
     void say_of_detachment(turn& now, log_index which, bool attached);
 
     lease_dates dates_;
@@ -61,7 +62,8 @@ private:
     bool told_packages_ = false;
     bool told_detached_ = false;
     bool guard_detached_ = false;
-    log_index holds_for_;      // an attach was asked for this detachment, so the lease binds again
+    log_index holds_for_;  // an attach was asked for this detachment, so the lease binds again
+    time_point attach_asked_at_ = never;
     bool holds_told_ = false;  // the guard knows that
     std::pair<log_index, bool> said_of_detachment_;
 };

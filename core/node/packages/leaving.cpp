@@ -43,6 +43,15 @@ bool has_to_say_it_stops(const view& now) {
            !cluster::is_shutting_down(now.state, now.self.id) && !cluster::has_said_it_stops(now.state, now.self.id);
 }
 
+// Another node is about to rely on its lease again, and so on this vote. It may be stopping too, hence the limit.
+bool attach_is_awaited(const view& now, time_point quiet_since) {
+    if (quiet_since == never || now.at >= quiet_since + 2 * time_to_miss(now.times)) return false;
+    return now.raft.is_voter(now.self.id) &&
+           std::any_of(now.state.detached.begin(), now.state.detached.end(), [&now](const auto& item) {
+               return item.first != now.self.id && !item.second.attach_asked_by.empty() && !now.is_silent(item.first);
+           });
+}
+
 }  // namespace
 
 // An election takes about member_timeout. To wait longer would only use up the lease.
@@ -106,7 +115,8 @@ void leaving::finish(turn& now, const packages& here) {
 void leaving::finish_detached(turn& now, const packages& here) {
     if (!here.are_at_work()) quiet_since_ = std::min(quiet_since_, now.at);
     // The others take over its vote and its leadership first.
-    bool waits = now.settled() && vote_is_awaited(now, quiet_since_) && now.at < since_ + patience_;
+    bool waits = now.settled() && (vote_is_awaited(now, quiet_since_) || attach_is_awaited(now, quiet_since_)) &&
+                 now.at < since_ + patience_;
     if (here.are_at_work() || waits || !now.disk.is_idle()) return;
     told_ = true;
     auto names = here.active(now.disk.record());
@@ -123,6 +133,7 @@ time_point leaving::deadline(const view& now) const {
     after(since_, patience_);
     after(quiet_since_, patience_);
     after(quiet_since_, time_to_miss(now.times));
+    after(quiet_since_, 2 * time_to_miss(now.times));
     return due;
 }
 
