@@ -2,6 +2,8 @@
 #pragma once
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -15,6 +17,23 @@ namespace mainstay::cluster {
     for (std::size_t i = 0; i < all.size(); ++i)
         for (auto& name : now.active_dependents(all[i]))
             if (std::count(all.begin(), all.end(), name) == 0) all.push_back(std::move(name));
+    return all;
+}
+
+// The other failover packages that a move of `package` can reach, through dependencies in both directions.
+[[nodiscard]] inline std::set<std::string> tied_packages(const state& now, const std::string& package) {
+    std::multimap<std::string, std::string> ties;
+    for (const auto& each : now.config.packages)
+        for (const auto& link : each.dependencies)
+            if (link.up && now.packages.contains(each.name) && now.packages.contains(link.package))
+                ties.insert({{each.name, link.package}, {link.package, each.name}});
+    std::set<std::string> all;
+    for (std::vector left{package}; !left.empty();) {
+        auto [tie, end] = ties.equal_range(left.back());
+        left.pop_back();
+        for (; tie != end; ++tie)
+            if (tie->second != package && all.insert(tie->second).second) left.push_back(tie->second);
+    }
     return all;
 }
 

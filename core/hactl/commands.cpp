@@ -169,7 +169,10 @@ exit_code node_halt(context& c) {
     }
     auto risk = down.empty() ? "" : "This leaves " + down + " down. ";
     risk += doubts_in(plan);
-    if (!doubts_in(plan).empty() && !may_ask(c))
+    const auto& steps = member(plan, "entries");
+    const bool fails = std::any_of(steps.begin(), steps.end(),
+                                   [](const json& step) { return text_of(step, "kind") == "package_failed"; });
+    if (fails && !risk.empty() && !may_ask(c))
         return refuse(c, risk + "Nothing was changed; --yes halts the node all the same");
     if (!risk.empty() && !may_ask(c)) c.to.err("warning: " + risk.substr(0, risk.size() - 1) + '\n');
     if (!risk.empty() && may_ask(c) && !says_yes(c, risk + "Halt the node all the same?"))

@@ -28,6 +28,13 @@ std::vector<std::string> silent_links(const json& status) {
     return found;
 }
 
+bool has_package_in_transition(const json& status) {
+    const auto& all = member(status, "packages");
+    return std::any_of(all.begin(), all.end(), [](const json& package) {
+        return text_of(package, "state") == "starting" || text_of(package, "state") == "halting";
+    });
+}
+
 }  // namespace
 
 health health_of(const json& status) {
@@ -36,11 +43,14 @@ health health_of(const json& status) {
     auto warnings = silent_links(status);
     if (!is_set(member(status, "quorum"), "have")) critical.emplace_back("no quorum");
     std::size_t running = 0;
+    const bool moves = has_package_in_transition(status);
     for (const auto& package : member(status, "packages")) {
         auto state = text_of(package, "state", "unknown");
         auto name = "package " + text_of(package, "name");
         bool on_demand = text_of(member(package, "switching_by"), "reason") == "auto_run no";
-        bool bad = state == "failed" || state == "lost" || state == "waiting" || state == "unknown";
+        // During a move, a package that has a node waits for its turn.
+        bool is_stuck = state == "waiting" && (!moves || text_of(package, "next").empty());
+        bool bad = state == "failed" || state == "lost" || is_stuck || state == "unknown";
         running += state == "running" ? 1 : 0;
         if (state == "running" && !is_set(package, "switching") && !on_demand)
             warnings.push_back(name + " has its switching off");

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "cluster/dependents.hpp"
 #include "cluster/log/waiting.hpp"
 #include "cluster/service_warnings.hpp"
 #include "policy/decide.hpp"
@@ -15,12 +16,12 @@ namespace mainstay::node {
 namespace {
 
 cluster::verdict verdict_on(const cluster::state& state, const cluster::command_body& asked, generation before,
-                            node_id self) {
+                            node_id self, std::span<const std::string> followers = {}) {
     auto choose = [&state](const std::string& package) {
         auto next = policy::choose(state, package);
         return cluster::waiting::choice{next.node, std::move(next.reason)};
     };
-    return cluster::verdict_on({state, before, self, choose}, asked);
+    return cluster::verdict_on({state, before, self, choose, followers}, asked);
 }
 
 std::string subject(const cluster::command_body& asked) {
@@ -105,6 +106,8 @@ void operations::counted(std::uint64_t serial, const cluster::state& state, cons
         item.deadline = never;
         auto found = state.packages.find(subject(item.asked));
         if (found != state.packages.end()) item.before = found->second.generation;
+        if (const auto* move = std::get_if<cluster::package_move>(&item.asked))
+            item.tied = cluster::tied_packages(state, move->package);
         check(id, item, state, out);
         break;
     }
@@ -122,8 +125,8 @@ void operations::overtaken(std::uint64_t serial, effects& out) {
 }
 
 void operations::check(std::uint64_t id, operation& item, const cluster::state& state, effects& out) {
-    auto found = verdict_on(state, item.asked, item.before, item.self);
-    if (found.is_done() && is_worth_watching(state, item.asked)) {
+    auto found = verdict_on(state, item.asked, item.before, item.self, item.followers);
+    if (found.is_done() && (is_worth_watching(state, item.asked) || !item.followers.empty())) {
         item.answer = std::move(found.text);
     } else {
         finish_if_over(id, found, out);
@@ -140,6 +143,9 @@ void operations::applied(const cluster::state& state, const happened& what, effe
     for (auto& [id, item] : waiting_) {
         if (!item.accepted) continue;
         auto name = subject(item.asked);
+        if (what.event == "package_halting" && item.answer.empty() && item.tied.erase(what.package) > 0)
+            item.followers.push_back(what.package);
+        if (std::count(item.followers.begin(), item.followers.end(), what.package) > 0) name = what.package;
         if (!item.answer.empty()) {
             finish_if_over(id, verdict_after_start(name, what, item.answer), out);
             continue;

@@ -4,6 +4,7 @@
 
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -46,7 +47,9 @@ private:
         generation before;  // of the package when accepted
         node_id self;
         std::string answer;  // of a start that is done. It is held back until the deadline, and the package is watched
-        MAINSTAY_FIELDS(serial, asked, deadline, accepted, before, self, answer)
+        std::set<std::string> tied;          // to a moved package, and not halted so far
+        std::vector<std::string> followers;  // those that were halted
+        MAINSTAY_FIELDS(serial, asked, deadline, accepted, before, self, answer, tied, followers)
     };
     void check(std::uint64_t id, operation& item, const cluster::state& state, effects& out);
     void finish_if_over(std::uint64_t id, const cluster::verdict& found, effects& out);

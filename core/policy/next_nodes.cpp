@@ -29,12 +29,18 @@ std::string against_leaving_down(const cluster::state& state, const std::string&
     return {};
 }
 
+std::string why_it_fails_there(const cluster::state& state, const std::string& package, node_id node) {
+    auto why = cluster::why_unfit(state, package, node);
+    if (why.empty()) why = cluster::why_halt_fails(state, package);
+    return why.empty() ? awaited_resource(state, package, node) : why;
+}
+
 // A package that needs this one may not be able to follow it.
 std::string against_stranding(const cluster::state& state, const cluster::package_move& move) {
     auto found = state.packages.find(move.package);
     if (found == state.packages.end() || !found->second.active()) return {};
     auto halted = cluster::all_active_dependents(state, move.package);
-    if (halted.empty()) return {};
+    if (halted.empty() && state.find_package(move.package)->dependencies.empty()) return {};
     auto then = state;
     auto& wish = then.packages.at(move.package).wish;
     wish.node = state.find_node(move.node);
@@ -48,6 +54,15 @@ std::string against_stranding(const cluster::state& state, const cluster::packag
                 "package {0} could not follow {1}, and would stay down ({2}). To move it all the same: hactl package "
                 "halt {0} first",
                 name, move.package, after.reason(item));
+    for (const auto& name : cluster::tied_packages(state, move.package)) {
+        const auto node = after.find(name)->where;
+        if (!node || node == before.find(name)->where || !state.packages.at(name).active()) continue;
+        if (auto why = why_it_fails_there(state, name, node); !why.empty())
+            return fmt::format(
+                "package {0} could not follow {1} to {2}: {3}. Mend that or name another node. To try it all the same, "
+                "halt the packages and start them there",
+                name, move.package, state.node_name(node), why);
+    }
     return {};
 }
 

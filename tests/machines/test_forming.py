@@ -132,6 +132,7 @@ class Forming(MachinesCase):
             self.assertRegex(said, f"{question}.*nothing was changed")
         self.assertIn("/opt/serve", self.refused("node1", "hactl package move app node3"))
         self.until("node1", "hactl status", "node2 (unfit)")
+        self.assertIn("Nothing was changed", self.refused("node1", "hactl node halt node1"))
         self.assertIn("likely to fail, because node node2", self.on("node1", "hactl explain app"))
         self.on("node1", "cp a c; echo 'service_check_cmd /bin/false' >>c; hactl package change c")
         self.until("node1", "hactl status", "is not ended for it")

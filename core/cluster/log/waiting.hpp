@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <span>
 #include <string>
 
 #include "cluster/state.hpp"
@@ -18,6 +19,7 @@ struct waiting {
     generation before;                                         // of the package, when the command was accepted
     node_id self;                                              // the node where the administrator waits
     std::function<choice(const std::string& package)> choose;  // where policy would have the package now
+    std::span<const std::string> followers = {};               // of a move: the packages that were halted with it
 };
 
 [[nodiscard]] verdict verdict_on(const waiting& now, const command_body& asked);

@@ -465,7 +465,16 @@ void describe(story& told, const package_move& body) {
 
 verdict done(const waiting& now, const package_move& asked) {
     auto found = wait_for_run_on(now, asked.package, asked.node);
-    if (found.is_done()) found.text += left_down(now, asked.package);
+    if (!found.is_done()) return found;
+    for (const auto& name : now.followers) {
+        auto item = now.state.packages.find(name);
+        // An administrator may have halted or removed it meanwhile.
+        if (item == now.state.packages.end() || !(item->second.switching || item->second.failed)) continue;
+        auto follows = wait_for_run({now.state, generation{}, now.self, now.choose}, name);
+        if (!follows.over) return {};
+        if (follows.has_failed) return verdict::failed(found.text + ", but " + follows.text);
+    }
+    found.text += left_down(now, asked.package);
     return found;
 }
 

@@ -111,7 +111,9 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     seen.on_its_way = on_its_way || is_back ? std::min(seen.on_its_way, looked_at_) : never;
     // Of an address or storage, `failed` means that the look itself has failed.
     bool broken = answer.outcome == call_outcome::failed && held->what.kind == part_kind::resource;
-    seen.broken = broken ? seen.broken + 1 : 0;
+    // Extra looks must not shorten the time that systemd has for its restart.
+    if (!on_its_way || looked_at_ >= seen.on_its_way + seen.broken * now.config.resource_check_interval) ++seen.broken;
+    if (!broken) seen.broken = 0;
     if (gone && !gone_again) return look_soon(), std::nullopt;
     bool dead = gone_again && !mutated(mutation::dead_server_runs);
     if (!now.maintained && (dead || seen.broken >= broken_max)) {

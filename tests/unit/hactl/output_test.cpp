@@ -35,6 +35,11 @@ TEST_CASE("the health of a cluster, and what it is busy with") {
     auto waits = status;
     waits["packages"][0]["next_is_unfit"] = true;
     CHECK(health_of(waits).level == health::warning);
+    auto moves = status;
+    moves["packages"].push_back({{"name", "app"}, {"state", "waiting"}, {"next", "n1"}});
+    CHECK(health_of(moves).level == health::critical);
+    moves["packages"][0]["state"] = "starting";
+    CHECK(health_of(moves).level == health::warning);
     auto alone = status;
     alone["quorum"]["have"] = false;
     alone["hints"] = {"the key does not fit"};

@@ -439,7 +439,8 @@ TEST_CASE("a package is not moved away from one that needs it and can't follow")
     s.lab.state.packages.at("web").switching = GENERATE(true, false);
     const cluster::package_move move{.package = "web", .node = GENERATE(as<std::string>{}, "n2", "")};
     CHECK(policy::against_sending(s.lab.state, move).empty());
-    s.lab.say(cluster::package_switching{"app", "n2", false});
+    SECTION("switched off") { s.lab.say(cluster::package_switching{"app", "n2", false}); }
+    SECTION("unfit") { s.lab.state.alarms["app program_missing n2"].text = "nginx is masked"; }
     CHECK_THAT(policy::against_sending(s.lab.state, move), Catch::StartsWith("package app could not follow web"));
 }
 
