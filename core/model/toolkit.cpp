@@ -51,7 +51,10 @@ std::string value_for_scripts(const package_config& package, const statement& li
 }
 
 bool may_be_assigned(std::string_view name) {
-    constexpr std::array<std::string_view, 7> of_the_shell{"PATH", "IFS", "ENV", "CDPATH", "FPATH", "PS4", "SHELLOPTS"};
+    // From OPTIND on they are numbers. A shell computes their value, and runs the commands in it.
+    constexpr std::array of_the_shell{"PATH",      "IFS",       "ENV",    "CDPATH",  "FPATH",   "PS4",
+                                      "SHELLOPTS", "OPTIND",    "RANDOM", "SRANDOM", "SECONDS", "HISTCMD",
+                                      "LINENO",    "MAILCHECK", "TMOUT",  "SHLVL",   "JOBMAX",  "PPID"};
     if (auto open = name.find('['); open != std::string_view::npos) {
         if (!name.ends_with(']') || !parse_count(name.substr(open + 1, name.size() - open - 2))) return false;
         name = name.substr(0, open);

@@ -159,6 +159,7 @@ void node::applied(turn& now, const applied_entry& done, bool replay) {
     if (replay) return;
     if (done.record) out_.add(*done.record);
     requests_.applied(now, done);
+    questions_.applied(now, done);
     packages_.applied(now, done);
     if (!done.command) return;
     // Entries are dated by the leader's clock. An entry from the future shows that the leader's clock is ahead.

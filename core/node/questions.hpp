@@ -5,6 +5,7 @@
 #include <map>
 
 #include "node/peers/wire.hpp"
+#include "node/replica.hpp"
 #include "node/turn.hpp"
 
 namespace mainstay::node {
@@ -13,6 +14,7 @@ class questions {
 public:
     // True if another node checks a configuration. This one then tries its fencing devices again.
     bool receive(turn& now, const wire_body& body);
+    void applied(const view& now, const applied_entry& done);
     // Calls the scripts that other nodes have asked for, once the history has them.
     void run_recorded(turn& now);
 
@@ -21,6 +23,7 @@ public:
 private:
     void note_reading(turn& now, const std::string& reader);
     bool is_told_first(const view& now, const std::string& subject);
+    bool was_told(const view& now, const std::string& subject);
     void validates_for(turn& now, const validation_question& call);
 
     std::map<std::string, time_point> told_lately_;  // requests of other nodes, and when each was reported

@@ -72,7 +72,12 @@ void requests::close_up_to(std::uint64_t serial) {
 void requests::applied(turn& now, const applied_entry& done) {
     if (done.record) operations_.applied(now.state, *done.record, now.out);
     const auto& command = done.command;
-    if (!command || command->origin != now.self.id || command->origin_boot != now.self.boot) return;
+    if (!command || command->origin != now.self.id || command->origin_boot < now.self.boot) return;
+    if (now.settled() && (command->origin_boot != now.self.boot || !submissions_.has_given(command->serial)))
+        now.out.say("error",
+                    "the log has an entry in the name of this node, which it has not sent. Its own reports may "
+                    "be lost. A clone of it runs, or somebody else has the key: see security.md");
+    if (command->origin_boot != now.self.boot) return;
     if (submissions_.counted(command->serial)) submit_again_ = now.at;
     close_up_to(command->serial);
     auto told = done.outcome;

@@ -1,5 +1,7 @@
 #include "node/submissions.hpp"
 
+#include <algorithm>
+
 namespace mainstay::node {
 
 namespace {
@@ -18,6 +20,7 @@ std::uint64_t submissions::add(cluster::command item) {
 }
 
 bool submissions::counted(std::uint64_t serial) {
+    next_serial_ = std::max(next_serial_, serial + 1);  // a forged entry must not make all later ones look old
     bool large = false;
     while (!waiting_.empty() && waiting_.begin()->first <= serial) {
         large = large || waiting_.begin()->second.size > large_bytes;

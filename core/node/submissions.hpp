@@ -17,6 +17,7 @@ public:
     // after it. True if one of them was large.
     bool counted(std::uint64_t serial);
     void withdraw(std::uint64_t serial) { waiting_.erase(serial); }
+    [[nodiscard]] bool has_given(std::uint64_t serial) const { return serial < next_serial_; }
     [[nodiscard]] bool empty() const { return waiting_.empty(); }
     [[nodiscard]] std::size_t size() const { return waiting_.size(); }
     // The oldest commands that fit into one message, without those up to serial `beyond`.

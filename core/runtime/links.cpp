@@ -672,6 +672,7 @@ void links::worker::greeted(link& from, std::string_view datagram, time_point no
         use_next_key(now);
         tell.keys(next_key_used{});
     }
+    if (heard->is_new_holder) tell.log("info", "gives its session key to a new daemon of " + heard->sender);
     watching.answered(heard->sender);
     for (auto& item : list) {
         if (item->slow && !heard->for_slow_links) continue;

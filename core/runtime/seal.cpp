@@ -234,6 +234,8 @@ std::optional<seals::greeted> seals::hear(std::string_view datagram, time_point 
     // A slow link limits itself. Copies on another link must not use up the turn of what comes over it.
     auto pause = by_slow_link ? duration{0} : asked_again;
     if (item->kind == says::challenge && is_to_answer(*item, now, pause / 2)) add(answer(*with, *item));
+    if (key_holders_.size() >= answered_max) key_holders_.clear();
+    out.is_new_holder = !out.answers.empty() && key_holders_.insert(item->half + item->sender).second;
     if (item->kind == says::echo) trust(*with, *item, now);
     add(ask(*with, *session, now, item->kind == says::hello ? pause : asked_again));
     out.for_slow_links = by_slow_link || now >= slow_links_free_;

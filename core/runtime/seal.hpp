@@ -2,9 +2,10 @@
 //
 // When a daemon starts, it makes a session key, and seals all its messages with it. It sends that key to each node that
 // proves that it has the cluster's key, sealed for that node alone (secret::agree). So an attacker who gets the
-// cluster's key later can't open recorded traffic. The cluster's key seals only three kinds of greetings: `hello` names
-// a session, a node that does not know the session sends a `challenge`, and the `echo` of a fresh challenge carries the
-// session's key and counter. Without this, old sessions or old frames could be replayed to a restarted receiver.
+// cluster's key later can't open recorded traffic, unless they can still ask that daemon. The cluster's key seals only
+// three kinds of greetings: `hello` names a session, a node that does not know the session sends a `challenge`, and the
+// `echo` of a fresh challenge carries the session's key and counter. Without this, old sessions or old frames could be
+// replayed to a restarted receiver.
 //
 // One thread, no clock.
 #pragma once
@@ -100,6 +101,7 @@ public:
         std::string sender;
         std::vector<bytes> answers;  // whole datagrams for the sender
         bool by_next = false;        // the sender already uses the next key
+        bool is_new_holder = false;  // the answers give the session's key to a daemon that did not have it
         // Anybody can replay greetings on a network, and the answers would fill a serial line. So few go there, unless
         // the greeting has come over such a line.
         bool for_slow_links = false;
@@ -171,6 +173,7 @@ private:
     std::map<session_id, window> known_;
     std::map<session_id, challenge> challenged_;
     std::map<bytes, challenge> answered_;  // challenges of others, by their random bytes
+    std::set<bytes> key_holders_;          // by their public half and name
     std::set<std::string> shut_out_;       // while this node still uses the former key
     std::uint64_t failures_ = 0;
 };

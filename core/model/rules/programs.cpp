@@ -305,11 +305,11 @@ void spare_unchanged(std::vector<named_program>& programs, const configuration& 
     std::set<std::pair<std::string, std::string>> addresses;
     for (const auto& item : addresses_of(in_force.cluster)) addresses.emplace(item.nodes.front(), item.path);
     std::map<std::string, std::string> printed;
-    for (const auto& package : kept.packages) printed[package.name] = print_package(package);
+    for (const auto& package : kept.packages) printed[package.name] = print_without_policies(package);
     std::set<std::string> unchanged;
     for (const auto& package : wanted.packages) {
         auto known = printed.find(package.name);
-        if (known != printed.end() && known->second == print_package(package)) unchanged.insert(package.name);
+        if (known != printed.end() && known->second == print_without_policies(package)) unchanged.insert(package.name);
     }
     const auto& before = kept.cluster.arbitrators;
     const auto& after = wanted.cluster.arbitrators;

@@ -19,7 +19,8 @@ std::set<std::string> unchanged_packages(const configuration& in_force, const co
     std::set<std::string> same;
     for (const auto& package : wanted.packages)
         for (const auto& known : in_force.packages)
-            if (known.name == package.name && print_package(known) == print_package(package)) same.insert(known.name);
+            if (known.name == package.name && print_without_policies(known) == print_without_policies(package))
+                same.insert(known.name);
     return same;
 }
 

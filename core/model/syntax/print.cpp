@@ -131,6 +131,10 @@ std::string print_package(const package_config& package, keyword_filter wanted) 
     return printer(parsing::package_keywords(), std::move(wanted)).whole(section::package, package).text();
 }
 
+std::string print_without_policies(const package_config& package) {
+    return print_package(package, [](const keyword& row) { return !row.name.starts_with("user_"); });
+}
+
 std::string print_configuration(const configuration& config) { return print_all(config, false); }
 
 std::string print_without_secrets(const configuration& config) { return print_all(config, true); }

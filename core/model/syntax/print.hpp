@@ -25,6 +25,8 @@ using keyword_filter = std::function<bool(const parsing::keyword&)>;
 [[nodiscard]] std::string print_cluster(const cluster_config& cluster);
 // With `wanted`, only the keywords that it accepts.
 [[nodiscard]] std::string print_package(const package_config& package, keyword_filter wanted = {});
+// For comparing. A change of its access policies alone does not change how a package runs.
+[[nodiscard]] std::string print_without_policies(const package_config& package);
 
 // The keyword of the canonical text that needs the highest feature level. Never null.
 [[nodiscard]] const parsing::keyword* newest_keyword(const configuration& config);

@@ -3,6 +3,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "model/rules/programs.hpp"
 #include "model/syntax/change_summary.hpp"
 #include "model/syntax/parse.hpp"
 #include "model/syntax/print.hpp"
@@ -97,4 +98,15 @@ TEST_CASE("the history names what has changed, but no value") {
     CHECK(
         change_summary("notifier_name n\npackage_name p\n", "package_name p\npev_" + std::string(5000, 'x') + " 1\n") ==
         "too many changes to list; sections: notifier (1) package (1)");
+}
+
+TEST_CASE("a broken program does not keep root from taking a role away") {
+    const auto wanted = read(cluster_file + web_file);
+    auto programs = programs_of(wanted);
+    spare_unchanged(
+        programs,
+        read(cluster_file + web_file + "user_name eve\nuser_host CLUSTER_MEMBER_NODE\nuser_role package_admin\n"),
+        wanted);
+    REQUIRE_FALSE(programs.empty());
+    for (const auto& program : programs) CHECK(program.in_force);
 }

@@ -70,4 +70,5 @@ TEST_CASE("attributes have the index of their section") {
 TEST_CASE("an attribute can't make a shell run something") {
     CHECK(as_assignments("A=$(reboot)\nB[1]=it's\nC=plain\n") == "A='$(reboot)'\nB[1]='it'\\''s'\nC=plain\n");
     CHECK(as_assignments("PATH=/tmp\nLD_PRELOAD=x\nA[$(reboot)]=1\nreboot;A=1\n=1\n1A=1\nno value\n").empty());
+    CHECK(as_assignments("OPTIND=a[$(reboot)]\nRANDOM[0]=a[$(reboot)]\n").empty());
 }

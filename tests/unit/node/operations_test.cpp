@@ -58,6 +58,9 @@ TEST_CASE("submissions: serials grow, the oldest are asked first, each until it 
     CHECK(list.oldest().front().serial == 3);
     for (std::uint64_t i = 3; i <= 100; ++i) list.counted(i);
     CHECK(list.empty());
+    auto forged = list;
+    forged.counted(5000);
+    CHECK(forged.add({}) == 5001);
     CHECK(list.add({}) == 101);
 }
 

@@ -510,3 +510,13 @@ TEST_CASE("a node that is left out of a new key counts no more at once, also whe
     greets(with_the_key, line.n1, with_the_key.sealing.hello().front());
     CHECK(line.n1.open(with_the_key.say("d")));
 }
+
+TEST_CASE("each daemon that gets the session's key is told of, also under the name and session of a known one") {
+    node_at n1("n1", 9);
+    for (int daemon = 0; daemon < 2; ++daemon) {
+        node_at n2("n2", 10);
+        const auto challenge = n2.sealing.hear(n1.sealing.hello().front(), now)->answers.front();
+        CHECK(n1.sealing.hear(challenge, now)->is_new_holder);
+        CHECK_FALSE(n1.sealing.hear(challenge, now + duration{100'000})->is_new_holder);
+    }
+}
