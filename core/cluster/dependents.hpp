@@ -20,13 +20,15 @@ namespace mainstay::cluster {
     return all;
 }
 
-// The other failover packages that a move of `package` can reach, through dependencies in both directions.
+// The other failover packages that a move of `package` can reach: they need a moved one, or are taken along by it.
 [[nodiscard]] inline std::set<std::string> tied_packages(const state& now, const std::string& package) {
     std::multimap<std::string, std::string> ties;
     for (const auto& each : now.config.packages)
         for (const auto& link : each.dependencies)
-            if (link.up && now.packages.contains(each.name) && now.packages.contains(link.package))
-                ties.insert({{each.name, link.package}, {link.package, each.name}});
+            if (link.up && now.packages.contains(each.name) && now.packages.contains(link.package)) {
+                ties.emplace(link.package, each.name);
+                if (link.location == dependency_config::place::same_node) ties.emplace(each.name, link.package);
+            }
     std::set<std::string> all;
     for (std::vector left{package}; !left.empty();) {
         auto [tie, end] = ties.equal_range(left.back());

@@ -20,7 +20,7 @@ std::uint64_t submissions::add(cluster::command item) {
 }
 
 bool submissions::counted(std::uint64_t serial) {
-    next_serial_ = std::max(next_serial_, serial + 1);  // a forged entry must not make all later ones look old
+    next_serial_ = std::max(next_serial_, serial + 1);  // only a forged entry is ahead
     bool large = false;
     while (!waiting_.empty() && waiting_.begin()->first <= serial) {
         large = large || waiting_.begin()->second.size > large_bytes;

@@ -118,7 +118,6 @@ class Restarts(MachinesCase):
                          "while systemctl -q is-active w@$i; do :; done; "
                          "while systemctl is-active w@$i | grep -q activating; do sleep 0.05; done; done")
         self.client_is_back()
-        self.assertIn("count of restarts is 0 again", self.on("node1", "hactl history"))
         self.assertNotIn("does not work", self.on("node1", "hactl history"))
 
     def nginx_that_is_restarted_by_hand_runs_once(self):

@@ -132,7 +132,10 @@ std::string print_package(const package_config& package, keyword_filter wanted) 
 }
 
 std::string print_without_policies(const package_config& package) {
-    return print_package(package, [](const keyword& row) { return !row.name.starts_with("user_"); });
+    if (package.access.empty()) return print_package(package);
+    auto bare = package;
+    bare.access.clear();
+    return print_package(bare);
 }
 
 std::string print_configuration(const configuration& config) { return print_all(config, false); }

@@ -112,7 +112,10 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     // Of an address or storage, `failed` means that the look itself has failed.
     bool broken = answer.outcome == call_outcome::failed && held->what.kind == part_kind::resource;
     // Extra looks must not shorten the time that systemd has for its restart.
-    if (!on_its_way || looked_at_ >= seen.on_its_way + seen.broken * now.config.resource_check_interval) ++seen.broken;
+    if (!on_its_way || seen.broken == 0 || looked_at_ >= seen.counted_at + now.config.resource_check_interval) {
+        ++seen.broken;
+        seen.counted_at = looked_at_;
+    }
     if (!broken) seen.broken = 0;
     if (gone && !gone_again) return look_soon(), std::nullopt;
     bool dead = gone_again && !mutated(mutation::dead_server_runs);

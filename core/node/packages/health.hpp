@@ -51,11 +51,12 @@ private:
         time_point on_its_way = never;  // since this look, systemd has been starting or stopping it
         std::string doubt;              // the event that was told last; empty = all is well
         int broken = 0;                 // looks in a row
+        time_point counted_at;          // the last of them
         std::uint32_t restarts = 0;     // since the package was started; for an address, since its last calm time
         time_point put_back;            // an address, for the last time
         int failed_tries = 0;           // to put it back, since it was seen
         bool tries_again = false;       // the next try is for the same loss
-        MAINSTAY_FIELDS(gone, on_its_way, doubt, broken, restarts, put_back, failed_tries, tries_again)
+        MAINSTAY_FIELDS(gone, on_its_way, doubt, broken, counted_at, restarts, put_back, failed_tries, tries_again)
     };
 
     void look_at_addresses(situation& now, effects& out);

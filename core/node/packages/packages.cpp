@@ -663,12 +663,14 @@ std::string packages::against_address(const view& now, script_call& asked) const
 // still in the middle of a change.
 bool packages::let_go(turn& now) {
     // The packages around such a one have to stay watched too: one may be the cause, or be hit next.
-    // The user of a service can keep it unsettled for ever, so the wait has a limit.
+    // The user of a service can keep it unsettled for ever, so only a restart in place is awaited without a limit.
     constexpr duration patience{45'000'000};
     const auto detachment = now.state.detached.at(now.self.id).since;
     if (std::exchange(lets_go_for_, detachment) != detachment) settles_until_ = now.at + patience;
-    auto is_unsettled = [&now](const auto& each) { return each.second.is_unsettled(now.at); };
-    if (now.at < settles_until_ && std::any_of(runners_.begin(), runners_.end(), is_unsettled)) return false;
+    auto is_unsettled = [&](const auto& each) {
+        return each.second.is_unsettled(now.at) && (now.at < settles_until_ || each.second.repairs());
+    };
+    if (std::any_of(runners_.begin(), runners_.end(), is_unsettled)) return false;
     bool all = true;
     for (auto next = runners_.begin(); next != runners_.end();) {
         auto& [name, item] = *next;

@@ -373,3 +373,17 @@ TEST_CASE("a resource that is never restarted does not excuse its services for e
     lab.look();
     CHECK(lab.item.has_failed());
 }
+
+TEST_CASE("extra looks do not shorten the time that systemd has for a restart") {
+    status_lab lab;
+    lab.up();
+    for (int extra = 0; extra < 5; ++extra) {
+        lab.item.look_at_resources(lab.now);
+        lab.look_with("status nginx", call_outcome::failed, unit_on_its_way);
+    }
+    for (int regular = 0; regular < 2; ++regular) {
+        CHECK(lab.item.phase() == runner_phase::running);
+        lab.look_with("status nginx", call_outcome::failed, unit_on_its_way);
+    }
+    CHECK(lab.item.phase() == runner_phase::halting);
+}
