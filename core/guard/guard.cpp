@@ -41,6 +41,7 @@ constexpr std::int64_t strays_per_turn_us = second_us / 10;
 constexpr std::size_t processes_max = 4096;
 constexpr std::size_t unacknowledged_max = 4096;
 constexpr std::ptrdiff_t strays_per_log_max = 128;
+constexpr std::ptrdiff_t locked_strays_max = 16;  // in addition: a pipe can't be closed while it is being read
 constexpr std::size_t messages_per_turn = 65536;
 constexpr std::int64_t backlog_per_turn_us = 10'000;
 constexpr std::uint64_t files_spared = 32;  // to look at processes, to end them, to reset the node
@@ -392,6 +393,13 @@ void guard::begin(const start_process& message, std::int64_t give_up_us) {
     // A plugin host outlives a halt, so it stays outside. The programs that it runs join the group.
     if (auto group = groups_.join(served_package(message)); !group.empty())
         request.environment.emplace_back("MAINSTAY_GROUP", std::move(group));
+    auto path =
+        message.log_file.empty() ? options_.log_dir + '/' + file_name(message.label) + ".log" : message.log_file;
+    auto file = log_of(path);
+    request.discard_output = strays_of(*file) >= strays_per_log_max + locked_strays_max;
+    if (request.discard_output)
+        file->write(
+            dated("the output of " + message.label + " is dropped: too many former processes still hold theirs"));
     auto child = launch(request);
     if (!child && is_full(child.error().message) && now_us_ < give_up_us) {
         starts_waiting_[message.request] = {message, give_up_us};
@@ -399,10 +407,8 @@ void guard::begin(const start_process& message, std::int64_t give_up_us) {
         return;
     }
     if (!child) return refuse(child.error().message);
-    auto path =
-        message.log_file.empty() ? options_.log_dir + '/' + file_name(message.label) + ".log" : message.log_file;
     processes_[message.request] =
-        std::make_unique<process>(message, std::move(*child), std::move(mark), log_of(path), table_, now_us_);
+        std::make_unique<process>(message, std::move(*child), std::move(mark), std::move(file), table_, now_us_);
     if (detached_ && !message.package.empty()) keep_record();
 }
 
@@ -491,11 +497,14 @@ void guard::finish(process& ended) {
     auto output = ended.take_kept();
     if (!output.pipe) return;
     // A user could keep the output of each check open, and use up the guard's files.
-    auto same_log = [&output](const kept_output& other) { return other.log == output.log; };
-    if (std::count_if(strays_.begin(), strays_.end(), same_log) < strays_per_log_max)
+    if (strays_of(*output.log) < strays_per_log_max || output.reader.is_reading())
         return strays_.push_back(std::move(output));
     auto until_closed = hold_in_a_child({output.pipe.get()});
     output = {};
+}
+
+std::ptrdiff_t guard::strays_of(const log_file& file) const {
+    return std::count_if(strays_.begin(), strays_.end(), [&file](const auto& each) { return each.log.get() == &file; });
 }
 
 // The guard reads these pipes only for a limited time in each turn, because many writes to a slow disk would keep it

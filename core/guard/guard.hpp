@@ -96,6 +96,7 @@ private:
     void end_calls();
     void clear_packages();
     [[nodiscard]] std::optional<std::vector<process_info>> look_at_processes();
+    [[nodiscard]] std::ptrdiff_t strays_of(const log_file& file) const;
     void read_strays();
     void close_strays();
     void read_signals();

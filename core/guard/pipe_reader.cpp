@@ -12,6 +12,7 @@
 #include <array>
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <cstddef>
 
 #include "guard/beside.hpp"
@@ -37,6 +38,7 @@ struct pipe_reader::reading {
     unique_fd done{::eventfd(0, EFD_CLOEXEC)};
     std::array<char, drain_bytes> text{};
     std::atomic<ssize_t> size = 0;
+    std::chrono::steady_clock::time_point begun = std::chrono::steady_clock::now();
 
     void read() { size = ::read(pipe.get(), text.data(), text.size()); }
     void read_in_a_child();
@@ -76,8 +78,10 @@ bool pipe_reader::read(int pipe, log_file& log, tail_buffer* tail) {
 }
 
 void pipe_reader::finish(log_file& log, tail_buffer* tail) {
-    constexpr int patience_ms = 100;
-    collect(patience_ms, log, tail);
+    using namespace std::chrono_literals;
+    if (!under_way_) return;
+    const auto left = under_way_->begun + 200ms - std::chrono::steady_clock::now();
+    collect(left > 0ms ? static_cast<int>(left / 1ms) : 0, log, tail);
 }
 
 int pipe_reader::awaited(int pipe) const { return under_way_ ? under_way_->done.get() : pipe; }

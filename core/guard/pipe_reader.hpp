@@ -14,8 +14,9 @@ class pipe_reader {
 public:
     // Does not wait. False at the end of the pipe.
     bool read(int pipe, log_file& log, tail_buffer* tail);
-    // Waits a moment for the read that is under way.
+    // Waits a moment for the read that is under way. The moment counts from its start, so many waits don't add up.
     void finish(log_file& log, tail_buffer* tail);
+    [[nodiscard]] bool is_reading() const { return under_way_ != nullptr; }
     // Returns the descriptor to poll before the next read().
     [[nodiscard]] int awaited(int pipe) const;
 

@@ -97,14 +97,22 @@ bool process::is_quiet(std::int64_t now_us, const std::set<int>& ready) const {
 void process::read_output() {
     if (!child_.output) return;
     int pipe = child_.output.get();
-    if (!(what_.package.empty() ? drain(pipe, *log_, &tail_) : reader_.read(pipe, *log_, &tail_)))
-        child_.output.reset();
+    const bool is_own_program = what_.package.empty() && !is_validation(what_);
+    if (!(is_own_program ? drain(pipe, *log_, &tail_) : reader_.read(pipe, *log_, &tail_))) child_.output.reset();
 }
 
 void process::read_all_output() {
     reader_.finish(*log_, &tail_);
     read_output();
     reader_.finish(*log_, &tail_);
+}
+
+// The guard does not stand still for this: a user may end many processes at once, and hold the locks of their pipes.
+bool process::has_last_output(std::int64_t now_us) {
+    constexpr std::int64_t patience_us = 200'000;
+    read_output();
+    due_us_ = output_until_us_ = std::min(output_until_us_, now_us + patience_us);
+    return !reader_.is_reading() || now_us >= output_until_us_;
 }
 
 bool process::read_exec_result() {
@@ -233,8 +241,7 @@ process::news process::step(std::int64_t now_us) {
     }
     if (ended_) {
         if (!is_over(now_us) && !gives_up(now_us)) return news::none;
-        read_all_output();
-        return news::exited;
+        return has_last_output(now_us) ? news::exited : news::none;
     }
     if (now_us < due_us_) return news::none;
     switch (phase_) {

@@ -69,6 +69,7 @@ private:
     void signal(int number) const;
     void ended_unseen(std::string_view why);
     void read_output();
+    [[nodiscard]] bool has_last_output(std::int64_t now_us);
     [[nodiscard]] bool read_exec_result();
     void look_at_end();
     void wake_su(std::int64_t now_us);
@@ -100,6 +101,7 @@ private:
     std::int64_t due_us_;
     std::int64_t wake_us_ = never_us;  // the process is stopped; look at it again at this time
     std::int64_t kill_at_us_ = 0;
+    std::int64_t output_until_us_ = never_us;
     std::int64_t give_up_us_ = never_us;
 };
 

@@ -1,4 +1,5 @@
 // Processes under the real guard.
+#include <sched.h>
 #include <signal.h>
 #include <sys/ptrace.h>
 #include <sys/socket.h>
@@ -360,4 +361,38 @@ TEST_CASE("a call can't have the server of another plugin host killed by claimin
     CHECK(is_alive(victim));
     ::kill(victim, SIGKILL);
     ::kill(host.server, SIGKILL);
+}
+
+TEST_CASE("many validations that leave their output locked neither stop the guard nor use up its files") {
+    real_guard g;
+    g.connect();
+    line_pipe told(g.path("told"));
+    const start_process validation{.label = "validate:web"};
+    const auto splice = std::to_string(SYS_splice);
+    const auto command =
+        "exec perl -e 'alarm 200; exit wait if fork; alarm 200; socketpair(A, B, 1, 1, 0); $SIG{USR1} = sub { "
+        "syswrite(STDOUT, q(x)); syscall(" +
+        splice + ", fileno(A), 0, 1, 0, 1, 0) }; open(T, q(>" + told.path() +
+        ")); syswrite(T, getppid() . qq(\\n$$\\n)); sleep 1 while 1'";
+    std::vector<pid_t> scripts;
+    std::vector<pid_t> holders;
+    for (int i = 0; i < 150; ++i) {
+        g.run(command, validation);
+        scripts.push_back(std::stoi(told.read_line()));
+        holders.push_back(std::stoi(told.read_line()));
+    }
+    ::kill(g.pid(), SIGSTOP);
+    ::waitpid(g.pid(), nullptr, WUNTRACED);
+    for (auto holder : holders) ::kill(holder, SIGUSR1);
+    for (auto holder : holders)
+        for (std::string call; call != splice && std::ifstream("/proc/" + std::to_string(holder) + "/syscall") >> call;)
+            ::sched_yield();
+    ::kill(g.pid(), SIGCONT);
+    for (auto script : scripts) ::kill(script, SIGKILL);
+    for (std::size_t i = 0; i < scripts.size(); ++i) (void)g.expect<exited>();
+    g.run("echo more", validation);
+    CHECK(g.expect<exited>().tail.empty());
+    g.run("echo other", {.package = "db"});
+    CHECK(g.expect<exited>().tail == "other\n");
+    for (auto holder : holders) ::kill(holder, SIGKILL);
 }
