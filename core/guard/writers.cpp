@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <climits>
 #include <deque>
 #include <filesystem>
 #include <fstream>
@@ -53,6 +54,7 @@ std::set<std::string> writers_on_the_way(const fs::path& path, bool sticky_prote
         // One descriptor for all questions, because a user can mount and unmount between two of them.
         const unique_fd file(::open(next.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
         if (!file || ::fstat(file.get(), &info) != 0) {
+            if (errno == ENAMETOOLONG && next.filename().native().size() > NAME_MAX) break;  // no file has that name
             // Even root can't look into a FUSE mount of a user, and he can take it away before the program is run.
             bool hidden = errno != ENOENT && errno != ENOTDIR && ::geteuid() == 0;
             if (hidden) out.insert("whoever hides " + next.string() + " from root");
