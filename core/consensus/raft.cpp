@@ -134,6 +134,9 @@ void raft::hold_judgement(time_point until) { judge_after_ = std::max(judge_afte
 std::optional<log_index> raft::propose(entry_body body, time_point now) {
     // R3: a limited leader appends nothing but its own one voter set.
     if (role_ != role::leader || !check_quorum(now) || limited_) return std::nullopt;
+    // A successor was asked to stand. One more entry would make its log too old to win, and nobody would lead for T.
+    // The pause lasts for half the time between two such requests, so a successor that never stands can't stop the log.
+    if (now + times_.member_timeout / 2 < transfer_again_) return std::nullopt;
     // R2: a new set only when base is the newest set in the log and an own entry is committed.
     if (const auto* set = std::get_if<voter_set>(&body))
         if (!may_change_voters() || set->version != active_.back().set.version + 1) return std::nullopt;

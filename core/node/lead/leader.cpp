@@ -5,6 +5,7 @@
 #include "base/limits.hpp"
 #include "base/mutation.hpp"
 #include "base/text.hpp"
+#include "cluster/staying.hpp"
 #include "node/lead/members.hpp"
 #include "node/peers/audience.hpp"
 #include "node/peers/hearing.hpp"
@@ -43,6 +44,17 @@ void raise_feature_level(turn& now) {
     entry.when = now.wall;
     entry.actor = "cluster";
     entry.body = cluster::feature_level{level};
+    now.log.propose(consensus::payload{encode(entry)}, now.at);
+}
+
+// The first entry of a leader ends the halt of a stopping node, as if it had come back. So the halt follows at once,
+// before the policy can send a package here.
+void keep_own_halt(turn& now) {
+    if (!now.self.leaves || !cluster::is_shutting_down(now.state, now.self.id)) return;
+    cluster::command entry;
+    entry.when = now.wall;
+    entry.actor = now.state.nodes.at(now.self.id).halted_by.actor;
+    entry.body = cluster::node_admin{now.self.name, false};
     now.log.propose(consensus::payload{encode(entry)}, now.at);
 }
 
@@ -100,6 +112,7 @@ void leader::take_over(turn& now) {
                                           now.self.watchdog, now.wall, now.self.kernel},
                     now.at);
     boots_proposed_[now.self.id] = now.self.boot;
+    keep_own_halt(now);
 }
 
 // Each submission is appended once: serials of one life only grow.
