@@ -196,6 +196,25 @@ void world::check_single_owner() {
     check_neighbours(owners);
 }
 
+namespace {
+
+std::string run_of(const std::string& package, std::uint64_t generation) {
+    return package + " " + std::to_string(generation);
+}
+
+// Notes the runs that are in maintenance on one node. Only the log shows them all: a package that was started partly
+// may have no process and no resource until its halt script runs.
+void note_maintained(const cluster::state& known, std::set<std::pair<std::string, std::string>>& pairs) {
+    for (const auto& [one, a] : known.packages) {
+        if (!a.maintained || !a.active()) continue;
+        for (const auto& [other, b] : known.packages)
+            if (b.maintained && b.active() && a.owner == b.owner)
+                pairs.emplace(run_of(one, a.generation.value), run_of(other, b.generation.value));
+    }
+}
+
+}  // namespace
+
 // SG 7.2: two packages in maintenance ignore their relation, until one of them halts.
 bool world::may_ignore(const std::string& one, const std::string& other) {
     bool both = std::any_of(machines_.begin(), machines_.end(), [&](const auto& entry) {
@@ -205,25 +224,23 @@ bool world::may_ignore(const std::string& one, const std::string& other) {
         auto b = known.find(other);
         return a != known.end() && b != known.end() && a->second.maintained && b->second.maintained;
     });
-    if (both) ignore_each_other_.emplace(one, other);
-    return ignore_each_other_.contains({one, other});
+    std::pair runs{run_of(one, started_generations_[one]), run_of(other, started_generations_[other])};
+    if (both) ignore_each_other_.insert(runs);
+    return ignore_each_other_.contains(runs);
 }
 
 // Exclusions and capacities hold among what is active, whatever is on its way.
 void world::check_neighbours(const std::map<std::string, std::string>& owners) {
     std::map<std::string, std::uint64_t> used;
-    std::erase_if(ignore_each_other_, [&owners](const auto& pair) {
-        return !owners.contains(pair.first) || !owners.contains(pair.second);
-    });
+    for (const auto& [name, where] : machines_)
+        if (where->daemon) note_maintained(where->daemon->state(), ignore_each_other_);
     for (const auto& package : config_.packages) {
         for (const auto& [instance, node] : owners) {
             if (cluster::package_of(instance) != package.name) continue;
             for (const auto& item : package.dependencies) {
                 auto other = owners.find(item.package);
                 bool beside = !item.up && other != owners.end() && other->second == node;
-                if (!beside)
-                    ignore_each_other_.erase({package.name, item.package});
-                else if (!may_ignore(package.name, item.package))
+                if (beside && !may_ignore(package.name, item.package))
                     violated(package.name + " and " + item.package + " exclude each other and are both on " + node);
             }
             auto weight = package.weight.find("cpu");

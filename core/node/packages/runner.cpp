@@ -57,6 +57,7 @@ void runner::probe_before_start(const std::string& address) {
 
 // Called after every wish, every answer and every write.
 void runner::go_on(effects& out) {
+    if (out.resets_node()) return;  // a reset takes a moment, and no step may begin in it
     while (may_go_on(out)) {
         auto next = halt_stopped_ ? std::nullopt : next_step(now_, under_way_, stuck_);
         if (!next) return under_way_.empty() ? arrived(out) : void();
