@@ -612,6 +612,7 @@ private:
     }
     void act(const node::call_plugin& item) {
         units_.plugin_is_called(*node_, item);
+        secrets_.plugin_is_called(item);
         hosts_->call(item);
     }
     void act(const node::break_off_calls& item) { hosts_->break_off(item.instance); }

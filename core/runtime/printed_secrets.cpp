@@ -4,6 +4,7 @@
 #include <string_view>
 #include <unordered_set>
 
+#include "base/controls.hpp"
 #include "model/secrets.hpp"
 #include "model/syntax/print.hpp"
 
@@ -33,22 +34,40 @@ std::string new_lines(std::string_view former, std::string_view text) {
 void printed_secrets::follow(const cluster::state& state) {
     found_.merge(secrets_in(new_lines(text_, state.configuration_text)));
     text_ = state.configuration_text;
+    units_.clear();
+    for (const auto& package : state.config.packages)
+        for (const auto& resource : package.resources)
+            if (resource.plugin == "systemd-unit") units_.insert(package.name + '/' + resource.name);
     values_ = found_;
     if (values_.empty()) return;
     auto shown = print_without_secrets(state.config);
     std::erase_if(values_, [&shown](const auto& value) { return shown.find(value) != std::string::npos; });
 }
 
-void printed_secrets::hide_in(node::input& item) const {
+// These two plugins name processes, directories and units. Their own words have no password.
+void printed_secrets::plugin_is_called(const node::call_plugin& call) {
+    if (units_.contains(call.instance) || call.instance.find("/filesystem /") != std::string::npos)
+        quoting_.insert(call.request);
+}
+
+void printed_secrets::hide_in(node::input& item) {
     auto hide = [this](std::string& text) { text = without_values(text, values_); };
+    // Only root is shown the line behind that mark. A line break would end it.
+    auto hide_in_output = [this](std::string& text) {
+        if (auto at = text.find(before_output); at != std::string::npos) {
+            at += std::string_view(before_output).size();
+            text = text.substr(0, at) + without_controls(without_values(text.substr(at), values_));
+        }
+    };
     if (auto* exit = std::get_if<node::process_exited>(&item)) hide(exit->tail);
-    if (auto* answer = std::get_if<node::plugin_answer>(&item)) hide(answer->text);
+    if (auto* answer = std::get_if<node::plugin_answer>(&item))
+        quoting_.erase(answer->request) > 0 ? hide_in_output(answer->text) : hide(answer->text);
     if (auto* events = std::get_if<node::plugin_events>(&item))
         for (auto& event : events->list)
             for (auto& detail : event.details) hide(detail.second);
     if (auto* strays = std::get_if<node::strays_seen>(&item))
         for (auto* texts : {&strays->parts, &strays->missing})
-            for (auto& entry : *texts) hide(entry.second);
+            for (auto& entry : *texts) hide_in_output(entry.second);
 }
 
 }  // namespace mainstay::runtime

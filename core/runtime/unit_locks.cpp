@@ -137,7 +137,9 @@ bool has_lock(const lock_places& places, const std::string& unit) {
 
 result<void> set_permit(const lock_places& places, const std::string& unit, bool given) {
     auto file = places.permits + '/' + unit;
-    make_open_directory(places.permits);
+    // A user who may list a directory can hold the kernel's lock of it, and the daemon's loop would wait here.
+    (void)::mkdir(places.permits.c_str(), 0711);
+    (void)::chmod(places.permits.c_str(), 0711);
     bool done = given ? static_cast<bool>(unique_fd(::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)))
                       : ::unlink(file.c_str()) == 0 || errno == ENOENT;
     if (done) return {};

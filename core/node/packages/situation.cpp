@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include "base/assert.hpp"
+#include "base/controls.hpp"
 #include "base/mutation.hpp"
 #include "cluster/state.hpp"
 #include "model/events.hpp"
@@ -44,12 +45,12 @@ void situation::tell(std::string event, std::string detail, std::string about_pa
 
 void situation::log_frame(const std::string& text, effects& out) const {
     out.add(write_log{config.name, config.script_log_file,
-                      "######## Node \"" + own_node + "\": " + text + ", generation " +
+                      "######## Node \"" + own_node + "\": " + without_controls(text) + ", generation " +
                           std::to_string(generation.value) + " ########"});
 }
 
 void situation::log_step(const std::string& text, effects& out) const {
-    if (config.log_level > 0) out.add(write_log{config.name, config.script_log_file, text});
+    if (config.log_level > 0) out.add(write_log{config.name, config.script_log_file, without_controls(text)});
 }
 
 std::string situation::plugin_instance_of(const part& item) const { return config.name + "/" + name_of(item); }
