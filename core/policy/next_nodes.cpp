@@ -18,7 +18,7 @@ namespace {
 std::string against_leaving_down(const cluster::state& state, const std::string& moved) {
     auto found = state.packages.find(moved);
     if (found == state.packages.end() || !found->second.active()) return {};
-    for (const auto& name : state.active_dependents(moved)) {
+    for (const auto& name : cluster::all_active_dependents(state, moved)) {
         const auto& item = state.packages.at(name);
         if (item.switching || item.wish.to_run() || item.maintained) continue;
         return fmt::format(

@@ -136,10 +136,12 @@ public:
                       unit_ + " is ordered after mainstay.service, so a shutdown ends it before its package is halted");
         mark_unit(systemd, unit_);
         protect_from_clients(systemd, unit_);
+        systemd.forget_failures(unit_);
         for (const auto& part : parts_of(systemd, unit_)) {
             systemd.let_cluster_stop(part);
             mark_unit(systemd, part);
             protect_from_clients(systemd, part);
+            systemd.forget_failures(part);
         }
         if (auto wrong = systemd.is_down_for_good(unit_) ? systemd.against_starting(unit_) : ""; !wrong.empty())
             return {sdk::outcome::not_running, wrong};

@@ -428,6 +428,11 @@ bool unit_manager::is_populated(const std::string& unit) {
     return !processes(unit).empty();
 }
 
+void unit_manager::forget_failures(const std::string& unit) {
+    (void)sd_bus_call_method(bus_.get(), service, root, manager, "ResetFailedUnit", nullptr, nullptr, "s",
+                             unit.c_str());
+}
+
 void unit_manager::kill(const std::string& unit, int signal) {
     (void)sd_bus_call_method(bus_.get(), service, root, manager, "KillUnit", nullptr, nullptr, "ssi", unit.c_str(),
                              "all", signal);

@@ -48,6 +48,8 @@ public:
     [[nodiscard]] std::vector<pid_t> processes(const std::string& unit);
     [[nodiscard]] bool is_populated(const std::string& unit);      // also by processes that processes() misses
     [[nodiscard]] bool is_down_for_good(const std::string& unit);  // and no job will start it
+    // Like `systemctl reset-failed`. Else earlier starts count against the unit's StartLimitBurst=.
+    void forget_failures(const std::string& unit);
     void kill(const std::string& unit, int signal);
     // Makes systemd leave the unit alone at shutdown until the cluster has halted its packages in their order. This
     // lasts until the next boot. Returns false for a unit that is ordered after Mainstay, because systemd stops it

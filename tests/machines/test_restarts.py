@@ -37,6 +37,13 @@ service_name client
   service_cmd /bin/sh -c 'tail -s 0.2 --pid $(pgrep -fx "/bin/sleep 7001") -f /dev/null'
   service_restart 1
 """
+UNIT_PACKAGE = """package_name {0}
+node_name node1
+resource_check_interval 20s
+resource_name {0}
+  resource_plugin systemd-unit
+  resource_param unit {0}
+"""
 
 
 class Restarts(MachinesCase):
@@ -124,3 +131,21 @@ class Restarts(MachinesCase):
         self.on("node1", "hactl package disable web; hactl package maintenance on web; systemctl stop nginx; nginx")
         self.until("node1", "rm /run/nginx.pid && echo gone", "gone")
         self.assertIn("outside of systemd", self.refused("node1", "hactl package halt web"))
+
+    def test_a_client_that_is_a_unit_survives_the_crash_of_its_server(self):
+        self.form_as_the_readme_says()
+        # The server's unit ends later than its client. Its limit allows no second start.
+        self.machines.write("node1", "/etc/systemd/system/db.service",
+                            "[Unit]\nStartLimitBurst=1\nStartLimitIntervalSec=1h\n"
+                            "[Service]\nExecStart=/bin/sleep 7001\nExecStopPost=/bin/sleep 3\n")
+        self.machines.write("node1", "/etc/systemd/system/app.service", "[Service]\nExecStart=/bin/sh -c "
+                            "'tail -s 0.2 --pid $(pgrep -fx \"/bin/sleep 7001\") -f /dev/null'\n")
+        self.machines.write("node1", "/root/db.conf", UNIT_PACKAGE.format("db") + "resource_restart 2\n" +
+                            UNIT_PACKAGE.format("app") + "dependency_name db\n  dependency_condition db = UP\n")
+        self.on("node1", "hactl package add db.conf")
+        for count in "12":
+            self.client_is_back()
+            self.on("node1", "systemctl kill -s KILL db")
+            self.until("node1", "hactl history", f"restart {count}")
+        self.client_is_back()
+        self.refused("node1", "runuser -u postgres -- ls /run/mainstay/package-runs-here")

@@ -20,6 +20,12 @@ namespace mainstay {
 
 namespace {
 
+// A resource or a needed package may mount a program, but hardly in one of these directories.
+bool is_program_of_the_system(const std::string& path) {
+    const std::set<std::string> folders{"/bin", "/sbin", "/usr/bin", "/usr/sbin", "/usr/local/bin", "/usr/local/sbin"};
+    return folders.contains(path.substr(0, path.rfind('/')));
+}
+
 using checking::position;
 using namespace findings;
 
@@ -81,7 +87,8 @@ private:
                 out_.back().data = out_.back().code = !executable;
                 out_.back().alone = bare && needed;
                 // No script brings a file in $SGCONF: every node has its own copy of those.
-                bool is_local = (no_scripts && package.resources.empty() && package.dependencies.empty()) ||
+                bool stands_alone = package.resources.empty() && package.dependencies.empty();
+                bool is_local = (no_scripts && (stands_alone || is_program_of_the_system(path))) ||
                                 lies_below(path, std::string(serviceguard::conf_directory));
                 out_.back().needed = needed && is_local && std::string_view(keyword) != "service_check_cmd";
             };

@@ -117,6 +117,7 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
         seen.counted_at = looked_at_;
     }
     if (!broken) seen.broken = 0;
+    if (!broken && !gone) seen.judged_at = never;
     if (gone && !gone_again) return look_soon(), std::nullopt;
     bool dead = gone_again && !mutated(mutation::dead_server_runs);
     if (!now.maintained && (dead || seen.broken >= broken_max)) {
@@ -157,10 +158,21 @@ bool health::tries_address_again(const std::string& name) {
     return ++seen.failed_tries < tries_max;
 }
 
+// A client often ends before anybody has noticed that its server is gone.
+bool health::awaits_look_at_needed(const situation& now, seen_part& seen) {
+    if (!now.rests_on_restarts) return false;
+    if (seen.judged_at == never) {
+        seen.judged_at = looked_at_ + time_to_look;
+        suspects_ = true;
+    }
+    return now.needed_repair == repair::none && looked_at_ < seen.judged_at;
+}
+
 // False if the part can't be restarted, or has been restarted often enough.
 bool health::restart(situation& now, held_part& held, const std::string& why, bool busy, effects& out) {
     if (held.what.kind != part_kind::resource) return false;
     auto& seen = seen_[held.what.name];
+    if (awaits_look_at_needed(now, seen)) return look_soon(), true;
     // It may have ended because a package that it needs was restarted. That is no failure of its own.
     bool waits = now.needed_repair != repair::none;
     bool counts = !looked_unsteady_ && !waits;
@@ -173,6 +185,7 @@ bool health::restart(situation& now, held_part& held, const std::string& why, bo
     if (waits || now.behind || busy) return look_soon(), true;
     seen.gone = false;
     seen.broken = 0;
+    seen.judged_at = never;
     if (counts) {
         now.tell("resource_restarted", why + "; restart " + std::to_string(++seen.restarts), held.what.name);
     } else {

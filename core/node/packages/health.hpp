@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <utility>
 
 #include "cluster/state.hpp"
 #include "node/packages/situation.hpp"
@@ -21,6 +22,9 @@ public:
                                                       effects& out);
 
     [[nodiscard]] repair seen_repair(const situation& now) const;
+
+    // True once after a resource has ended: the packages that this one needs should be looked at now.
+    [[nodiscard]] bool take_suspicion() { return std::exchange(suspects_, false); }
 
     void look_soon() { look_soon_ = true; }
     void look_now(time_point at);
@@ -43,7 +47,7 @@ public:
     void restarts_counted(const situation& now, const std::map<std::string, std::uint32_t>& counts);
 
     MAINSTAY_FIELDS(looks_, seen_, look_at_, look_at_resources_, look_at_all_, look_soon_, unwatched_, check_asked_by_,
-                    look_told_, looked_unsteady_, look_at_addresses_, looked_at_)
+                    look_told_, looked_unsteady_, look_at_addresses_, looked_at_, suspects_)
 
 private:
     struct seen_part {
@@ -52,16 +56,19 @@ private:
         std::string doubt;              // the event that was told last; empty = all is well
         int broken = 0;                 // looks in a row
         time_point counted_at;          // the last of them
+        time_point judged_at = never;   // until then, the packages that it needs are looked at
         std::uint32_t restarts = 0;     // since the package was started; for an address, since its last calm time
         time_point put_back;            // an address, for the last time
         int failed_tries = 0;           // to put it back, since it was seen
         bool tries_again = false;       // the next try is for the same loss
-        MAINSTAY_FIELDS(gone, on_its_way, doubt, broken, counted_at, restarts, put_back, failed_tries, tries_again)
+        MAINSTAY_FIELDS(gone, on_its_way, doubt, broken, counted_at, judged_at, restarts, put_back, failed_tries,
+                        tries_again)
     };
 
     void look_at_addresses(situation& now, effects& out);
     [[nodiscard]] bool may_look(const held_part& held) const;
     bool restart(situation& now, held_part& held, const std::string& why, bool busy, effects& out);
+    bool awaits_look_at_needed(const situation& now, seen_part& seen);
     bool put_back(held_part& held);
 
     std::map<request_id, std::string> looks_;  // calls of `status` under way, and their parts
@@ -72,6 +79,7 @@ private:
     time_point look_at_addresses_ = never;  // an extra look at them alone
     time_point looked_at_;
     bool look_soon_ = false;
+    bool suspects_ = false;
     bool unwatched_ = false;  // adopted, and not looked at since
     log_index check_asked_by_;
     bool look_told_ = true;

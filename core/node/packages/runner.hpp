@@ -81,7 +81,7 @@ public:
     // ---- reading ----
     [[nodiscard]] std::vector<runner_news> take_news() { return std::exchange(now_.news, {}); }
     [[nodiscard]] std::optional<log_index> finished_check();
-    [[nodiscard]] bool take_suspicion() { return services_.take_suspicion(); }
+    [[nodiscard]] bool take_suspicion() { return services_.take_suspicion() || health_.take_suspicion(); }
     [[nodiscard]] runner_phase phase() const { return now_.phase; }
     [[nodiscard]] mainstay::generation generation() const { return now_.generation; }
     [[nodiscard]] const package_config& config() const { return now_.config; }

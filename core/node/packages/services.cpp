@@ -21,9 +21,6 @@ constexpr duration steady_after{30'000'000};
 // Commands watch a new service for so long. If it ends that early, they must see its failure at once.
 constexpr duration first_moment{2'000'000};
 
-// A client often notices the death of its server before Mainstay does. So its end is judged this much later.
-constexpr duration time_to_look{2'000'000};
-
 // A single program with plain arguments replaces the shell, so that its own exit is seen. The shell runs anything else,
 // and the whole tree ends with it.
 std::string for_shell(const std::string& command) {

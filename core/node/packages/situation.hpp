@@ -97,6 +97,9 @@ struct situation {
                     behind, unsteady_until, own_repair, needed_repair, own_repair_grace, rests_on_restarts, news)
 };
 
+// When a part has ended, the resources that it may rest on are looked at. Their answers are awaited so long.
+inline constexpr duration time_to_look{2'000'000};
+
 // Mainstay or systemd may restart a resource of the package in place.
 [[nodiscard]] bool may_restart_a_resource(const package_config& package);
 // The name by which the guard knows the process of a script.

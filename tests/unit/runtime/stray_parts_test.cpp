@@ -45,3 +45,16 @@ TEST_CASE("only the beginning of a very long mount point is kept, and the next l
     CHECK(mounted["8:1"].size() < 10'000);
     CHECK(mounted["8:2"] == "/srv");
 }
+
+TEST_CASE("a program of the system is missed although the package needs another one") {
+    configuration config;
+    auto& package = config.packages.emplace_back();
+    package.name = "web";
+    package.nodes = {"n1"};
+    package.dependencies.emplace_back().package = "db";
+    auto& service = package.services.emplace_back();
+    service.command = "/nowhere/server";  // db may mount it
+    CHECK(runtime::missing_programs(config, "n1").empty());
+    service.command = "/usr/local/bin/no-such-server";
+    CHECK_THAT(runtime::missing_programs(config, "n1")["web"], Catch::Contains("no-such-server is missing on n1"));
+}
