@@ -50,10 +50,9 @@ void raise_feature_level(turn& now) {
 // The first entry of a leader ends the halt of a stopping node, as if it had come back. So the halt follows at once,
 // before the policy can send a package here.
 void keep_own_halt(turn& now) {
-    if (!now.self.leaves || !cluster::is_shutting_down(now.state, now.self.id)) return;
     cluster::command entry;
     entry.when = now.wall;
-    entry.actor = now.state.nodes.at(now.self.id).halted_by.actor;
+    entry.actor = "shutdown@" + now.self.name;
     entry.body = cluster::node_admin{now.self.name, false};
     now.log.propose(consensus::payload{encode(entry)}, now.at);
 }
@@ -99,12 +98,15 @@ void leader::note_acknowledged(const peers& heard) {
 void leader::take_over(turn& now) {
     term_ = now.raft.current_term();
     for (const auto& [origin, mark] : now.state.submissions) accepted_[origin] = {mark.boot, mark.serial};
+    bool stops = cluster::is_shutting_down(now.state, now.self.id);
     for (auto i = now.state.applied.value + 1; i <= now.raft.last_index().value; ++i) {
         const auto* data = std::get_if<consensus::payload>(&now.raft.at(log_index{i}).body);
         if (data == nullptr) continue;
         auto item = decode<cluster::command>(data->data);
         if (item && item->origin)
             accepted_[item->origin] = std::max(accepted_[item->origin], {item->origin_boot, item->serial});
+        if (item && item->origin_boot == now.self.boot && item->actor == "shutdown@" + now.self.name)
+            stops = stops || std::holds_alternative<cluster::node_admin>(item->body);
     }
     now.out.say("info", "leads the cluster in term " + to_text(term_));
     // A leader may commit and decide only after an entry of its own term. This one also settles its life (R5).
@@ -112,7 +114,7 @@ void leader::take_over(turn& now) {
                                           now.self.watchdog, now.wall, now.self.kernel},
                     now.at);
     boots_proposed_[now.self.id] = now.self.boot;
-    keep_own_halt(now);
+    if (stops && now.self.leaves) keep_own_halt(now);
 }
 
 // Each submission is appended once: serials of one life only grow.
