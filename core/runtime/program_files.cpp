@@ -218,8 +218,7 @@ program_seen look_at_program(const std::string& path) {
 }
 
 std::vector<program_seen> look_at_programs(const std::vector<std::string>& paths) {
-    // The node that asks waits 15 s. One large unit must not cost the answers about all other programs.
-    units::timely_systemd systemd(std::chrono::seconds(8));
+    units::timely_systemd systemd;
     std::vector<program_seen> seen;
     seen.reserve(paths.size());
     auto look = [&systemd](const std::string& path) {

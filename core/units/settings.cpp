@@ -145,8 +145,7 @@ std::optional<settings> ask_for_settings(sd_bus* bus, const std::string& unit) {
     return is_lost(code) ? std::nullopt : out;
 }
 
-timely_systemd::timely_systemd(std::chrono::nanoseconds patience)
-    : bus_(nullptr, sd_bus_close_unref), time_left_(patience) {}
+timely_systemd::timely_systemd() : bus_(nullptr, sd_bus_close_unref) {}
 
 // Only root can use the private socket. A user who checks files by hand asks over the system bus.
 bool timely_systemd::connect() {
@@ -168,10 +167,8 @@ bool timely_systemd::connect() {
 settings timely_systemd::settings_of(const std::string& unit) {
     if (auto found = known_.find(unit); found != known_.end()) return found->second;
     if (silent_ || ::access("/run/systemd/system", F_OK) != 0) return {};
-    const auto begun = std::chrono::steady_clock::now();
     auto found = bus_ || connect() ? ask_for_settings(bus_.get(), unit) : std::nullopt;
-    time_left_ -= std::chrono::steady_clock::now() - begun;
-    silent_ = !found || time_left_.count() < 0;
+    silent_ = !found;
     return known_[unit] = found.value_or(settings());
 }
 

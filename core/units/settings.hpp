@@ -1,7 +1,6 @@
 // Asks systemd for the settings of a unit. Only systemd knows which drop-ins count, and what a specifier stands for.
 #pragma once
 
-#include <chrono>
 #include <functional>
 #include <map>
 #include <memory>
@@ -46,10 +45,9 @@ inline constexpr std::size_t units_max = 256;
 [[nodiscard]] std::optional<settings> ask_for_settings(sd_bus* bus, const std::string& unit);
 
 // Any user can stall systemd. So this gives up when an answer takes 2 s, and asks nothing after that.
-// It also gives up when all answers together have taken `patience`: an idle unit with hundreds of parts takes minutes.
 class timely_systemd {
 public:
-    explicit timely_systemd(std::chrono::nanoseconds patience = std::chrono::nanoseconds::max());
+    timely_systemd();
     // Empty if systemd is silent, or does not run on this machine.
     [[nodiscard]] settings settings_of(const std::string& unit);
     [[nodiscard]] bool is_silent() const { return silent_; }
@@ -59,7 +57,6 @@ private:
 
     std::unique_ptr<sd_bus, sd_bus* (*)(sd_bus*)> bus_;
     std::map<std::string, settings> known_;
-    std::chrono::nanoseconds time_left_;
     bool silent_ = false;
 };
 
