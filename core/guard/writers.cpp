@@ -17,6 +17,7 @@
 
 #include "base/command_line.hpp"
 #include "base/named_paths.hpp"
+#include "base/system_folders.hpp"
 #include "guard/elf_needs.hpp"
 #include "guard/own_path.hpp"
 #include "guard/unique_fd.hpp"
@@ -96,7 +97,7 @@ std::string interpreter_of(const std::string& path) {
 
 // What a command inherits from the lines that have led to it.
 struct surroundings {
-    std::set<std::string> folders{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"};
+    std::set<std::string> folders = system_folders();
     std::vector<std::string> directories;
 };
 

@@ -1,6 +1,6 @@
 // Hides the passwords of the configuration in what scripts and plugins print, before the node sees it. So they get
-// neither into the log nor into the status. A text that a user can both choose and read is never compared with a
-// password: "(hidden)" would confirm a guess.
+// neither into the log nor into the status. The own words of filesystem and systemd-unit are left alone: a user can
+// choose names in them, and "(hidden)" would confirm a guess.
 #pragma once
 
 #include <set>

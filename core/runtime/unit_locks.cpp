@@ -138,6 +138,7 @@ bool has_lock(const lock_places& places, const std::string& unit) {
 result<void> set_permit(const lock_places& places, const std::string& unit, bool given) {
     auto file = places.permits + '/' + unit;
     // A user who may list a directory can hold the kernel's lock of it, and the daemon's loop would wait here.
+    // An older build has made it with mode 0755, so the mode is set each time.
     (void)::mkdir(places.permits.c_str(), 0711);
     (void)::chmod(places.permits.c_str(), 0711);
     bool done = given ? static_cast<bool>(unique_fd(::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)))

@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <filesystem>
 
+#include "base/system_folders.hpp"
 #include "base/unit_name.hpp"
 #include "units/parts.hpp"
 
@@ -93,11 +94,11 @@ private:
     }
 
     [[nodiscard]] bool is_missing(const std::filesystem::path& program, bool may_be_made) const {
-        const word_list of_the_system{"/bin", "/sbin", "/usr/bin", "/usr/sbin", "/usr/local/bin", "/usr/local/sbin"};
+        const auto of_the_system = system_folders();
         if (!program.is_absolute())
             return std::all_of(of_the_system.begin(), of_the_system.end(),
                                [&](const auto& folder) { return is_missing(folder / program, false); });
-        if (may_be_made && !has_word(of_the_system, program.parent_path())) return false;
+        if (may_be_made && !of_the_system.contains(program.parent_path())) return false;
         // The mode counts, and not access(): root may have no rights on a file server.
         struct stat info {};
         if (::stat(program.c_str(), &info) == 0 ? (info.st_mode & 0111U) != 0 : errno != ENOENT) return false;

@@ -137,15 +137,17 @@ class Restarts(MachinesCase):
         # The server's unit ends later than its client. Its limit allows no second start.
         self.machines.write("node1", "/etc/systemd/system/db.service",
                             "[Unit]\nStartLimitBurst=1\nStartLimitIntervalSec=1h\n"
-                            "[Service]\nExecStart=/bin/sleep 7001\nExecStopPost=/bin/sleep 3\n")
+                            "[Service]\nExecStart=/bin/sleep 7001\n"
+                            "ExecStopPost=/bin/sh -c 'while [ -e /run/hold ]; do sleep 0.1; done'\n")
         self.machines.write("node1", "/etc/systemd/system/app.service", "[Service]\nExecStart=/bin/sh -c "
                             "'tail -s 0.2 --pid $(pgrep -fx \"/bin/sleep 7001\") -f /dev/null'\n")
         self.machines.write("node1", "/root/db.conf", UNIT_PACKAGE.format("db") + "resource_restart 2\n" +
                             UNIT_PACKAGE.format("app") + "dependency_name db\n  dependency_condition db = UP\n")
         self.on("node1", "hactl package add db.conf")
-        for count in "12":
-            self.client_is_back()
-            self.on("node1", "systemctl kill -s KILL db")
-            self.until("node1", "hactl history", f"restart {count}")
+        self.client_is_back()
+        self.on("node1", "touch /run/hold; systemctl kill --kill-who=main -s KILL db")
+        self.until("node1", "hactl history", "its restart waits for a package that it needs")
+        self.on("node1", "rm /run/hold")
+        self.until("node1", "hactl history", "restart 1")
         self.client_is_back()
         self.refused("node1", "runuser -u postgres -- ls /run/mainstay/package-runs-here")

@@ -5,6 +5,7 @@
 
 #include "base/command_line.hpp"
 #include "base/named_paths.hpp"
+#include "base/system_folders.hpp"
 #include "base/unit_name.hpp"
 #include "model/mount_path.hpp"
 #include "model/node_changes.hpp"
@@ -22,8 +23,7 @@ namespace {
 
 // A resource or a needed package may mount a program, but hardly in one of these directories.
 bool is_program_of_the_system(const std::string& path) {
-    const std::set<std::string> folders{"/bin", "/sbin", "/usr/bin", "/usr/sbin", "/usr/local/bin", "/usr/local/sbin"};
-    return folders.contains(path.substr(0, path.rfind('/')));
+    return system_folders().contains(path.substr(0, path.rfind('/')));
 }
 
 using checking::position;
