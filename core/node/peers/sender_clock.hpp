@@ -2,6 +2,8 @@
 // attacker, must not pass for a sign of life.
 #pragma once
 
+#include <optional>
+
 #include "base/fields.hpp"
 #include "base/time.hpp"
 
@@ -16,13 +18,20 @@ public:
     time_point date(time_point sent, time_point echo, time_point arrived, duration timeout);
     // The newest result of date(); min before the first beat.
     [[nodiscard]] time_point newest() const { return newest_; }
+    // Until when the sender has lived for certain. No delay on the way can make this later. Empty if the sender has
+    // never answered a beat of ours.
+    [[nodiscard]] std::optional<time_point> lived_until() const { return lived_until_; }
 
-    MAINSTAY_FIELDS(quick_sent_, quick_arrived_, newest_)
+    MAINSTAY_FIELDS(quick_sent_, quick_arrived_, newest_, newest_sent_, lived_until_)
 
 private:
+    void note_life(time_point sent, time_point echo, time_point arrived);
+
     time_point quick_sent_;
     time_point quick_arrived_;
     time_point newest_ = time_point::min();
+    time_point newest_sent_;  // by the sender's clock
+    std::optional<time_point> lived_until_;
 };
 
 }  // namespace mainstay::node
