@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "cluster/apply.hpp"
 #include "cluster/dependents.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
@@ -63,6 +64,33 @@ std::string against_stranding(const cluster::state& state, const cluster::packag
                 "halt the packages and start them there",
                 name, move.package, state.node_name(node), why);
     }
+    return {};
+}
+
+// `unpin` and `enable` may set off a failback, which halts a less important package that can't follow (SG 5.7).
+std::string against_failback_that_strands(const cluster::state& state, const cluster::command_body& asked) {
+    const auto* pin = std::get_if<cluster::package_pin>(&asked);
+    const auto* flag = std::get_if<cluster::package_switching>(&asked);
+    if ((pin == nullptr || !pin->node.empty()) && (flag == nullptr || !flag->enabled)) return {};
+    const auto& name = pin != nullptr ? pin->package : flag->package;
+    const auto* config = state.find_package(name);
+    if (config == nullptr || config->failback_policy != package_config::failback::automatic) return {};
+    auto then = state;
+    cluster::command entry;
+    entry.body = asked;
+    if (!cluster::apply(then, log_index{state.applied.value + 1}, {{}, consensus::payload{encode(entry)}}).accepted)
+        return {};
+    const plan before(state);
+    const plan after(then);
+    const auto* moved = after.find(name);
+    if (moved == nullptr || moved->why != subject::choice::back_to_first || moved->where == before.find(name)->where)
+        return {};
+    for (const auto& other : cluster::all_active_dependents(state, name))
+        if (const auto& item = *after.find(other); before.find(other)->where && (!item.where || !item.wanted))
+            return fmt::format(
+                "package {0} would go back to {1} at once (failback_policy automatic). Package {2} needs it, and "
+                "would stay down ({3}). To do it all the same: hactl package halt {2} first",
+                name, state.node_name(moved->where), other, item.wanted ? after.reason(item) : "its switching is off");
     return {};
 }
 
@@ -146,6 +174,7 @@ node_id next_nodes::of(const std::string& package) {
 
 std::string against_sending(const cluster::state& state, const cluster::command_body& asked) {
     if (auto wrong = against_second_copy(state, asked); !wrong.empty()) return wrong;
+    if (auto wrong = against_failback_that_strands(state, asked); !wrong.empty()) return wrong;
     if (const auto* detach = std::get_if<cluster::node_detach>(&asked)) return against_detaching_now(state, *detach);
     const auto* move = std::get_if<cluster::package_move>(&asked);
     if (auto wrong = move == nullptr ? std::string() : against_leaving_down(state, move->package); !wrong.empty())

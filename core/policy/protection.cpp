@@ -395,9 +395,14 @@ private:
         if (item.phase != cluster::package_phase::halting || !left.contains(item.owner) ||
             !state_.nodes.at(item.owner).halted)
             return false;
+        auto planned = node_without_fault(name);
+        return planned && planned != item.owner;
+    }
+
+    [[nodiscard]] node_id node_without_fault(const std::string& package) const {
         if (!as_it_is_) as_it_is_.emplace(state_);
-        const auto* planned = as_it_is_->find(name);
-        return planned != nullptr && planned->where && planned->where != item.owner;
+        const auto* planned = as_it_is_->find(package);
+        return planned == nullptr ? node_id{} : planned->where;
     }
 
     // Neither a tie-break nor a watchdog would give the proof sooner.
@@ -464,7 +469,7 @@ private:
         }
         for (const auto& item : made.all())
             // This includes a package whose switching is off: it runs now, and would start nowhere else.
-            if (item.may_stay() && !item.where && !moving.contains(item.name()))
+            if (item.may_stay() && !item.where && !moving.contains(item.name()) && node_without_fault(item.name()))
                 return item.name() + " would have to make room, and has nowhere to go";
         return why_unreachable(made);
     }

@@ -101,6 +101,18 @@ void check_not_less_important(const package_config& package, const dependency_co
                 "a priority of " + other.name + " that is not lower than that of " + first.name);
 }
 
+// SG 5.7: the more important package fails back, even if the one that needs it can't follow.
+void warn_of_failback(const cluster_config& cluster, const package_config& package, const dependency_config& item,
+                      const package_config& other, problems& found) {
+    if (other.failback_policy != package_config::failback::automatic || rank(other) >= rank(package)) return;
+    if (cluster.nodes.empty()) return;
+    const auto& first = other.nodes.empty() ? cluster.nodes.front().name : other.nodes.front();
+    if (package.may_run_on(first)) return;
+    add_warning(found, item.where, "dependency_name",
+                other.name + " is more important and fails back to " + first + ", which is no node of " + package.name +
+                    ". So " + package.name + " is down while " + first + " can run " + other.name);
+}
+
 // SG 3.4: what may be depended on.
 void check_up(const package_config& package, const dependency_config& item, const package_config& other,
               const package_config& first, problems& found) {
@@ -183,6 +195,7 @@ void check_dependencies(const configuration& config, const package_config& packa
             add_error(found, condition, "dependency_condition", "package " + package.name + " can't depend on itself");
         } else if (item.up) {
             check_up(package, item, *other, first, found);
+            if (item.location == place::same_node) warn_of_failback(config.cluster, package, item, *other, found);
         } else {
             check_down(package, item, *other, found);
         }

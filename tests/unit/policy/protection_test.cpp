@@ -444,6 +444,19 @@ TEST_CASE("a package is not moved away from one that needs it and can't follow")
     CHECK_THAT(policy::against_sending(s.lab.state, move), Catch::StartsWith("package app could not follow web"));
 }
 
+TEST_CASE("a package that a failback is going to halt is not blamed on the loss of a node") {
+    const std::string packages =
+        "package_name app\n  dependency_name d\n  dependency_condition db = UP\n"
+        "package_name db\n  node_name n3\n  node_name n2\n  priority 1\n";
+    situation s(text(two_strips) + packages);
+    s.lab.run("db", n2);
+    s.lab.run("app", n2);
+    s.lab.state.packages.at("app").switching = false;
+    auto wanted = cluster::parse_canonical(text(two_strips) + packages + "  failback_policy automatic\n");
+    REQUIRE(wanted);
+    CHECK(policy::protection_lost(s.lab.state, s.now, *wanted).empty());
+}
+
 TEST_CASE("a node that hears nobody in the network of the clients comes last, and is no protection") {
     const std::string address = "  ip_subnet 10.77.0.0/24\n  ip_address 10.77.0.100\n";
     auto fail_link_of_n2 = [](situation& s, const char* link) {
