@@ -12,6 +12,7 @@ mainstay_library(sim
   scripts.cpp
   seed.cpp
   servers.cpp
+  sizes.cpp
   versions.cpp
   world.cpp
   LINK mainstay_node)

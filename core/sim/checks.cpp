@@ -4,9 +4,20 @@
 
 #include "base/limits.hpp"
 #include "base/text.hpp"
+#include "cluster/plan_id.hpp"
 #include "sim/machine.hpp"
 
 namespace mainstay::sim {
+
+namespace {
+
+std::size_t configured_size(const cluster::command& item) {
+    auto asked = cluster::asked_of(item.body);
+    const auto* wanted = std::get_if<cluster::configure>(&asked);
+    return wanted == nullptr ? 0 : wanted->text.size();
+}
+
+}  // namespace
 
 void world::check_step(machine& where) {
     check_commits(where);
@@ -52,6 +63,10 @@ void world::check_commits(machine& where) {
         if (data == nullptr) continue;
         auto item = decode<cluster::command>(data->data);
         if (item) check_posted(*item);
+        if (item && std::holds_alternative<cluster::proof_broken>(item->body)) count("mark_proof_broken");
+        if (item && configured_size(*item) == limits::file_bytes) count("mark_size_at_limit");
+        if (item && configured_size(*item) > limits::file_bytes)
+            return violated("a configuration in the log is too large");
         const auto* start = item ? std::get_if<cluster::package_start>(&item->body) : nullptr;
         if (start == nullptr) continue;
         auto& newest = started_generations_[start->package];

@@ -282,6 +282,15 @@ void fault_source::blink(dice random) {
         }
 }
 
+void fault_source::hold_back(dice random) {
+    random_ = random;
+    world_.count("fault_held_back");
+    auto name = somebody();
+    auto held = random_.between(duration{500'000}, duration{15'000'000});
+    world_.hold_back(name, random_.chance(0.5) ? held : random_.between(duration{200'000}, duration{900'000}));
+    world_.after(held, [w = &world_, name] { w->let_through(name); });
+}
+
 // `ip link set down` on all of them, or their driver dies: the node's own doing, not the network's.
 void fault_source::links_down() {
     world_.count("fault_links_down");

@@ -45,6 +45,10 @@ public:
     void lose_end(dice random);
     // A plugin posts events as fast as it can.
     void post_much(dice random);
+    // An administrator applies a configuration at the limit of its size, or one byte over it.
+    void change_size(dice random);
+    // Somebody on the wire holds the datagrams of a node back, and delivers them later.
+    void hold_back(dice random);
 
 private:
     using action = void (fault_source::*)();

@@ -88,6 +88,9 @@ public:
             if (resets.chance(0.3)) world_->resets_take(resets.between(duration{2'000}, duration{50'000}));
             storm();
             if (world_->violation().empty()) heal();
+            // No device lies in a seed.
+            if (world_->violation().empty() && world_->happened().contains("mark_proof_broken"))
+                world_->violated("a true proof was called broken");
         }
         result_.violation = world_->violation();
         result_.simulated_seconds = static_cast<double>(world_->now().count()) / 1e6;
@@ -161,6 +164,8 @@ private:
         if (guests()) also(&fault_source::pause_guest, run_plan::guests, 0.4, 8'191'003'919ULL);
         if (blinks()) also(&fault_source::blink, run_plan::blinking, 0.5, 9'576'890'767ULL);
         if (hurries()) also(&fault_source::flurry, run_plan::flurries, 0.35, 3'267'000'013ULL);
+        if (grows()) also(&fault_source::change_size, run_plan::sizes, 0.4, 2'971'215'073ULL);
+        if (holds_back()) also(&fault_source::hold_back, run_plan::holding, 0.3, 1'779'033'703ULL);
     }
 
     // Each kind has dice of its own, so that a new kind changes nothing about the others.
@@ -174,6 +179,9 @@ private:
 
     [[nodiscard]] bool blinks() const { return plan_.seed % 8 == 2; }
     [[nodiscard]] bool hurries() const { return plan_.seed > seeds_of_mutations && plan_.seed % 5 == 2; }
+    // A large configuration makes a run slow, so few seeds have one.
+    [[nodiscard]] bool grows() const { return plan_.seed > seeds_of_mutations && plan_.seed % 97 == 2; }
+    [[nodiscard]] bool holds_back() const { return plan_.seed > seeds_of_mutations && plan_.seed % 29 < 2; }
 
     // In a quarter of the seeds, none of those with faults beside others.
     [[nodiscard]] bool mixed() const { return plan_.seed % 4 == 1; }
@@ -610,6 +618,8 @@ const std::set<std::string>& expected_counts() {
                                              "fault_end_lost",
                                              "mark_store_distrusted",
                                              "fault_noise",
+                                             "fault_size_changed",
+                                             "fault_held_back",
                                              "mark_too_many_events",
                                              "mark_looked_at",
                                              "mark_maintenance_on",

@@ -40,6 +40,9 @@ struct run_plan {
     static constexpr std::uint64_t blinking = 12'000;
     // Commands and failures in the middle of a fence or a change.
     static constexpr std::uint64_t flurries = 13'000;
+    // Configurations at the limit of their size, and datagrams that are held back.
+    static constexpr std::uint64_t sizes = 14'000;
+    static constexpr std::uint64_t holding = 15'000;
     std::set<std::uint64_t> without;  // faults left out, counted from 1
     std::set<std::string> calm;       // kinds of weather left out, as weather_kinds() names them
     duration storm{60'000'000};       // cluster time from formed to healed, if five faults fit

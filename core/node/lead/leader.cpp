@@ -230,8 +230,7 @@ policy::view leader::look(const view& now, time_point& look_again) const {
         auto dead_since = now.raft.elected_at();
         if (confirmed != now.replicated.fence_confirmed().end()) dead_since = std::max(dead_since, confirmed->second);
         seen.heard_dead[id] = known != nullptr && known->boot.machine == item.boot.machine && !silent &&
-                              known->heard_direct > dead_since + 2 * limit &&
-                              known->clock.lived_until().value_or(never) > dead_since;
+                              known->heard_direct > dead_since + 2 * limit && known->clock.lived_until() > dead_since;
     }
     return seen;
 }
