@@ -70,7 +70,8 @@ void signal_same_process(const process& item, int signal) {
 
 }  // namespace
 
-bool is_of_root(const std::string& process) {
+// True if the real user of the process ("/proc/4711") is root.
+static bool is_of_root(const std::string& process) {
     std::ifstream in(process + "/status");
     for (std::string line; std::getline(in, line);)
         if (line.starts_with("Uid:")) return line.starts_with("Uid:\t0\t");

@@ -18,9 +18,6 @@ struct process {
     std::string start;  // tells it from a later process with the same pid
 };
 
-// True if the real user of the process ("/proc/4711") is root.
-[[nodiscard]] bool is_of_root(const std::string& process);
-
 // Returns the processes for which `holds("/proc/4711")` is true, except our own and pid 1. After some seconds it looks
 // only at root's processes, because a user can make each look slow.
 [[nodiscard]] std::vector<process> processes_that(const std::function<bool(const std::string&)>& holds);

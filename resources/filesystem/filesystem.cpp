@@ -145,6 +145,7 @@ public:
                 return {sdk::outcome::failed,
                         "umount of " + directory_ + ": " + wrong + kept_busy_by(busy) + inside_of(now->directory)};
             end_holders([&now] { return fs::holders_of(now->directory); });
+            unmount_inside(now->directory);
         }
     }
 
@@ -199,6 +200,16 @@ private:
         if (list.empty()) return;
         host_.log(sdk::severity::warning, "ends what keeps " + directory_ + " busy: " + kit::list_of(list));
         kit::end_processes(find, 1s);
+    }
+
+    // Somebody has mounted a backup disk there, for example. The mounts of an rbind belong to its source. And a user
+    // who may rename the directory could put somebody else's mounts in its place.
+    void unmount_inside(const std::string& directory) const {
+        if (params_.text("mount_options").find("rbind") != std::string::npos || !fs::mover_of(directory).empty())
+            return;
+        for (const auto& place : fs::plain_mounts_below(directory))
+            if (fs::unmount_exactly(place).empty())
+                host_.log(sdk::severity::warning, "has unmounted " + place + ", which kept " + directory_ + " busy");
     }
 
     // Returns why the unmount has failed, or an empty text.

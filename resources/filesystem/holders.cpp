@@ -56,11 +56,7 @@ std::vector<kit::process> holders_of(const std::string& directory) {
 
 std::vector<kit::process> hidden_by_mount(const std::string& directory) {
     constexpr std::size_t dots = 2;
-    if (kit::entries_of(directory).size() != dots) return holders_of(directory);
-    // Open descriptors don't count, because any user can pass one to a daemon of root's.
-    return kit::processes_that([&](const std::string& process) {
-        return kit::is_of_root(process) && !lives_elsewhere(process) && kit::link_target(process + "/cwd") == directory;
-    });
+    return kit::entries_of(directory).size() == dots ? std::vector<kit::process>() : holders_of(directory);
 }
 
 }  // namespace mainstay::filesystem

@@ -11,8 +11,8 @@ namespace mainstay::filesystem {
 
 [[nodiscard]] std::vector<kit::process> holders_of(const std::string& directory);
 
-// Returns the processes that would keep using files that a mount hides. A user whose working directory is just the
-// empty directory is left out; otherwise any user could keep a package from starting.
+// Returns the processes that would keep using files that a mount hides. An empty directory has none. Otherwise any
+// user, or a shell that root has left there, could keep a package from starting.
 [[nodiscard]] std::vector<kit::process> hidden_by_mount(const std::string& directory);
 
 }  // namespace mainstay::filesystem

@@ -125,6 +125,16 @@ std::optional<mount_entry> mounted_at(const std::string& directory) {
     return found;
 }
 
+std::vector<std::string> plain_mounts_below(const std::string& directory) {
+    std::vector<std::string> places;
+    for (const auto& item : mounts_in("/proc/self/mountinfo"))
+        if (item.directory.starts_with(directory + '/')) places.push_back(item.directory);
+    for (const auto& outer : places)
+        for (const auto& inner : places)
+            if (inner.starts_with(outer + '/')) return {};
+    return places;
+}
+
 std::string mounted_below(const std::string& directory) {
     std::string names;
     for (const auto& item : mounts_in("/proc/self/mountinfo"))

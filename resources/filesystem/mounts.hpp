@@ -33,6 +33,9 @@ enum class same_source { yes, no, unknown };
 
 // Returns the mounts inside this directory, separated by blanks; empty = none.
 [[nodiscard]] std::string mounted_below(const std::string& directory);
+// The same as a list, but empty if one of them lies in another. That may be a copy of /dev or /sys, and the kernel
+// would unmount the originals with it.
+[[nodiscard]] std::vector<std::string> plain_mounts_below(const std::string& directory);
 
 // Resolves LABEL=data and the like to the device that udev has under that name.
 [[nodiscard]] std::string device_path(const std::string& source);

@@ -91,6 +91,17 @@ TEST_CASE("filesystem: what keeps it busy is named, and ended when it may be") {
     CHECK(host.call(verb::status).outcome == outcome::not_running);
 }
 
+TEST_CASE("filesystem: a shell of root in the empty mount point fails no start") {
+    const test::scratch dir;
+    const auto where = dir / "data";
+    REQUIRE(::mkdir(where.c_str(), 0755) == 0);
+    test::host_process host(mounting("tmpfs", where, "tmpfs"), nullptr, own_mounts);
+    test::child shell(beside(host, "cd " + where + " && echo > ../there && exec sleep 1000"));
+    REQUIRE(test::eventually([&] { return test::read_file(dir / "there") == "\n"; }));
+    CHECK(host.call(verb::start).outcome == outcome::ok);
+    CHECK(host.call(verb::stop).outcome == outcome::ok);
+}
+
 TEST_CASE("filesystem: a process that has got the pid of a holder is not ended") {
     test::child other({"sleep", "1000"});
     auto listed =
@@ -293,8 +304,9 @@ TEST_CASE("filesystem: mounts inside of its directory are neither hidden nor for
     in_sight_of(host, "umount " + where + "/below");
     REQUIRE(host.call(verb::start).outcome == outcome::ok);
     in_sight_of(host, "mkdir " + where + "/more && mount -t tmpfs inner " + where + "/more");
+    in_sight_of(host, "mkdir " + where + "/more/pts && mount -t tmpfs inner " + where + "/more/pts");
     CHECK_THAT(host.call(verb::stop).text, Contains("mounted inside of it: " + where + "/more"));
-    in_sight_of(host, "umount " + where + "/more");
+    in_sight_of(host, "umount " + where + "/more/pts");
     CHECK(host.call(verb::stop).outcome == outcome::ok);
 }
 
