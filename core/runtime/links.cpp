@@ -125,6 +125,8 @@ struct links::shared {
     bool stop = false;
     std::vector<link_status> status;
     std::uint64_t refused = 0;
+    duration unread{0};  // the core has published beats for so long since the heartbeat thread last took one
+    bool hangs = false;
 };
 
 // Everything of the heartbeat thread alone.
@@ -221,6 +223,19 @@ void links::configure(wanted_links wanted) {
     nudge();
 }
 
+// A driver can hold the heartbeat thread, and all links with it. The core must not blame the other nodes for that
+// silence (D5). Only the time in which the core has run counts, so a pause of the whole daemon does not.
+void links::watch_thread(duration passed, duration patience) {
+    constexpr duration shortest{500'000};  // the thread also loads plugins from the disk
+    shared_->unread += passed;
+    if (shared_->unread < std::max({patience, 2 * shared_->beat.period, shortest}) ||
+        std::exchange(shared_->hangs, true))
+        return;
+    node::links_seen seen;
+    seen.links.emplace_back("all links", "the heartbeat thread hangs, perhaps in the driver of a serial port");
+    worker_->tell.seen(std::move(seen));
+}
+
 void links::publish(node::publish_beat item) {
     bool urgent = item.urgent;
     bool sooner = false;
@@ -229,6 +244,7 @@ void links::publish(node::publish_beat item) {
         auto now = boot_now();
         bool was_stale = shared_->beat.data.empty() || now - shared_->published >= shared_->beat.stale_after;
         sooner = was_stale || item.period < shared_->beat.period;
+        if (!was_stale) watch_thread(now - shared_->published, item.stale_after);
         shared_->beat = std::move(item);
         shared_->published = now;
         shared_->urgent = shared_->urgent || urgent;
@@ -316,6 +332,8 @@ void links::run() {
         {
             std::lock_guard lock(shared_->mutex);
             if (shared_->stop) return;
+            shared_->unread = duration{0};
+            if (std::exchange(shared_->hangs, false)) me.told.links = {{}};  // the core is told again
             sends.swap(shared_->sends);
             shared_->sends_bytes = 0;
             asked.swap(shared_->asked);
@@ -651,7 +669,8 @@ void links::worker::note_unreadable(link& from, time_point now) {
     if (peer.told != time_point::min() && now - peer.told < said_again) return;
     peer.told = now;
     tell.log("error", "link " + from.config.name + ": datagrams come from " + from.names[place] +
-                          " that the key of this node does not fit: /etc/mainstay/key has to be the same on both");
+                          " that the key of this node does not fit. Either /etc/mainstay/key is not the same on both, "
+                          "or they are damaged or forged");
 }
 
 // On a network that is about member_timeout. A serial line may need seconds for a greeting.

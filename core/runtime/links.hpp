@@ -63,7 +63,8 @@ struct key_use_end {
 };
 using key_news = std::variant<key_offered, key_spread_end, next_key_used, next_key_given_up, key_use_end>;
 
-// All are called on the heartbeat thread. `seen` tells what is wrong on this machine, whenever it changes.
+// All are called on the heartbeat thread. `seen` tells what is wrong on this machine, whenever it changes. If
+// that thread hangs, publish() calls `seen`.
 struct link_handlers {
     std::function<void(std::vector<node::datagram>)> received;
     std::function<void(node::links_seen)> seen;
@@ -98,6 +99,7 @@ private:
     struct worker;
     void run();
     void nudge() const;
+    void watch_thread(duration passed, duration patience);
     void ask(std::function<void(worker&)> what);
 
     struct shared;

@@ -298,3 +298,11 @@ class Doors(MachinesCase):
                          "'mkdir -m700 /tmp/app; echo $$$$ >/tmp/app/pid; chmod 755 /tmp/app; exec sleep 1000'")
         self.until("node1", "stat -c %a /tmp/app", "755")
         self.assertIn("app runs on node1", self.on("node1", "hactl package start app"))
+
+    def test_a_serial_port_of_users_is_named(self):
+        self.form_as_the_readme_says()
+        for node, mode in (("node1", 600), ("node2", 660)):
+            self.on(node, f"mknod -m {mode} /dev/ttyS7 c 1 3; chgrp dialout /dev/ttyS7")
+        link = r"heartbeat_name cable\nheartbeat_plugin heartbeat-serial\nheartbeat_param device /dev/ttyS7\n"
+        said = self.on("node1", f"printf '{link}' >>/etc/mainstay/cluster.conf; hactl cluster check", check=False)
+        self.assertIn("may use /dev/ttyS7 on node2,", " ".join(said.split()))

@@ -113,20 +113,25 @@ void judge_user(const named_program& item, const program_looks& looks, problems&
     report(found, item, false, text + ": files on a shared disk would belong to somebody else after a failover");
 }
 
-// A log or a key does not run, so another writer is only a warning. Devices may be anybody's.
+// A log or a key does not run, so another writer is only a warning. Devices may be anybody's, except serial ports.
 void judge_writers_of_data(const named_program& item, const program_looks& looks, problems& found) {
     // Elsewhere a user could put a pipe in the file's place, and so avoid the warning.
     const bool is_device = lies_in(plain_path(item.path), "/dev") && !lies_in(plain_path(item.path), "/dev/shm");
+    const bool is_port =
+        is_device && item.path != "/dev/null" && (item.keyword == "heartbeat_param" || item.keyword == "stonith_param");
     nodes_by_text writers;
     for (const auto& node : item.nodes) {
         const auto* seen = seen_on(looks, node, item);
-        if (seen == nullptr || (seen->what == program_seen::kind::no_file && is_device)) continue;
+        if (seen == nullptr || (seen->what == program_seen::kind::no_file && is_device && !is_port)) continue;
         if (!seen->writer.empty()) writers[seen->writer].push_back(node);
     }
+    const char* remedy = is_port ? ", and so get a healthy node switched off; give the port mode 0600 with a udev rule "
+                                   "(see heartbeat-serial in plugins.md)"
+                                 : "; use a file and directories that only root can write (namei -l shows them)";
     for (const auto& [who, nodes] : writers)
-        checking::add_warning(found, item.where, item.keyword,
-                              who + " may change " + item.path + " on " + listed(nodes) +
-                                  "; use a file and directories that only root can write (namei -l shows them)");
+        checking::add_warning(
+            found, item.where, item.keyword,
+            who + (is_port ? " may use " : " may change ") + item.path + " on " + listed(nodes) + remedy);
 }
 
 // Root appends to a log and shortens it, which would ruin a file of the system.

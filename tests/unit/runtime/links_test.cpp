@@ -1,6 +1,9 @@
 // The heartbeat thread and somebody on the wire who copies datagrams or holds them back.
 #include <catch2/catch.hpp>
 
+#include <atomic>
+#include <future>
+
 #include "runtime/admin/link_hints.hpp"
 #include "support/link_peer.hpp"
 
@@ -51,4 +54,25 @@ TEST_CASE("the hints name the node with another key, and the port of a node that
     REQUIRE(hints.size() == 2);
     CHECK(hints[0].starts_with("datagrams come from n2 that the key of this node does not fit"));
     CHECK_THAT(hints[1], Catch::StartsWith("nothing has come from n3") && Catch::Contains("(UDP 405) open"));
+}
+
+TEST_CASE("a heartbeat thread that hangs is a fault of this node, until it goes on") {
+    std::atomic<bool> cut_off = false;
+    std::promise<void> go_on;
+    runtime::link_handlers tell;
+    tell.keys = [until = go_on.get_future().share()](const auto&) { until.wait(); };
+    tell.seen = [&](const node::links_seen& seen) { cut_off = !seen.links.empty(); };
+    runtime::links links("n1", {}, PLUGIN_DIR, std::move(tell));
+    auto comes_to = [&](bool wanted) {
+        const auto end = runtime::boot_now() + std::chrono::seconds(60);
+        while (cut_off != wanted && runtime::boot_now() < end) {
+            links.publish({.data = bytes(64, 'x'), .period = duration{125'000}, .stale_after = duration{500'000}});
+            ::poll(nullptr, 0, 20);  // the pace of the core's turns
+        }
+        return cut_off == wanted;
+    };
+    links.spread_key({}, {});
+    CHECK(comes_to(true));
+    go_on.set_value();
+    CHECK(comes_to(false));
 }
