@@ -15,18 +15,38 @@ void append_hex(std::string& out, unsigned char byte) {
     out += hex_digits[byte & 0xfU];
 }
 
+// The length of the UTF-8 character at the start of `text`, or 0 if there is none (RFC 3629).
+std::size_t character_size(std::string_view text) {
+    auto byte = [text](std::size_t at) { return at < text.size() ? static_cast<unsigned char>(text[at]) : 0; };
+    const auto first = byte(0);
+    if (first < 0x80) return 1;
+    if (first < 0xc2 || first > 0xf4) return 0;
+    const auto low = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
+    const auto high = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf;
+    if (byte(1) < low || byte(1) > high) return 0;
+    const std::size_t size = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+    for (std::size_t at = 2; at < size; ++at)
+        if (byte(at) < 0x80 || byte(at) > 0xbf) return 0;
+    return size;
+}
+
 void append_json(std::string& out, std::string_view value) {
     out += '"';
-    for (char c : value) {
-        if (c == '"' || c == '\\') {
+    while (!value.empty()) {
+        const char c = value.front();
+        const auto size = character_size(value);
+        if (size == 0) {
+            out += "\\ufffd";
+        } else if (c == '"' || c == '\\') {
             out += '\\';
             out += c;
         } else if (static_cast<unsigned char>(c) < 0x20) {
             out += "\\u00";
             append_hex(out, static_cast<unsigned char>(c));
         } else {
-            out += c;
+            out += value.substr(0, size);
         }
+        value.remove_prefix(size == 0 ? 1 : size);
     }
     out += '"';
 }

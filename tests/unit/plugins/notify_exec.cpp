@@ -18,6 +18,9 @@ TEST_CASE("notify-exec: the event is in the environment and on standard input") 
     CHECK(test::read_file(dir / "json") ==
           "{\"charge\": \"40\", \"event\": \"ups_on_battery\", \"ups_name\": \"a \\\"big\\\" one\\u000a\"}\n");
     CHECK_THAT(test::read_file(dir / "env"), Contains("ups_on_battery a \"big\" one"));
+    // A service may print any bytes, and JSON must be UTF-8.
+    CHECK(host.call(verb::notify, "e", {{"said", "\xff \xc3\xa4 \xe2\x82"}}).outcome == outcome::ok);
+    CHECK_THAT(test::read_file(dir / "json"), Contains("\"\\ufffd \xc3\xa4 \\ufffd\\ufffd\""));
 }
 
 TEST_CASE("notify-exec: a failed try is repeated, a hopeless one reported") {
