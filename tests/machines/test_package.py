@@ -89,5 +89,13 @@ class Package(MachinesCase):
         rights = self.on("node1", "cat /proc/$(pidof mainstay-arbitrator)/status")
         for line in ("CapBnd:\t" + "0" * 16, "NoNewPrivs:\t1", "Seccomp:\t2"):
             self.assertIn(line, rights)
+        # A user holds its port for longer than systemd would usually try.
+        holder = "perl -MIO::Socket::INET -e 'my @s = IO::Socket::INET->new(Proto => q(udp), LocalPort => 5406); sleep'"
+        self.on("node1", f"systemctl stop mainstay-arbitrator; systemd-run --uid nobody --unit holder {holder}")
+        self.until("node1", "ss -ulnp", "perl")
+        self.on("node1", "systemctl start mainstay-arbitrator")
+        self.until("node1", "[ $(systemctl show -P NRestarts mainstay-arbitrator) -gt 6 ] && echo tries", "tries")
+        self.on("node1", "systemctl stop holder")
+        self.until("node1", "ss -ulnp", "mainstay-arb")
         self.on("node1", "apt purge -y mainstay-arbitrator")
         self.assertNotIn(":5406", self.on("node1", "ss -uln"))

@@ -231,6 +231,8 @@ void describe(story& told, const cluster_event& body) {
         told.node(body.node);
         return told.say(body.event, body.severity, lived_on_text(body));
     }
+    if (body.event == "tie_broken" && body.source.empty())
+        return told.say(body.event, "the arbitrator has granted a tie to " + told.node(body.node));
     if (body.event == tie_fence_failed_event)
         return told.say(body.event, body.severity,
                         "half of the voters were not heard, and " + told.node(body.node) + " could not switch off " +

@@ -219,6 +219,8 @@ bool ties::answered(turn& now, const plugin_answer& item) {
         if (attempt.open.erase(item.request) == 0) continue;
         if (item.outcome == call_outcome::ok) {
             now.out.say("info", "the arbitrator grants this half the decision");
+            // With the severity "alarm" it would stay in the status. It is told as an alarm all the same.
+            now.submit(cluster::cluster_event{now.self.id, "", "tie_broken", "info", {}});
             const auto wanted = attempt.wanted;
             now.log.granted({wanted.version, wanted.set_term, wanted.half}, now.at);
         } else {

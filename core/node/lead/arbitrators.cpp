@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <algorithm>
 
+#include "node/peers/hearing.hpp"
+
 namespace mainstay::node {
 
 namespace {
@@ -104,7 +106,11 @@ void arbitrators::answered(turn& now, const plugin_answer& item) {
     // It knows a later voter set than this node, and so would refuse its tie. If that lasts, it counts as lost.
     auto floor = std::strtoull(field_of(item.text, "floor").c_str(), nullptr, 10);
     if (!now.raft.active().empty() && floor > now.raft.active().back().set.version) {
-        known.ahead = floor;
+        // A node that is cut off from the leader is only behind.
+        if (is_led(now))
+            known.ahead = floor;
+        else
+            known.since = now.at;
         return;
     }
     known.answered = now.at;
