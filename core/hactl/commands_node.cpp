@@ -37,12 +37,13 @@ bool meant(const context& c, const std::string& name) {
     return false;
 }
 
-// A machine that is in no cluster must be able to start the units of its former packages.
-void unlock_units(const context& c) {
-    if (c.given.state_dir != runtime::options{}.state_dir || !runtime::is_booted_by_systemd()) return;
-    std::map<std::string, std::string> troubles;
-    if (runtime::write_locks({}, {}, troubles)) runtime::reload_systemd();
-    for (const auto& [unit, trouble] : troubles) c.to.err("hactl: " + trouble + '\n');
+// The locks stay, because a reboot usually follows. An enabled unit would start then, beside its package on another
+// node.
+void tell_of_locks(const context& c) {
+    if (c.given.state_dir != runtime::options{}.state_dir || !runtime::has_any_lock({})) return;
+    c.to.err(std::string("The systemd units of its packages stay locked here, because they may run on another node.\n"
+                         "To use them without a cluster: rm /etc/systemd/system/*.d/") +
+             runtime::lock_name + "; systemctl daemon-reload\n");
 }
 
 }  // namespace
@@ -54,7 +55,6 @@ exit_code node_reset(context& c) {
     if (!meant(c, name)) return exit_code::refused;
     auto done = runtime::wipe_store(c.given.state_dir, run_dir(c));
     if (!done) return report(c, {exit_code::refused, done.error().message, {}});
-    unlock_units(c);
     if (c.to.json) {
         c.to.line(nlohmann::json{{"node", name}, {"state_dir", c.given.state_dir}}.dump());
     } else {
@@ -65,6 +65,7 @@ exit_code node_reset(context& c) {
             "again:\nonly a new boot shows the others that nothing runs here from before, and until then they do not "
             "let it in.\nIf it is detached, its packages wait until you fence it from another node: hactl node fence " +
             name + "\nIf it was taken out and put in again, start the service: it comes as a new node.\n");
+        tell_of_locks(c);
     }
     return exit_code::done;
 }

@@ -135,6 +135,13 @@ bool has_lock(const lock_places& places, const std::string& unit) {
     return ::access((places.units + '/' + unit + ".d/" + lock_name).c_str(), F_OK) == 0;
 }
 
+bool has_any_lock(const lock_places& places) {
+    std::error_code wrong;
+    for (std::filesystem::directory_iterator at(places.units, wrong), end; !wrong && at != end; at.increment(wrong))
+        if (has_lock(places, at->path().stem())) return true;
+    return false;
+}
+
 result<void> set_permit(const lock_places& places, const std::string& unit, bool given) {
     auto file = places.permits + '/' + unit;
     // A user who may list a directory can hold the kernel's lock of it, and the daemon's loop would wait here.

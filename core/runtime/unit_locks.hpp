@@ -42,6 +42,7 @@ using unit_families = std::map<std::string, std::set<std::string>>;
 // The units whose present lock opens with the permit of `opener`.
 [[nodiscard]] std::vector<std::string> locked_with(const lock_places& places, const std::string& opener);
 [[nodiscard]] bool has_lock(const lock_places& places, const std::string& unit);
+[[nodiscard]] bool has_any_lock(const lock_places& places);
 
 [[nodiscard]] result<void> set_permit(const lock_places& places, const std::string& unit, bool given);
 

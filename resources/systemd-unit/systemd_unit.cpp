@@ -131,7 +131,8 @@ public:
         // After a boot of a node that does not run the package, the unit would run twice.
         if (before.file == "enabled")
             host_.log(sdk::severity::warning, unit_ + " is started at boot as well: systemctl disable " + unit_);
-        if (!systemd.let_cluster_stop(unit_))
+        has_order_ = systemd.let_cluster_stop(unit_);
+        if (!has_order_)
             host_.log(sdk::severity::warning,
                       unit_ + " is ordered after mainstay.service, so a shutdown ends it before its package is halted");
         mark_unit(systemd, unit_);
@@ -172,6 +173,7 @@ public:
         constexpr int rounds = 5;
         const bool was_running = watch_.has_value();
         watch_.reset();
+        has_order_ = false;
         auto systemd = reach_systemd();
         if (was_running && systemd.is_down_for_good(unit_))
             wait_for_server_outside(systemd, unit_, systemd.look_at(unit_));
@@ -399,6 +401,7 @@ private:
     sdk::answer status_while_active(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole,
                                     const seen_parts& parts) {
         remember_server(systemd, unit_, whole);
+        if (has_order_ && !unit_manager::is_of_cluster(unit_)) restore_drop_ins(systemd);
         auto newest = std::pair{whole.active_since, unit_};
         for (const auto& [part, now] : parts) {
             if (!is_server(systemd, part, now)) continue;
@@ -409,6 +412,20 @@ private:
         }
         const auto before = std::exchange(newest_start_, newest.first);
         return running(before != 0 && before < newest.first ? newest.second + mainstay::unit_was_restarted : "");
+    }
+
+    // `systemctl revert` removes them. A shutdown would then end the unit before its package is halted.
+    void restore_drop_ins(unit_manager& systemd) {
+        try {
+            has_order_ = systemd.let_cluster_stop(unit_);
+            mark_unit(systemd, unit_);
+            protect_from_clients(systemd, unit_);
+            note_stop_command(systemd);
+            systemd.load_drop_ins();
+        } catch (const std::runtime_error& wrong) {
+            has_order_ = false;
+            host_.log(sdk::severity::warning, "the drop-ins of " + unit_ + " were not restored: " + wrong.what());
+        }
     }
 
     // A unit that was seen running is watched from then on.
@@ -430,6 +447,7 @@ private:
     sdk::values params_;
     sdk::host host_;
     std::string unit_;
+    bool has_order_ = false;            // our start has ordered the unit before mainstay.service
     std::optional<unsigned> restarts_;  // at the last status
     unsigned restarts_when_well_ = 0;
     std::uint64_t newest_start_ = 0;     // of the unit and its servers, at the last status

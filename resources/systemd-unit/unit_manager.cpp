@@ -189,7 +189,7 @@ bool unit_manager::comes_after_cluster(const std::string& unit) {
 }
 
 std::string unit_manager::against_starting(const std::string& unit) {
-    if (std::exchange(must_reload_, false)) over_upgrades([&] { reload(); });
+    load_drop_ins();
     auto settings_of = [this](const std::string& name) {
         if (const auto* idle = if_idle(name)) return *idle;
         auto found = units::ask_for_settings(bus_.get(), name);
@@ -200,7 +200,7 @@ std::string unit_manager::against_starting(const std::string& unit) {
 }
 
 std::string unit_manager::start(const std::string& unit, std::chrono::milliseconds limit) {
-    if (std::exchange(must_reload_, false)) over_upgrades([&] { reload(); });
+    load_drop_ins();
     return over_upgrades([&] { return run("StartUnit", unit, "replace", limit); });
 }
 
@@ -224,6 +224,10 @@ void unit_manager::add_drop_in(const std::string& unit, const std::string& name,
     out.close();
     if (!out) throw std::runtime_error(file.string() + " can't be written");
     must_reload_ = true;
+}
+
+void unit_manager::load_drop_ins() {
+    if (std::exchange(must_reload_, false)) over_upgrades([&] { reload(); });
 }
 
 void unit_manager::reload() {

@@ -56,6 +56,7 @@ public:
     // first.
     bool let_cluster_stop(const std::string& unit);
     [[nodiscard]] static bool is_of_cluster(const std::string& unit);  // let_cluster_stop() was called for it
+    void load_drop_ins();                                              // a start does that by itself
     // Adds settings to a unit until the next boot. They count from its next start().
     void add_drop_in(const std::string& unit, const std::string& name, const std::string& text);
     // Returns why the start would let a user become root, or empty.
