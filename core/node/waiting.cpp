@@ -129,9 +129,8 @@ std::string waiting_for(const view& now, const ties& tied, const std::string& jo
     if (now.links.cut_off())
         return "its own links, and fences nobody meanwhile: " + now.links.reasons() + seconds(now.at - since);
     if (auto text = waits_in_tie(now, tied.all()); !text.empty()) return text;
-    if (auto old = now.links.has_old_configuration(now); !old.empty())
-        return "its configuration: " + old + seconds(now.at - since);
-    return waits_for_voters(now, since);
+    auto old = now.links.has_old_configuration(now);
+    return waits_for_voters(now, since) + (old.empty() ? "" : ". Also, " + old);
 }
 
 }  // namespace mainstay::node

@@ -38,10 +38,10 @@ std::string own_links::has_old_configuration(const view& now) const {
     if (unlisted_.empty()) return {};
     const auto& other = unlisted_.front();
     return other +
-           " has the key of this cluster, and the configuration here does not know it. Nodes were added while " +
-           now.self.name + " was off: copy cluster.conf from " + other +
-           " and restart the service here. Or it was taken out: stop the service on " + other +
-           " and try again a minute later, or use a new key here";
+           " has the key of this cluster, and the configuration here does not know it. If it was taken out: stop the "
+           "service on " +
+           other + " and try again a minute later, or use a new key here. If it was added while " + now.self.name +
+           " was off: copy cluster.conf from " + other + " and restart the service here";
 }
 
 // The cluster gets this alarm only when this node is back. Until then the node's own journal and status show it.
