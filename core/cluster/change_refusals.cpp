@@ -6,6 +6,7 @@
 
 #include "cluster/leaving_parts.hpp"
 #include "cluster/newer_keywords.hpp"
+#include "cluster/staying.hpp"
 #include "model/syntax/changes.hpp"
 
 namespace mainstay::cluster {
@@ -260,7 +261,7 @@ std::string against_detached(const state& now) {
 bool leaves_just_now(const state& now, const std::string& node) {
     auto found = now.nodes.find(now.find_node(node));
     return found != now.nodes.end() && found->second.status == node_status::up && found->second.halted &&
-           found->second.halted_by.actor.starts_with("shutdown@");
+           is_shutdown(found->second.halted_by.actor);
 }
 
 std::string leaving_just_now(const state& now, const cluster_config& wanted) {

@@ -17,7 +17,7 @@ bool owns_something(const state& now, node_id node) {
 
 bool is_shutting_down(const state& now, node_id node) {
     auto found = now.nodes.find(node);
-    return found != now.nodes.end() && found->second.halted && found->second.halted_by.actor.starts_with("shutdown@");
+    return found != now.nodes.end() && found->second.halted && is_shutdown(found->second.halted_by.actor);
 }
 
 bool has_said_it_stops(const state& now, node_id node) {

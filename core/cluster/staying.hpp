@@ -19,6 +19,9 @@ enum class stay : std::uint8_t {
     stopping,   // its service is ending, and it has nothing left to do
 };
 
+// The actor of the commands that a node gives while its service stops.
+[[nodiscard]] inline std::string shutdown_of(const std::string& node) { return "shutdown@" + node; }
+[[nodiscard]] inline bool is_shutdown(const std::string& actor) { return actor.starts_with(shutdown_of({})); }
 // The node is halted because its service or its machine is being stopped, not by a command.
 [[nodiscard]] bool is_shutting_down(const state& now, node_id node);
 // The node was halted already when its service began to stop, and has said so. It may be gone any moment, whatever

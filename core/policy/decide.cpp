@@ -76,7 +76,7 @@ private:
     // A node that was halted or stopped in good order may still hold a package whose halt failed. The machine is
     // healthy, so it is not switched off unless somebody has asked for the package since.
     [[nodiscard]] static bool waits_for_proof(const package_state& item, const cluster::node_state& node) {
-        bool stopped = node.halted && (!item.switching || node.halted_by.actor.starts_with("shutdown@"));
+        bool stopped = node.halted && (!item.switching || cluster::is_shutdown(node.halted_by.actor));
         bool wanted = (item.switching && item.switching_by.when > item.phase_by.when) || item.wish.to_run();
         return item.active() && (!cluster::has_failed_to_halt(item) || wanted || !stopped);
     }

@@ -5,6 +5,7 @@
 #include "cluster/failed_starts.hpp"
 #include "cluster/fence_test.hpp"
 #include "cluster/log/fold.hpp"
+#include "cluster/staying.hpp"
 
 namespace mainstay::cluster {
 namespace {
@@ -122,7 +123,7 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
     node.status = node_status::up;
     node.status_by = {"cluster", body.when, new_machine ? "booted" : "daemon restarted"};
     // A node that was halted by its own orderly shutdown runs again when its daemon is back, as with cmrunnode at boot.
-    bool orderly = node.halted && node.halted_by.actor.starts_with("shutdown@");
+    bool orderly = node.halted && is_shutdown(node.halted_by.actor);
     if (orderly) node.halted = false;
     // SG 5.3: node flags are enabled again when the node rejoins.
     bool rejoins = new_machine || orderly || had_left;

@@ -166,7 +166,7 @@ void apply(fold& at, const node_admin& body) {
     bool by_policy = node.halted && node.halted_by.actor == decided_by && at.entry.actor != decided_by;
     // The same holds for a node whose service was stopped: it runs again when the service starts.
     bool by_stop = has_left(at.state, id) && is_shutting_down(at.state, id) && at.entry.actor != decided_by &&
-                   !at.entry.actor.starts_with("shutdown@");
+                   !is_shutdown(at.entry.actor);
     bool takes_over = !body.run && (by_policy || by_stop);
     if (node.halted == !body.run && !takes_over)
         return at.refuse("node " + body.node +
@@ -179,12 +179,12 @@ void apply(fold& at, const node_admin& body) {
             " is on battery: it takes part again when mains is back. Where that is not so, take on_battery_after "
             "out of its event source");
     // A stopping node may be gone any moment. A package started there now would be missed, and the node fenced for it.
-    bool stopping = node.status == node_status::up && node.halted_by.actor.starts_with("shutdown@");
+    bool stopping = node.status == node_status::up && is_shutdown(node.halted_by.actor);
     if (body.run && stopping)
         return at.refuse("the service of node " + body.node +
                          " is stopping: the node takes part again when it is started");
     // A service that is stopping can't be refused. It halts what it can, even if something is left behind.
-    bool goes_anyway = at.entry.actor.starts_with("shutdown@");
+    bool goes_anyway = is_shutdown(at.entry.actor);
     if (!body.run && !goes_anyway)
         if (auto wrong = against_halting(at, id, "hactl node halt " + body.node); !wrong.empty())
             return at.refuse(wrong);

@@ -52,7 +52,7 @@ void raise_feature_level(turn& now) {
 void keep_own_halt(turn& now) {
     cluster::command entry;
     entry.when = now.wall;
-    entry.actor = "shutdown@" + now.self.name;
+    entry.actor = cluster::shutdown_of(now.self.name);
     entry.body = cluster::node_admin{now.self.name, false};
     now.log.propose(consensus::payload{encode(entry)}, now.at);
 }
@@ -105,7 +105,7 @@ void leader::take_over(turn& now) {
         auto item = decode<cluster::command>(data->data);
         if (item && item->origin)
             accepted_[item->origin] = std::max(accepted_[item->origin], {item->origin_boot, item->serial});
-        if (item && item->origin_boot == now.self.boot && item->actor == "shutdown@" + now.self.name)
+        if (item && item->origin_boot == now.self.boot && item->actor == cluster::shutdown_of(now.self.name))
             stops = stops || std::holds_alternative<cluster::node_admin>(item->body);
     }
     now.out.say("info", "leads the cluster in term " + to_text(term_));

@@ -128,6 +128,16 @@ bool somebody_may_be_gone(const view& now, time_point quiet_since) {
     });
 }
 
+// This node has given its vote up as the leader. If its last message was lost, the voters still count on that vote.
+bool voters_may_not_know(const view& now) {
+    if (now.raft.leader() || now.raft.active().empty()) return false;
+    const auto& newest = now.raft.active().back();
+    return std::any_of(newest.set.voters.begin(), newest.set.voters.end(), [&](const auto& voter) {
+        const auto* known = now.heard.find(voter.node);
+        return known != nullptr && known->last.commit < newest.index;
+    });
+}
+
 // Each voter that is heard has answered a beat that was sent after its daemon had started. So it has a lease of its
 // own, not only the one that its guard remembers.
 bool voters_acknowledged(const view& now) {
@@ -152,7 +162,8 @@ bool founders_come(const view& now) {
 // Other nodes are about to take over our vote, or first our leadership. If this node fell silent before that, they
 // could lose the quorum, and might fence it.
 bool vote_is_awaited(const view& now, time_point quiet_since) {
-    if (!now.raft.is_voter(now.self.id) || now.replicated.stopped_applying()) return false;
+    if (now.replicated.stopped_applying()) return false;
+    if (!now.raft.is_voter(now.self.id)) return voters_may_not_know(now);
     // This node has handed the leadership on: whoever stands now needs its vote to win.
     if (!now.raft.leader())
         return std::any_of(now.heard.all().begin(), now.heard.all().end(), [&](const auto& item) {

@@ -29,9 +29,15 @@ bool nobody_knows_of(const view& now, const std::vector<std::string>& failed) {
     });
 }
 
-}  // namespace
-
-namespace {
+// systemd cancels the start of units before it tells this daemon of the shutdown. A start that has failed just before
+// has probably failed for that reason, so it is not held against the package or the node.
+void ask_for_halt(turn& now, const packages& here, time_point told) {
+    constexpr duration just_before{3'000'000};
+    const auto actor = cluster::shutdown_of(now.self.name);
+    now.ask.submit(now, cluster::node_admin{now.self.name, false}, actor);
+    for (auto& command : here.undo_failed_starts(now, told - just_before))
+        now.ask.submit(now, std::move(command), actor);
+}
 
 // A halt of a former life ends with the entry of this one.
 bool is_halted(const view& now) { return now.settled() && now.state.nodes.at(now.self.id).halted; }
@@ -52,6 +58,16 @@ bool attach_is_awaited(const view& now, time_point quiet_since) {
            });
 }
 
+// This node has the only vote, and another one is away for an upgrade. That one will be back in some seconds, and could
+// do nothing without the vote. cmake/service-steps gives these reasons.
+bool upgrade_is_awaited(const view& now) {
+    if (!now.raft.leads() || now.raft.active().back().set.voters.size() > 1) return false;
+    return std::any_of(now.state.detached.begin(), now.state.detached.end(), [&now](const auto& item) {
+        const auto& reason = item.second.by.reason;
+        return item.first != now.self.id && (reason.starts_with("upgrade") || reason.starts_with("systemctl reload"));
+    });
+}
+
 }  // namespace
 
 // An election takes about member_timeout. To wait longer would only use up the lease.
@@ -64,8 +80,7 @@ bool leaving::gives_up(turn& now, const packages& here) {
     leaderless_since_ = now.raft.leader() || !now.state.formed() ? never : std::min(leaderless_since_, now.at);
     // Even a node without packages says that it goes. Else it would be lost, and one of two would be fenced.
     bool unsaid = idle_ && mutated(mutation::leave_without_a_word);
-    if (now.settled() && !is_halted(now) && !unsaid && now.ask.empty())
-        now.ask.submit(now, cluster::node_admin{now.self.name, false}, "shutdown@" + now.self.name);
+    if (now.settled() && !is_halted(now) && !unsaid && now.ask.empty()) ask_for_halt(now, here, since_);
     if (has_to_say_it_stops(now) && now.ask.empty())
         now.ask.submit(now, cluster::cluster_event{now.self.id, "", cluster::stopping_event, "info", {}},
                        now.self.name);
@@ -87,7 +102,8 @@ bool leaving::has_waited_enough(const turn& now, bool all_halted) const {
     // A node that had no packages waits for no start elsewhere.
     bool moved = is_halted(now) && (idle_ ? cluster::stay_of(now.state, now.self.id) > cluster::stay::halting
                                           : node_is_empty(now.state, now.self.name));
-    if (moved && !has_to_say_it_stops(now) && !vote_is_awaited(now, quiet_since_)) return true;
+    if (moved && !has_to_say_it_stops(now) && !vote_is_awaited(now, quiet_since_) && !upgrade_is_awaited(now))
+        return true;
     bool nobody_waits = !now.state.nodes.contains(now.self.id) || now.replicated.stopped_applying() ||
                         (idle_ && mutated(mutation::leave_without_a_word));
     return all_halted && (is_ignored(now) || (nobody_waits && now.ask.empty()));

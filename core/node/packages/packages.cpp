@@ -150,7 +150,34 @@ void packages::stored(turn& now, const go_on_with_package& due) {
 
 void packages::stored(turn& now, const report_package_over& due) {
     unreported_.erase(due.report.package);
-    now.ask.submit_about(now, report_on(due.report.package), due.report);
+    auto told = due.report;
+    switched_off_.erase(told.package);
+    auto item = now.state.packages.find(told.package);
+    if (told.what == report::start_exit_1 || told.what == report::start_exit_2) {
+        // A machine that shuts down takes away what a start needs. That says nothing about the package.
+        if (now.self.leaves)
+            told.what = report::halted;
+        else if (item != now.state.packages.end() && item->second.switching)
+            switched_off_[told.package] = now.at;
+    }
+    now.ask.submit_about(now, report_on(due.report.package), std::move(told));
+}
+
+std::vector<cluster::package_switching> packages::undo_failed_starts(const view& now, time_point since) const {
+    std::vector<cluster::package_switching> commands;
+    for (const auto& [name, when] : switched_off_) {
+        auto found = now.state.packages.find(name);
+        if (when < since || found == now.state.packages.end()) continue;
+        const auto& item = found->second;
+        const auto package = cluster::package_of(name);
+        auto off = item.node_off.find(now.self.id);
+        if (off != item.node_off.end() && off->second.reason.starts_with(to_string(report::start_exit_2)))
+            commands.push_back({package, now.self.name, true});
+        else if (!item.switching && item.owner == now.self.id &&
+                 item.switching_by.reason.starts_with(to_string(report::start_exit_1)))
+            commands.push_back({package, package == name ? "" : now.self.name, true});
+    }
+    return commands;
 }
 
 void packages::stored(turn& now, const answer_script& due) {

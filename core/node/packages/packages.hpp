@@ -57,6 +57,8 @@ public:
     bool reconcile(turn& now);
     // That generation has run here and is over, even if this node has no quorum to tell.
     [[nodiscard]] bool is_over(const std::string& name, generation number) const;
+    // The commands that switch on again what a failed start on this node has switched off since then.
+    [[nodiscard]] std::vector<cluster::package_switching> undo_failed_starts(const view& now, time_point since) const;
     void probe_addresses(turn& now, const cluster::fence_request& request);
     void mark_generations_over(const view& now);
     void halt_all(turn& now);
@@ -68,7 +70,7 @@ public:
 
     MAINSTAY_FIELDS(runners_, unbegun_, unreported_, ended_, recovered_, living_, record_lost_, conditions_,
                     parts_told_, probes_, free_, busy_, waits_to_begin_, reconciled_, due_, last_return_, ran_until_,
-                    lets_go_for_, settles_until_)
+                    lets_go_for_, settles_until_, switched_off_)
 
 private:
     void follow_log(turn& now, const std::string& name, const cluster::package_state& item);
@@ -103,6 +105,7 @@ private:
     std::map<std::string, time_point> free_;    // addresses that nobody answered for then
     // The generations that ran on after a pause, and about when they ended by the clocks of the others.
     std::map<std::string, std::pair<generation, wall_time>> ran_until_;
+    std::map<std::string, time_point> switched_off_;  // when a failed start was reported
     bool busy_ = true;
     bool waits_to_begin_ = false;  // a generation waits for the lease, or for this life to be in the log
     log_index reconciled_;

@@ -1,0 +1,45 @@
+"""Ordinary commands of an administrator at a bad moment: during a start, an upgrade or a repair."""
+from case import MachinesCase
+
+SLOW_UNIT = "[Service]\nExecStartPre=/bin/sh -c '[ ! -e /run/slow ] || sleep 1000'\nExecStart=/bin/sleep 5000\n"
+BY_SYSTEMCTL = "#!/bin/sh\ncase $1 in start | stop) exec systemctl $1 app ;; esac\n"
+ORDER = "systemctl show -p Before nginx"
+
+
+class BadMoments(MachinesCase):
+    def power_off(self, node):
+        self.on(node, "systemctl poweroff", check=False)
+        self.machines.wait(f"{node} is off", lambda: not self.machines.has_power(node))
+
+    def test_a_shutdown_cancels_the_start_of_a_script(self):
+        self.form_as_the_readme_says()
+        for node in ("node1", "node2"):
+            self.machines.write(node, "/etc/systemd/system/app.service", SLOW_UNIT, 0o644)
+            self.machines.write(node, "/etc/mainstay/app.sh", BY_SYSTEMCTL, 0o755)
+        self.machines.write("node1", "/root/app.conf", "package_name app\nexternal_script /etc/mainstay/app.sh\n", 0o600)
+        self.on("node1", "hactl package add /root/app.conf")
+        self.on("node2", "touch /run/slow")
+        self.on("node1", "systemd-run hactl package move app node2")
+        self.until("node2", "systemctl is-active app", "activating")
+        self.power_off("node2")
+        self.runs_on("node1", "app")
+
+    def test_an_upgrade_that_has_given_up_attaches_later(self):
+        self.form_as_the_readme_says()
+        steps = "/usr/lib/mainstay/service-steps"
+        self.on("node2", f"{steps} detach 'upgrade to 9'; systemctl stop mainstay")
+        self.assertIn("still DETACHED", self.refused("node2", f"{steps} attach"))
+        self.on("node1", "systemctl stop --no-block mainstay")
+        self.until("node1", "hactl history", "package web on node1: halted")
+        self.on("node2", "systemctl start mainstay")
+        self.runs_on("node2")
+
+    def test_a_revert_and_a_reset_leave_the_unit_to_the_cluster(self):
+        self.form_as_the_readme_says()
+        self.on("node1", "systemctl revert nginx")
+        self.until("node1", ORDER, "mainstay.service")
+        self.until("node2", "systemctl show -p DropInPaths nginx", "zz-mainstay-lock.conf")
+        said = self.on("node2", "systemctl stop mainstay; hactl node reset --yes")
+        self.refused("node2", "systemctl daemon-reload; systemctl start nginx; systemctl is-active nginx")
+        self.on("node2", said.split("without a cluster: ")[1])
+        self.on("node2", "systemctl start nginx; systemctl is-active nginx")
