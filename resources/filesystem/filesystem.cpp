@@ -103,6 +103,7 @@ public:
         if (auto now = mounted()) {
             if (is_ours(*now) == fs::same_source::yes) {
                 started_ = true;
+                fs::mark_as_of_a_package(now->directory, true);
                 return {sdk::outcome::ok, source_ + " was mounted already"};
             }
             return {sdk::outcome::failed, now->source + " is mounted on " + directory_ + " already"};
@@ -136,7 +137,10 @@ public:
                 return released(sdk::outcome::not_running,
                                 now->source + " is mounted on " + directory_ + ", and stays");
             auto wrong = unmount(now->directory);
-            if (wrong.empty()) continue;  // another mount may still lie below
+            if (wrong.empty()) {
+                fs::mark_as_of_a_package(now->directory, false);
+                continue;  // another mount may still lie below
+            }
             auto busy = fs::holders_of(now->directory);
             // Holders are found by their paths. A user who has renamed the mount has chosen its path, and may have
             // chosen one that matches the files of somebody else.
@@ -179,6 +183,7 @@ private:
             auto wrong = point.mover.empty() ? mount(point.path) : fs::mount_exactly(directory_, point, mount);
             if (wrong.empty()) {
                 started_ = true;
+                fs::mark_as_of_a_package(point.path, true);
                 return {sdk::outcome::ok, {}};
             }
             auto busy = fs::hidden_by_mount(point.path);
@@ -202,14 +207,10 @@ private:
         kit::end_processes(find, 1s);
     }
 
-    // Somebody has mounted a backup disk there, for example. The mounts of an rbind belong to its source. And a user
-    // who may rename the directory could put somebody else's mounts in its place.
     void unmount_inside(const std::string& directory) const {
-        if (params_.text("mount_options").find("rbind") != std::string::npos || !fs::mover_of(directory).empty())
-            return;
-        for (const auto& place : fs::plain_mounts_below(directory))
-            if (fs::unmount_exactly(place).empty())
-                host_.log(sdk::severity::warning, "has unmounted " + place + ", which kept " + directory_ + " busy");
+        bool is_bind = type_ == "none" || params_.text("mount_options").find("bind") != std::string::npos;
+        for (const auto& place : fs::unmount_inside(directory, is_bind))
+            host_.log(sdk::severity::warning, "has unmounted " + place + ", which kept " + directory_ + " busy");
     }
 
     // Returns why the unmount has failed, or an empty text.

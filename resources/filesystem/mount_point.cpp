@@ -26,6 +26,11 @@ std::string own_folder(const std::string& directory) {
     return "/run/mainstay-mount-" + std::to_string(std::hash<std::string>()(directory));
 }
 
+// This file exists while a package has a file system at `path`.
+std::string mark_of(const std::string& path) {
+    return "/run/mainstay/mounted-" + std::to_string(std::hash<std::string>()(path));
+}
+
 // The kernel reuses mount ids, so we compare more than the id.
 std::string identity_of(const mount_entry& item) {
     return item.id + ' ' + item.device + ' ' + item.source + ' ' + item.root;
@@ -79,6 +84,24 @@ void forget_mount(const std::string& directory) {
     (void)::unlink((own + "/identity").c_str());
     (void)::rmdir((own + "/mount").c_str());
     (void)::rmdir(own.c_str());
+}
+
+void mark_as_of_a_package(const std::string& path, bool is_so) {
+    if (is_so)
+        std::ofstream(mark_of(path)) << path;
+    else
+        (void)::unlink(mark_of(path).c_str());
+}
+
+std::vector<std::string> unmount_inside(const std::string& path, bool is_bind) {
+    // A user who may rename the directory could put somebody else's mounts in its place.
+    auto places = mover_of(path).empty() ? plain_mounts_below(path) : std::vector<std::string>();
+    auto is_of_a_package = [](const auto& place) { return ::access(mark_of(place).c_str(), F_OK) == 0; };
+    if (places.empty() || std::any_of(places.begin(), places.end(), is_of_a_package)) return {};
+    // The kernel would also unmount them in the source of the bind mount.
+    if (is_bind && ::mount(nullptr, path.c_str(), nullptr, MS_SLAVE, nullptr) != 0) return {};
+    std::erase_if(places, [](const auto& place) { return !unmount_exactly(place).empty(); });
+    return places;
 }
 
 bool has_mount_helper(const std::string& type) {

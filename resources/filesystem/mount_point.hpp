@@ -27,6 +27,11 @@ struct mount_point {
 [[nodiscard]] std::optional<mount_entry> moved_from(const std::string& directory);
 void forget_mount(const std::string& directory);
 
+// Unmounts what somebody has mounted inside of `path`, such as a backup disk. Returns the places that were unmounted.
+// It does nothing if one of them is marked as a package's.
+[[nodiscard]] std::vector<std::string> unmount_inside(const std::string& path, bool is_bind);
+void mark_as_of_a_package(const std::string& path, bool is_so);
+
 // A helper such as mount.nfs has to unmount too, and looks the directory up by its path.
 [[nodiscard]] bool has_mount_helper(const std::string& type);
 

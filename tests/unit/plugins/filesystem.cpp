@@ -291,6 +291,36 @@ TEST_CASE("filesystem: one that the kernel has turned read-only is gone") {
     CHECK(host.call(verb::stop).outcome == outcome::ok);
 }
 
+TEST_CASE("filesystem: a halt unmounts nothing in the source of a bind mount") {
+    const test::scratch dir;
+    test::host_process host(mounting(dir / "source", dir / "data", "none", {{"mount_options", "-o bind"}}), nullptr,
+                            own_mounts);
+    in_sight_of(host, "cd " + dir / "." + " && mkdir source data && mount --make-shared -t tmpfs -o mode=755 s source");
+    REQUIRE(host.call(verb::start).outcome == outcome::ok);
+    in_sight_of(host,
+                "cd " + dir / "." + " && mkdir source/more && mount -t tmpfs m source/more && mountpoint data/more");
+    CHECK(host.call(verb::stop).outcome == outcome::ok);
+    in_sight_of(host, "mountpoint " + dir / "source/more");
+}
+
+TEST_CASE("filesystem: a halt does not unmount the file system of another package") {
+    const test::scratch dir;
+    REQUIRE(::mkdir((dir / "data").c_str(), 0755) == 0);
+    test::host_process outer(mounting("tmpfs", dir / "data", "tmpfs", {{"mount_options", "-o mode=755"}}), nullptr,
+                             own_mounts);
+    REQUIRE(outer.call(verb::start).outcome == outcome::ok);
+    in_sight_of(outer, "mount -t tmpfs run /run && mkdir /run/mainstay " + dir / "data/inner");
+    const auto space = "/proc/" + std::to_string(outer.process().pid()) + "/ns/mnt";
+    test::host_process inner(mounting("tmpfs", dir / "data/inner", "tmpfs"), nullptr, [&space] {
+        if (::setns(::open(space.c_str(), O_RDONLY | O_CLOEXEC), CLONE_NEWNS) != 0) ::_exit(99);
+    });
+    REQUIRE(inner.call(verb::start).outcome == outcome::ok);
+    CHECK(outer.call(verb::stop).outcome == outcome::failed);
+    CHECK(inner.call(verb::status).outcome == outcome::ok);
+    CHECK(inner.call(verb::stop).outcome == outcome::ok);
+    CHECK(outer.call(verb::stop).outcome == outcome::ok);
+}
+
 TEST_CASE("filesystem: mounts inside of its directory are neither hidden nor forgotten") {
     const test::scratch dir;
     const auto where = dir / "data";
