@@ -131,8 +131,8 @@ public:
         // After a boot of a node that does not run the package, the unit would run twice.
         if (before.file == "enabled")
             host_.log(sdk::severity::warning, unit_ + " is started at boot as well: systemctl disable " + unit_);
-        has_order_ = systemd.let_cluster_stop(unit_);
-        if (!has_order_)
+        not_restored_.clear();
+        if (!systemd.let_cluster_stop(unit_))
             host_.log(sdk::severity::warning,
                       unit_ + " is ordered after mainstay.service, so a shutdown ends it before its package is halted");
         mark_unit(systemd, unit_);
@@ -173,7 +173,6 @@ public:
         constexpr int rounds = 5;
         const bool was_running = watch_.has_value();
         watch_.reset();
-        has_order_ = false;
         auto systemd = reach_systemd();
         if (was_running && systemd.is_down_for_good(unit_))
             wait_for_server_outside(systemd, unit_, systemd.look_at(unit_));
@@ -401,13 +400,14 @@ private:
     sdk::answer status_while_active(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole,
                                     const seen_parts& parts) {
         remember_server(systemd, unit_, whole);
-        if (has_order_ && !unit_manager::is_of_cluster(unit_)) restore_drop_ins(systemd);
+        restore_drop_ins(systemd, unit_);
         auto newest = std::pair{whole.active_since, unit_};
         for (const auto& [part, now] : parts) {
             if (!is_server(systemd, part, now)) continue;
             if (now.active != "active" && now.active != "reloading" && !systemd.is_down_for_good(part))
                 return on_its_way(part, now);
             remember_server(systemd, part, now);
+            if (now.active == "active") restore_drop_ins(systemd, part);
             newest = std::max(newest, std::pair{now.active_since, part});
         }
         const auto before = std::exchange(newest_start_, newest.first);
@@ -415,16 +415,19 @@ private:
     }
 
     // `systemctl revert` removes them. A shutdown would then end the unit before its package is halted.
-    void restore_drop_ins(unit_manager& systemd) {
+    void restore_drop_ins(unit_manager& systemd, const std::string& unit) {
+        std::error_code none;
+        bool runs_here = std::filesystem::exists(mainstay::unit_permits + ('/' + unit_), none);
+        if (!runs_here || unit_manager::is_of_cluster(unit) || !not_restored_.insert(unit).second) return;
         try {
-            has_order_ = systemd.let_cluster_stop(unit_);
-            mark_unit(systemd, unit_);
-            protect_from_clients(systemd, unit_);
-            note_stop_command(systemd);
+            if (!systemd.let_cluster_stop(unit)) return;
+            mark_unit(systemd, unit);
+            protect_from_clients(systemd, unit);
+            if (unit == unit_) note_stop_command(systemd);
             systemd.load_drop_ins();
+            not_restored_.erase(unit);
         } catch (const std::runtime_error& wrong) {
-            has_order_ = false;
-            host_.log(sdk::severity::warning, "the drop-ins of " + unit_ + " were not restored: " + wrong.what());
+            host_.log(sdk::severity::warning, "the drop-ins of " + unit + " were not restored: " + wrong.what());
         }
     }
 
@@ -447,8 +450,8 @@ private:
     sdk::values params_;
     sdk::host host_;
     std::string unit_;
-    bool has_order_ = false;            // our start has ordered the unit before mainstay.service
-    std::optional<unsigned> restarts_;  // at the last status
+    std::set<std::string> not_restored_;  // units whose drop-ins are not tried again
+    std::optional<unsigned> restarts_;    // at the last status
     unsigned restarts_when_well_ = 0;
     std::uint64_t newest_start_ = 0;     // of the unit and its servers, at the last status
     std::set<std::string> still_ended_;  // the parts that were down at each of the last looks

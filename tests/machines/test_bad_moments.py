@@ -3,6 +3,7 @@ from case import MachinesCase
 
 SLOW_UNIT = "[Service]\nExecStartPre=/bin/sh -c '[ ! -e /run/slow ] || sleep 1000'\nExecStart=/bin/sleep 5000\n"
 BY_SYSTEMCTL = "#!/bin/sh\ncase $1 in start | stop) exec systemctl $1 app ;; esac\n"
+APP = "package_name app\nexternal_script /etc/mainstay/app.sh\n"
 ORDER = "systemctl show -p Before nginx"
 
 
@@ -16,7 +17,7 @@ class BadMoments(MachinesCase):
         for node in ("node1", "node2"):
             self.machines.write(node, "/etc/systemd/system/app.service", SLOW_UNIT, 0o644)
             self.machines.write(node, "/etc/mainstay/app.sh", BY_SYSTEMCTL, 0o755)
-        self.machines.write("node1", "/root/app.conf", "package_name app\nexternal_script /etc/mainstay/app.sh\n", 0o600)
+        self.machines.write("node1", "/root/app.conf", APP, 0o600)
         self.on("node1", "hactl package add /root/app.conf")
         self.on("node2", "touch /run/slow")
         self.on("node1", "systemd-run hactl package move app node2")
