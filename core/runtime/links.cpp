@@ -226,11 +226,8 @@ void links::configure(wanted_links wanted) {
 // A driver can hold the heartbeat thread, and all links with it. The core must not blame the other nodes for that
 // silence (D5). Only the time in which the core has run counts, so a pause of the whole daemon does not.
 void links::watch_thread(duration passed, duration patience) {
-    constexpr duration shortest{500'000};  // the thread also loads plugins from the disk
     shared_->unread += passed;
-    if (shared_->unread < std::max({patience, 2 * shared_->beat.period, shortest}) ||
-        std::exchange(shared_->hangs, true))
-        return;
+    if (shared_->unread < std::max(patience, 2 * shared_->beat.period) || std::exchange(shared_->hangs, true)) return;
     node::links_seen seen;
     seen.links.emplace_back("all links", "the heartbeat thread hangs, perhaps in the driver of a serial port");
     worker_->tell.seen(std::move(seen));
@@ -332,7 +329,8 @@ void links::run() {
         {
             std::lock_guard lock(shared_->mutex);
             if (shared_->stop) return;
-            shared_->unread = duration{0};
+            constexpr duration to_load_plugins{500'000};
+            shared_->unread = shared_->wanted ? -to_load_plugins : duration{0};
             if (std::exchange(shared_->hangs, false)) me.told.links = {{}};  // the core is told again
             sends.swap(shared_->sends);
             shared_->sends_bytes = 0;
