@@ -43,7 +43,7 @@ void queue_notices(state& current, log_index index, const consensus::entry& item
             return std::count(notifier.events.begin(), notifier.events.end(), event) > 0;
         };
         // A node that is switched off to break a tie was fenced like any other.
-        bool fenced = what.event == "tie_broken";
+        bool fenced = what.event == "tie_broken" && std::holds_alternative<consensus::voter_set>(item.body);
         bool wanted =
             notifier.events.empty() ? what.severity == "alarm" : names(what.event) || (fenced && names("node_fenced"));
         if (wanted) notice.notifiers.push_back(notifier.name);

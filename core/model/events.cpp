@@ -55,7 +55,8 @@ constexpr std::array kinds{
     event_kind{"lived_on", severity::alarm,
                "a node ran packages although it was said to be off: it ends them at once, and they start elsewhere"},
     event_kind{"proof_broken", severity::alarm,
-               "a node is heard although a fencing device, or an administrator, has said that it is off"},
+               "a node is heard although a fencing device, or an administrator, has said that it is off. Its daemon "
+               "must have heard the leader at some time"},
     // the cluster
     event_kind{"cluster_formed", severity::info, "a new cluster was formed"},
     event_kind{"configuration_applied", severity::info, "`cluster apply` is in force"},

@@ -128,13 +128,13 @@ bool somebody_may_be_gone(const view& now, time_point quiet_since) {
     });
 }
 
-// This node has given its vote up as the leader. If its last message was lost, the voters still count on that vote.
+// This node has given its vote up, and nobody leads. If the last message was lost, the voters still count on that vote.
 bool voters_may_not_know(const view& now) {
     if (now.raft.leader() || now.raft.active().empty()) return false;
     const auto& newest = now.raft.active().back();
     return std::any_of(newest.set.voters.begin(), newest.set.voters.end(), [&](const auto& voter) {
         const auto* known = now.heard.find(voter.node);
-        return known != nullptr && known->last.commit < newest.index;
+        return known != nullptr && known->last.commit < newest.index && known->heard > now.at - time_to_miss(now.times);
     });
 }
 

@@ -64,7 +64,9 @@ bool upgrade_is_awaited(const view& now) {
     if (!now.raft.leads() || now.raft.active().back().set.voters.size() > 1) return false;
     return std::any_of(now.state.detached.begin(), now.state.detached.end(), [&now](const auto& item) {
         const auto& reason = item.second.by.reason;
-        return item.first != now.self.id && (reason.starts_with("upgrade") || reason.starts_with("systemctl reload"));
+        constexpr duration longest{600'000'000};
+        return item.first != now.self.id && now.wall.us - item.second.by.when.us < longest.count() &&
+               (reason.starts_with("upgrade") || reason.starts_with("systemctl reload"));
     });
 }
 
