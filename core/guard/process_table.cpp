@@ -53,6 +53,8 @@ std::optional<std::vector<pid_t>> numbers_in(const std::string& directory) {
 // The guard's memory is locked, and there may be many thousands of processes.
 std::string only_state(std::string_view status) {
     std::string kept;
+    // A user with many groups chooses where the text is cut. Half a number would be the session of somebody else.
+    status = status.substr(0, status.rfind('\n') + 1);
     while (!status.empty()) {
         auto line = status.substr(0, status.find('\n'));
         status.remove_prefix(std::min(line.size() + 1, status.size()));
@@ -78,7 +80,8 @@ std::vector<process_info> read_states(const std::string& directory, const std::v
         process_info info;
         if (!parse_status(file.text, info)) continue;
         // A user with hundreds of groups has a long line before these fields, so they were not read.
-        if (file.text.find("\nNSsid:") == std::string::npos) {
+        if (file.text.find("\nNSsid:") == std::string::npos ||
+            (info.first_thread_ended && file.text.find("\nThreads:") == std::string::npos)) {
             info.group = ::getpgid(info.pid);
             info.session = ::getsid(info.pid);
             info.has_threads = true;

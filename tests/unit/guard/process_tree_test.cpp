@@ -155,6 +155,23 @@ TEST_CASE("a process with thousands of groups is signalled, and its end is seen"
     ::waitpid(child, nullptr, 0);
 }
 
+TEST_CASE("no number of groups makes a process seem to be in another session") {
+    // Each further group moves the end of what is read by two bytes.
+    for (std::size_t count = 3850; count < 4050; ++count) {
+        const std::vector<gid_t> groups(count, 1);
+        auto child = ::fork();
+        REQUIRE(child >= 0);
+        if (child == 0) ::_exit(::setsid() > 0 && ::setgroups(count, groups.data()) == 0 ? ::raise(SIGSTOP) : 1);
+        int status = 0;
+        REQUIRE((::waitpid(child, &status, WUNTRACED) == child && WIFSTOPPED(status)));
+        const auto all = process_table().look_at_states().value_or(std::vector<process_info>{});
+        ::kill(child, SIGKILL);
+        ::waitpid(child, nullptr, 0);
+        for (const auto& seen : all)
+            if (seen.pid == child) CHECK(seen.session == child);
+    }
+}
+
 TEST_CASE("who can't look says so, and takes nobody for ended") {
     std::vector<unique_fd> files;
     auto former = limit_open_files(64);
