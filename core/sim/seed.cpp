@@ -179,8 +179,10 @@ private:
 
     [[nodiscard]] bool blinks() const { return plan_.seed % 8 == 2; }
     [[nodiscard]] bool hurries() const { return plan_.seed > seeds_of_mutations && plan_.seed % 5 == 2; }
-    // A large configuration makes a run slow, so few seeds have one.
-    [[nodiscard]] bool grows() const { return plan_.seed > seeds_of_mutations && plan_.seed % 97 == 2; }
+    // A large configuration makes a run slow, so few seeds have one. It leaves no room for a node that comes back.
+    [[nodiscard]] bool grows() const {
+        return plan_.seed > seeds_of_mutations && plan_.seed % 97 == 2 && !members_change();
+    }
     [[nodiscard]] bool holds_back() const { return plan_.seed > seeds_of_mutations && plan_.seed % 29 < 2; }
 
     // In a quarter of the seeds, none of those with faults beside others.
