@@ -138,7 +138,9 @@ public:
     [[nodiscard]] std::vector<std::string> machine_troubles() const override {
         std::vector<std::string> all;
         if (machine_->is_service_disabled())
-            all.emplace_back("this node would not come back after a boot or a fence: systemctl enable mainstay");
+            all.emplace_back(
+                "this node would not come back after a boot or a fence: systemctl enable mainstay. If the service is "
+                "masked, unmask it before any shutdown, or its packages fail to halt");
         const auto& cluster = node_->state().config.cluster;
         const auto* own = is_virtual_ ? node_named(cluster, options_.node) : nullptr;
         if (own != nullptr && !own->watchdog_device.empty() && fence_levels(cluster, own->name).empty())

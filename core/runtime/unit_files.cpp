@@ -320,7 +320,7 @@ std::set<std::string> family_of_unit(const std::string& unit) {
 
 bool is_active_and_disabled(const std::string& unit) {
     std::set<std::string> visited;
-    return is_active(unit) && enabled_starter(unit, {}, visited).empty();
+    return is_active(unit) && (file_of_unit(unit) == "/dev/null" || enabled_starter(unit, {}, visited).empty());
 }
 
 program_seen look_at_unit(const std::string& unit, std::set<std::string> family) {

@@ -35,6 +35,14 @@ class BadMoments(MachinesCase):
         self.on("node2", "systemctl start mainstay")
         self.runs_on("node2")
 
+    def test_the_service_is_masked_or_removed_while_it_runs(self):
+        self.form_as_the_readme_says()
+        self.on("node2", "systemctl mask mainstay")
+        self.until("node2", "hactl status --check", "unmask")
+        self.machines.write("node1", "/usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n", 0o755)
+        self.assertIn("Nothing was removed", self.refused("node1", "dpkg --remove mainstay"))
+        self.runs_on("node1")
+
     def test_a_revert_and_a_reset_leave_the_unit_to_the_cluster(self):
         self.form_as_the_readme_says()
         self.on("node1", "systemctl revert nginx")
