@@ -167,6 +167,8 @@ problems judge_trials(const std::vector<new_instance>& instances, const std::vec
                              {},
                              {}});
         }
+        if (!trials[i].warning.empty())
+            found.push_back({problem::level::warning, where, keyword, trials[i].warning, {}, {}});
         // Many machines can't reach their own BMC. That does not matter where other nodes ask it.
         bool only_own = keyword == "stonith_plugin" && config.nodes.size() == 1 &&
                         config.nodes[0].name == config.own_node && !heard.empty();

@@ -19,7 +19,8 @@ namespace mainstay::ipmi {
 
 namespace {
 
-constexpr std::size_t password_max = 20;  // the limit of IPMI 2.0
+constexpr std::size_t password_max = 20;       // the limit of IPMI 2.0
+constexpr const char* reading_level = "user";  // may read the power state, but not change it
 
 constexpr std::string_view wrong_bmc = "another BMC answers than at the first login";
 
@@ -75,7 +76,7 @@ kit::unique_fd copy_in_memory(const std::string& path) {
 }  // namespace
 
 // ipmitool could ask the BMC for its ciphers. But it waits for seconds when a BMC does not know that question.
-bmc::bmc(sdk::node node, known_guids guids) : node_(std::move(node)), guids_(std::move(guids)), ciphers_{"17", "3"} {
+bmc::bmc(sdk::node node, bmc_notes notes) : node_(std::move(node)), notes_(std::move(notes)), ciphers_{"17", "3"} {
     if (node_.params.has("cipher")) ciphers_ = {node_.params.text("cipher")};
 }
 
@@ -93,31 +94,65 @@ std::string bmc::obstacle(clock::time_point deadline) const {
     return why.empty() ? why : silent(why);
 }
 
+bool bmc::opens_unsigned_session() const {
+    for (const auto& address : names_->look_up(node_.params.text("host")).addresses)
+        for (const auto& suite : ciphers_)
+            if (accepts_unsigned(address, node_.params.text("port"), std::stoi(suite))) return true;
+    return false;
+}
+
+// The login does cover the level. The first one has the full level, to show that the account gets it.
+bmc::reply bmc::probe(clock::time_point deadline) {
+    if (notes_.is_unsigned(account())) {
+        opens_unsigned_.reset();
+        return power_at(reading_level, "status", deadline);
+    }
+    auto seen = power("status", deadline);
+    if (!seen.problem.empty() || opens_unsigned_.has_value()) return seen;
+    opens_unsigned_ = opens_unsigned_session();
+    if (*opens_unsigned_ && power_at(reading_level, "status", deadline).problem.empty())
+        notes_.remember_unsigned(account());
+    return seen;
+}
+
+std::string bmc::warning() const {
+    const bool only_reads = notes_.is_unsigned(account());
+    if (!only_reads && opens_unsigned_ != true) return {};
+    auto text = title() + " accepts unsigned sessions, which somebody on its network can take over. ";
+    if (only_reads) text += "So probes only read, and don't notice if the account loses its right to switch. ";
+    text += "Allow only the cipher suites 3 and 17 there";
+    return only_reads ? text + ", then type on each node: rm -f " + notes_.unsigned_file() : text;
+}
+
 bmc::reply bmc::power(const std::string& action, clock::time_point deadline) {
-    auto end = run(action, deadline);
+    return power_at(node_.params.text("privilege"), action, deadline);
+}
+
+bmc::reply bmc::power_at(const std::string& level, const std::string& action, clock::time_point deadline) {
+    auto end = run(level, action, deadline);
     if (ciphers_.size() > 1 && another_cipher_may_help(end)) {
         std::swap(ciphers_.front(), ciphers_.back());
-        end = run(action, deadline);
+        end = run(level, action, deadline);
     }
     bool no_login = says(end, no_session) || end.what == kit::command_end::how::not_started;
     auto problem = end.exited_with(0) ? std::string() : explain(end);
     // IPMI does not sign a refusal.
-    if (says(end, no_session) && !says(end, no_answer) && guids_.is_known())
+    if (says(end, no_session) && !says(end, no_answer) && notes_.is_known())
         problem +=
             ". A login there has worked before. If nothing was changed since, somebody may be forging the answers";
     return {end.output, std::move(problem), no_login};
 }
 
-kit::command_end bmc::run(const std::string& action, clock::time_point deadline) const {
+kit::command_end bmc::run(const std::string& level, const std::string& action, clock::time_point deadline) const {
     // Only -v tells why a login has failed. A lost datagram is sent again after a second.
     std::vector<std::string> argv{find_ipmitool(), "-v", "-I", "lanplus", "-N", "1", "-R", "2", "-C", ciphers_.front()};
-    argv.insert(argv.end(), {"-U", node_.params.text("user"), "-L", node_.params.text("privilege"), "-f", "/dev/fd/3"});
+    argv.insert(argv.end(), {"-U", node_.params.text("user"), "-L", level, "-f", "/dev/fd/3"});
     const auto password = copy_in_memory(node_.params.text("password_file"));
     if (!password) return {.code = errno};
     std::string guid;
     auto is_welcome = [&](const std::string& named) {
         if (guid.empty()) guid = named;
-        return named == guid && (!node_.params.boolean("check_guid") || guids_.fits(guid));
+        return named == guid && (!node_.params.boolean("check_guid") || notes_.fits(guid));
     };
     auto end = through_relay(
         names_->look_up(node_.params.text("host")).addresses, node_.params.text("port"), is_welcome,
@@ -129,13 +164,13 @@ kit::command_end bmc::run(const std::string& action, clock::time_point deadline)
                                      .given_file = password.get()});
         });
     if (!guid.empty() && !is_welcome(guid)) return {.output = std::string(wrong_bmc)};
-    if (end.exited_with(0) && !guid.empty()) guids_.remember(guid);
+    if (end.exited_with(0) && !guid.empty()) notes_.remember(guid);
     return end;
 }
 
 std::string bmc::explain(const kit::command_end& end) const {
     if (end.output.starts_with(wrong_bmc))
-        return title() + ": " + end.output + ". If you have replaced it, type on each node: rm " + guids_.file();
+        return title() + ": " + end.output + ". If you have replaced it, type on each node: rm " + notes_.file();
     const auto user = node_.params.text("user");
     if (says(end, "Address lookup")) return title() + ": this name is not known. Give its address as host";
     if (says(end, no_answer) || end.what == kit::command_end::how::timed_out) return silent("timed out");

@@ -4,19 +4,20 @@
 #include <mainstay/setup.hpp>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "bmc_notes.hpp"
 #include "common/run_command.hpp"
 #include "knock.hpp"
-#include "known_guids.hpp"
 #include "machine/name_memory.hpp"
 
 namespace mainstay::ipmi {
 
 class bmc {
 public:
-    bmc(sdk::node node, known_guids guids);
+    bmc(sdk::node node, bmc_notes notes);
 
     struct reply {
         std::string output;
@@ -28,19 +29,30 @@ public:
     [[nodiscard]] std::string obstacle(clock::time_point deadline) const;
     // `action` is off, on or status.
     [[nodiscard]] reply power(const std::string& action, clock::time_point deadline);
+    // A status that no fence waits for. If its session could be taken over, it gets no right to switch the machine.
+    [[nodiscard]] reply probe(clock::time_point deadline);
+    // What the probes have found unsafe, or an empty text.
+    [[nodiscard]] std::string warning() const;
 
     [[nodiscard]] std::string title() const;
     [[nodiscard]] std::chrono::milliseconds timeout() const { return node_.params.duration("timeout"); }
 
 private:
-    [[nodiscard]] kit::command_end run(const std::string& action, clock::time_point deadline) const;
+    [[nodiscard]] std::string account() const {
+        return node_.params.text("user") + ' ' + node_.params.text("privilege");
+    }
+    [[nodiscard]] bool opens_unsigned_session() const;
+    [[nodiscard]] reply power_at(const std::string& level, const std::string& action, clock::time_point deadline);
+    [[nodiscard]] kit::command_end run(const std::string& level, const std::string& action,
+                                       clock::time_point deadline) const;
     [[nodiscard]] std::string explain(const kit::command_end& end) const;
     [[nodiscard]] std::string silent(const std::string& why) const;
 
     sdk::node node_;
-    known_guids guids_;
+    bmc_notes notes_;
     std::shared_ptr<machine::name_memory> names_ = std::make_shared<machine::name_memory>();
-    std::vector<std::string> ciphers_;  // the one that worked last comes first
+    std::vector<std::string> ciphers_;    // the one that worked last comes first
+    std::optional<bool> opens_unsigned_;  // asked once, after the first login
 };
 
 }  // namespace mainstay::ipmi

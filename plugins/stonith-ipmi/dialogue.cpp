@@ -6,15 +6,9 @@ namespace {
 
 // IPMI 2.0, table 13-8. The question before the login has the format of version 1.5.
 constexpr std::size_t old_head = 14;
-constexpr std::size_t head = 16;
 constexpr std::size_t largest_answer = 256;  // those to our commands are far shorter
 constexpr unsigned signed_bit = 0x40;
 constexpr std::size_t shortest_signature = 2 + 12;
-
-// Table 13-16. The answer to a step of the login has the next number.
-constexpr unsigned open_session = 0x10;
-constexpr unsigned rakp_1 = 0x12;
-constexpr unsigned rakp_3 = 0x14;
 
 bool is_ipmi(datagram data) { return data.size() > head && data[3] == 0x07; }
 bool is_version_2(datagram data) { return is_ipmi(data) && data[4] == 0x06; }

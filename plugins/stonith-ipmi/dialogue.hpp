@@ -11,6 +11,13 @@
 
 namespace mainstay::ipmi {
 
+inline constexpr std::size_t head = 16;  // bytes before the payload: IPMI 2.0, table 13-8
+
+// Table 13-16. The answer to a step of the login has the next number.
+inline constexpr unsigned open_session = 0x10;
+inline constexpr unsigned rakp_1 = 0x12;
+inline constexpr unsigned rakp_3 = 0x14;
+
 using datagram = std::span<const unsigned char>;
 // Gets the GUID that the BMC names in the login, signed with the password. Returning false aborts the login.
 using guid_check = std::function<bool(const std::string& guid)>;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cctype>
 #include <map>
+#include <set>
 #include <thread>
 
 #include "bmc.hpp"
@@ -78,7 +79,7 @@ public:
                    .help = "refuse a BMC whose GUID has changed since the first login"},
         kit::stonith_timeout};
 
-    explicit ipmi_device(const sdk::setup& setup) {
+    explicit ipmi_device(const sdk::setup& setup) : host_(setup.host) {
         std::map<std::string, std::string> owners;
         for (const auto& node : setup.nodes) {
             auto [owner, is_new] = owners.emplace(place_of(node), node.name);
@@ -92,7 +93,7 @@ public:
                     throw sdk::refused(
                         "cipher suite " + node.params.text("cipher") +
                         " does not sign its answers, so anybody could say that a node is off: use 17 or 3");
-            bmcs_.try_emplace(node.name, node, known_guids(node.params.text("password_file"), place_of(node)));
+            bmcs_.try_emplace(node.name, node, bmc_notes(node.params.text("password_file"), place_of(node)));
         }
     }
 
@@ -115,11 +116,19 @@ private:
         // The network may have been away, and not the node. Mainstay ends this call if it hears the node meanwhile.
         if (auto away = out_of_reach_.extract(found->first); away && action == "off" && begin - away.mapped() < 1min)
             std::this_thread::sleep_for(std::min<clock::duration>(time_to_be_heard, (deadline - clock::now()) / 2));
-        return looks ? read_back(device, deadline) : switch_to(device, action, deadline);
+        return looks ? probe(device, deadline) : switch_to(device, action, deadline);
     }
 
-    static sdk::answer read_back(bmc& device, clock::time_point deadline) {
-        auto reply = device.power("status", deadline);
+    sdk::answer probe(bmc& device, clock::time_point deadline) {
+        auto seen = state_in(device.probe(deadline));
+        if (auto text = device.warning(); !text.empty()) {
+            if (logged_.insert(text).second) host_.log(sdk::severity::warning, text);
+            seen.fields["warning"] = std::move(text);
+        }
+        return seen;
+    }
+
+    static sdk::answer state_in(const bmc::reply& reply) {
         if (!reply.problem.empty()) return {sdk::outcome::unknown, reply.problem};
         auto has = [&reply](const char* line) { return reply.output.find(line) != std::string::npos; };
         if (has("Chassis Power is on\n")) return {sdk::outcome::on, "read back: on"};
@@ -135,7 +144,7 @@ private:
         if (reply.no_login) return {sdk::outcome::failed, reply.problem};
         std::string last;
         for (auto pause = 20ms;; pause = std::min(pause * 2, 200ms)) {
-            auto seen = read_back(device, deadline);
+            auto seen = state_in(device.power("status", deadline));
             if (seen.outcome == wanted) return seen;
             if (!reply.problem.empty()) return {sdk::outcome::unknown, reply.problem};
             // A reading that the deadline has cut short says nothing about the BMC.
@@ -146,6 +155,8 @@ private:
         return {sdk::outcome::unknown, device.title() + " has not confirmed " + state + " within the timeout; " + last};
     }
 
+    sdk::host host_;
+    std::set<std::string> logged_;
     std::map<std::string, bmc, std::less<>> bmcs_;
     std::map<std::string, clock::time_point> out_of_reach_;  // by node: when its BMC was last out of reach
 };

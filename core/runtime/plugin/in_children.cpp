@@ -117,6 +117,7 @@ void ask_status(instance& device, const instance_config& config, trial& seen) {
     for (const auto& node : config.nodes) {
         if (node.name == config.own_node && config.nodes.size() > 1) continue;
         auto told = device.perform({1, verb::status, node.name, {}});
+        seen.warning = told.extra["warning"];
         if (told.outcome == outcome::off) seen.off = node.name;
         if (told.outcome == outcome::on) seen.on = node.name;
         if (told.outcome == outcome::on || told.outcome == outcome::off) return;

@@ -18,7 +18,8 @@ struct trial {
     std::string off;      // the node that the device says is off
     std::string on;       // the node that the device says is on
     std::string taken;    // who has the address already, in the plugin's words; empty = nobody, or no address
-    MAINSTAY_FIELDS(refused, silent, off, on, taken)
+    std::string warning;  // the field of that name in the status of a fencing device
+    MAINSTAY_FIELDS(refused, silent, off, on, taken, warning)
 };
 
 // The question and the answer on the host's socket. The stream ends after each. There is one trial for each instance.

@@ -172,6 +172,62 @@ while True:
     CHECK(host.call(verb::status, "b").outcome == outcome::unknown);
 }
 
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a probe whose session is taken over can't switch the machine") {
+    // While the file `strict` is there, the BMC seems to refuse unsigned sessions. With `attack`, somebody takes the
+    // signatures out of our session, and uses it himself when the login is through.
+    test::child forger({"/usr/bin/python3", "-c", R"(
+import os, socket, struct, sys
+os.chdir(sys.argv[1])
+near, far = socket.socket(type=socket.SOCK_DGRAM), socket.socket(type=socket.SOCK_DGRAM)
+near.bind(("127.0.0.1", 624))
+far.connect(("127.0.0.1", 623))
+far.settimeout(2)
+def ask(data):
+    far.send(data)
+    return bytearray(far.recv(2048))
+def command(session, number, function, *words):
+    body = b"".join(bytes([*part, -sum(part) % 256]) for part in ([0x20, function << 2], [0x81, number << 2, *words]))
+    return ask(struct.pack("<6B4sIH", 6, 0, 255, 7, 6, 0, session, number, len(body)) + body)[22]
+while True:
+    data, asker = near.recvfrom(2048)
+    data, step, attack = bytearray(data), data[4] == 6 and data[5], os.path.exists("attack")
+    if step == 0x14 and data[17]: continue
+    if step == 0x10 and data[36] == 0 and os.path.exists("strict"): data[36] = 0x3f
+    elif step == 0x10 and attack: data[36] = data[44] = 0
+    try: answer = ask(data)
+    except TimeoutError: continue
+    if step == 0x12: print(data[40] & 15, file=open("level", "w"), flush=True)
+    if step == 0x10 and attack and not answer[17]: answer[40] = answer[48] = 1
+    if step == 0x14 and attack:
+        command(data[20:24], 1, 6, 0x3b, 3)
+        print(hex(command(data[20:24], 2, 0, 2, 0)), file=open("answer", "w"), flush=True)
+    near.sendto(answer, asker)
+)",
+                        dir.path()},
+                       [this] { net.enter(); });
+    REQUIRE(test::eventually([this] { return !net.shell("ss -Hlun sport = 624").empty(); }));
+    auto call = [this](verb what, const char* timeout = "15s") {
+        return test::host_process(config({{"port", "624"}, {"cipher", "3"}, {"timeout", timeout}}), &net)
+            .call(what, "b");
+    };
+    test::write_file(dir / "strict", "");
+    for (int round = 0; round < 2; ++round) CHECK_FALSE(call(verb::status).extra.contains("warning"));
+    CHECK(test::read_file(dir / "level") == "3\n");
+
+    test::shell("rm " + dir / "strict");
+    CHECK(test::eventually([&] { return call(verb::status).extra["warning"].ends_with(".unsigned"); }));
+    test::shell("cd " + dir.path() + "; touch strict attack answer");
+    REQUIRE(test::eventually([&] {
+        CHECK(call(verb::status, "1s").outcome == outcome::unknown);
+        return !test::read_file(dir / "answer").empty();
+    }));
+    CHECK(test::read_file(dir / "answer") == "0xd4\n");  // insufficient privilege
+    CHECK(test::read_file(dir / "state") == "on\n");
+
+    test::shell("rm " + dir / "attack");
+    CHECK(test::eventually([&] { return call(verb::off).outcome == outcome::off; }));
+}
+
 TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: the BMC of another node is not believed, though it has the same password") {
     REQUIRE(test::host_process(config(), &net).call(verb::status, "b").outcome == outcome::on);
     bmc.kill(SIGKILL);
