@@ -2,6 +2,7 @@
 // newer beat can still replace a waiting one.
 #include <mainstay/plugin.hpp>
 
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,9 +15,8 @@
 #include <string>
 
 #include "common/serial_port.hpp"
-#include "common/text.hpp"
-#include "common/unique_fd.hpp"
 #include "frame.hpp"
+#include "line.hpp"
 
 namespace {
 
@@ -29,6 +29,7 @@ constexpr std::int64_t first_back_off_us = 100'000;
 constexpr std::int64_t last_back_off_us = 5'000'000;
 // Waiting log frames may fill the line for this long. Further frames are dropped, and their sender repeats them.
 constexpr std::int64_t queue_time_us = 2'000'000;
+constexpr std::chrono::milliseconds first_open_patience{20};
 constexpr std::size_t received_limit = 256;
 
 class serial_link {
@@ -67,27 +68,18 @@ public:
     }
 
     sdk::answer open(std::int64_t now) {
-        std::string problem;
-        port_ = kit::open_serial(device_, settings_, problem);
-        if (port_) {
-            forget();
-            line_free_at_ = now;
-            opened_at_ = now;
-            problem_.clear();
-            return {sdk::outcome::ok, {}};
-        }
-        fail(now, problem);
-        return {sdk::outcome::failed, std::move(problem)};
+        open_port(now, first_open_patience);
+        return {port_ ? sdk::outcome::ok : sdk::outcome::failed, port_.problem()};
     }
 
-    void close() { port_.reset(); }
-    [[nodiscard]] int fd() const { return port_.get(); }
+    void close() { port_.close(); }
+    [[nodiscard]] int fd() const { return port_.socket(); }
     [[nodiscard]] bool wants_write() const { return !sending_.empty() && stuck_; }
 
     std::int64_t tick(std::int64_t now) {
         if (!port_) {
             if (now < retry_at_) return retry_at_;
-            open(now);
+            open_port(now, {});
             if (!port_) return retry_at_;
         }
         if (now - opened_at_ > last_back_off_us) back_off_ = first_back_off_us;
@@ -111,7 +103,7 @@ public:
             logs_.push_back(std::move(frame));
         }
         flush(now);
-        return port_.get() >= 0;
+        return port_.socket() >= 0;
     }
 
     std::size_t receive(std::int64_t now, std::span<std::uint8_t> buffer) {
@@ -132,7 +124,8 @@ public:
 
     [[nodiscard]] sdk::link_report link_state() const {
         sdk::link_report report{sdk::link::ok, {}, {}};
-        if (!port_) report = {sdk::link::local_fault, problem_.empty() ? device_ + ": not open" : problem_, {}};
+        if (auto problem = port_.problem(); !port_ || !problem.empty())
+            report = {sdk::link::local_fault, problem.empty() ? device_ + ": not open" : problem, {}};
         report.counters = {{"sent", std::to_string(sent_)},
                            {"received", std::to_string(received_count_)},
                            {"bad_frames", std::to_string(reader_.bad_frames())},
@@ -156,8 +149,16 @@ private:
         stuck_ = false;
     }
 
-    void fail(std::int64_t now, const std::string& problem) {
-        port_.reset();
+    void open_port(std::int64_t now, std::chrono::milliseconds patience) {
+        if (!port_.open(device_, settings_, patience)) return fail(now);
+        forget();
+        line_free_at_ = now;
+        opened_at_ = now;
+    }
+
+    void fail(std::int64_t now) {
+        const auto problem = port_.problem();
+        port_.close();
         forget();
         retry_at_ = now + back_off_;
         back_off_ = std::min(back_off_ * 2, last_back_off_us);
@@ -172,14 +173,11 @@ private:
                 if (now < line_free_at_ - 2000 || !take_next()) return;
                 line_free_at_ = std::max(now, line_free_at_) + time_of(sending_.size());
             }
-            auto size = ::write(port_.get(), sending_.data(), sending_.size());
+            auto size = ::send(port_.socket(), sending_.data(), sending_.size(), MSG_NOSIGNAL);
             if (size < 0 && errno == EINTR) continue;
             stuck_ = size < static_cast<ssize_t>(sending_.size());
             if (size < 0 && errno == EAGAIN) return;
-            if (size < 0) {
-                fail(now, device_ + ": can't be written: " + kit::error_text(errno));
-                return;
-            }
+            if (size < 0) return fail(now);
             sending_.erase(0, static_cast<std::size_t>(size));
             if (stuck_) return;
             ++sent_;
@@ -210,13 +208,11 @@ private:
     void read_all(std::int64_t now) {
         std::array<std::uint8_t, 4096> buffer{};
         while (port_) {
-            auto size = ::read(port_.get(), buffer.data(), buffer.size());
+            auto size = ::read(port_.socket(), buffer.data(), buffer.size());
             if (size < 0 && errno == EINTR) continue;
             if (size < 0 && errno == EAGAIN) break;
-            if (size <= 0) {
-                fail(now, size == 0 ? device_ + ": hung up" : device_ + ": can't be read: " + kit::error_text(errno));
-                return;
-            }
+            if (size <= 0) return fail(now);
+            problem_.clear();
             reader_.feed(std::span(buffer).first(static_cast<std::size_t>(size)));
             if (size < static_cast<ssize_t>(buffer.size())) break;
         }
@@ -229,8 +225,8 @@ private:
     std::size_t mtu_ = 0;
     std::uint32_t peer_ = 0;
 
-    kit::unique_fd port_;
-    std::string problem_;
+    serial::line port_;
+    std::string problem_;  // the last one in the log
     std::int64_t back_off_ = first_back_off_us;
     std::int64_t retry_at_ = 0;
     std::int64_t opened_at_ = 0;

@@ -125,7 +125,7 @@ void judge_writers_of_data(const named_program& item, const program_looks& looks
         if (seen == nullptr || (seen->what == program_seen::kind::no_file && is_device && !is_port)) continue;
         if (!seen->writer.empty()) writers[seen->writer].push_back(node);
     }
-    const char* remedy = is_port ? ", and so get a healthy node switched off; give the port mode 0600 with a udev rule "
+    const char* remedy = is_port ? ", and so put it out of service; give the port mode 0600 with a udev rule "
                                    "(see heartbeat-serial in plugins.md)"
                                  : "; use a file and directories that only root can write (namei -l shows them)";
     for (const auto& [who, nodes] : writers)

@@ -43,6 +43,7 @@ public:
         REQUIRE(link->open(now()).has_value());
         return std::move(*link);
     }
+    [[nodiscard]] std::string port(const std::string& end) const { return dir_ / end; }
     test::child& relay() { return relay_; }
 
 private:
@@ -209,8 +210,45 @@ TEST_CASE("heartbeat-serial: a dead cable is noticed, and used again when it is 
     // A device that goes away.
     line.relay().kill(SIGKILL);
     CHECK(drive(a, b, beat([&] { return a.link_state().local_fault && b.link_state().local_fault; })));
-    CHECK(a.fd() == -1);
+    CHECK(drive(a, b, [&] { return a.fd() == -1; }));
     line.relay() = test::child();
+}
+
+TEST_CASE("heartbeat-serial: a port that hangs does not hold up the caller") {
+    cable line("115200");
+    auto b = line.open("b");
+    // A reader holds a lock of the terminal while its page is fetched, and nobody delivers that page (userfaultfd).
+    test::child holder({"/usr/bin/python3", "-c", R"(
+import ctypes, fcntl, mmap, os, platform, signal, struct, sys, termios, threading
+signal.alarm(30)
+libc = ctypes.CDLL(None)
+faults = libc.syscall(323 if platform.machine() == "x86_64" else 282, 0)
+if faults < 0: sys.exit(os.rename(sys.argv[1], sys.argv[1] + ".held"))
+page = mmap.mmap(-1, mmap.PAGESIZE, mmap.MAP_PRIVATE)
+place = ctypes.addressof(ctypes.c_char.from_buffer(page))
+fcntl.ioctl(faults, 0xc018aa3f, struct.pack("3Q", 0xaa, 0, 0))
+fcntl.ioctl(faults, 0xc020aa00, struct.pack("4Q", place, mmap.PAGESIZE, 1, 0))
+port = os.open(sys.argv[1], os.O_RDWR | os.O_NOCTTY)
+while struct.unpack("i", fcntl.ioctl(port, termios.FIONREAD, bytes(4)))[0] < 200: pass
+threading.Thread(target=libc.read, args=(port, ctypes.c_void_p(place), 1000)).start()
+os.read(faults, 32)
+open(sys.argv[1] + ".held", "w")
+signal.pause()
+)",
+                        line.port("a")});
+    REQUIRE(b.send(now(), 0, send_kind::log, std::string(200, 'x')));
+    REQUIRE(test::eventually([&] { return ::access(line.port("a.held").c_str(), F_OK) == 0; }));
+    if (::access(line.port("a").c_str(), F_OK) != 0) {
+        WARN("not tried: this kernel has no userfaultfd");
+        return;
+    }
+    auto a = line.open("a");
+    REQUIRE(drive(a, b, [&] { return a.link_state().local_fault; }));
+    CHECK_THAT(a.link_state().text, Contains("its driver does not answer"));
+    holder.kill(SIGKILL);
+    bool arrived = false;
+    auto beat = [&] { return a.send(now(), 1, send_kind::beat, "x") && arrived && !a.link_state().local_fault; };
+    CHECK(drive(a, b, beat, [&](std::string_view) { arrived = true; }));
 }
 
 TEST_CASE("heartbeat-serial: opens a device that comes later") {
@@ -222,9 +260,10 @@ TEST_CASE("heartbeat-serial: opens a device that comes later") {
     };
     auto a = make("a");
     auto b = make("b");
-    CHECK_THAT(a->open(now()).error().message, Contains("can't be opened: No such file"));
-    CHECK_FALSE(b->open(now()).has_value());
-    CHECK(a->link_state().local_fault);
+    (void)a->open(now());
+    (void)b->open(now());
+    CHECK(drive(*a, *b, [&] { return a->link_state().local_fault && b->link_state().local_fault; }));
+    CHECK_THAT(a->link_state().text, Contains("can't be opened: No such file"));
     test::child relay({"/usr/bin/python3", relay_program, dir / "a", dir / "b", "--baud", "115200"});
     bool arrived = false;
     CHECK(drive(
