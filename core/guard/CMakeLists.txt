@@ -28,6 +28,7 @@ mainstay_library(guard
   script_start.cpp
   service.cpp
   service_manager.cpp
+  strangers.cpp
   timely_reader.cpp
   watchdog.cpp
   LINK mainstay_paths)

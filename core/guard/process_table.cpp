@@ -13,6 +13,7 @@
 #include <set>
 
 #include "guard/brand.hpp"
+#include "guard/strangers.hpp"
 #include "guard/unique_fd.hpp"
 
 namespace mainstay::guard {
@@ -64,15 +65,31 @@ std::string only_state(std::string_view status) {
     return kept;
 }
 
+using strangers = std::shared_ptr<slow_strangers>;
+
+strangers strangers_of(const std::string& proc, pid_t guard) {
+    return std::make_shared<slow_strangers>(path_of(proc, guard, "."));
+}
+
+timely_reader::answer read_state(const std::string& process, slow_strangers& crowds) {
+    constexpr std::size_t bytes_max = 8192;
+    if (crowds.leaves_out(process)) return {};
+    auto found = timely_reader::read_whole(process + "/status", bytes_max);
+    if (found.text.size() >= bytes_max) crowds.count(process);
+    only_state(found.text).swap(found.text);
+    return found;
+}
+
 // Reads `status` of these processes or threads, and leaves out those that are gone. Not `stat`: since Linux 6.18 that
 // waits for an exec that somebody holds up. And not in our own thread: the reader holds the memory of the process. If
 // that ends meanwhile, the reader closes the files that it had mapped, and a user can make such a close wait.
-std::vector<process_info> read_states(const std::string& directory, const std::vector<pid_t>& pids, bool& blind) {
-    constexpr std::size_t status_bytes_max = 4096;
+std::vector<process_info> read_states(const std::string& directory, const std::vector<pid_t>& pids,
+                                      const strangers& crowds, bool& blind) {
     std::vector<std::string> paths;
     paths.reserve(pids.size());
-    for (auto pid : pids) paths.push_back(path_of(directory, pid, "status"));
-    auto files = timely_reader::read_all(std::move(paths), status_bytes_max, only_state);
+    for (auto pid : pids) paths.push_back(path_of(directory, pid, "."));
+    auto files =
+        timely_reader::read_all(std::move(paths), [crowds](const auto& path) { return read_state(path, *crowds); });
     blind = blind || !files;
     std::vector<process_info> out;
     for (const auto& file : std::move(files).value_or(std::vector<timely_reader::answer>{})) {
@@ -93,26 +110,27 @@ std::vector<process_info> read_states(const std::string& directory, const std::v
 }
 
 // A thread that is missing now may have started another one that is not in the list, so it counts as alive.
-bool all_threads_ended(const std::string& proc, pid_t pid, bool& blind) {
+bool all_threads_ended(const std::string& proc, pid_t pid, const strangers& crowds, bool& blind) {
     auto tasks = path_of(proc, pid, "task");
     auto threads = numbers_in(tasks);
     if (!threads) return false;
-    auto seen = read_states(tasks, *threads, blind);
+    auto seen = read_states(tasks, *threads, crowds, blind);
     auto is_dead = [](const process_info& thread) { return thread.first_thread_ended; };
     return seen.size() == threads->size() && std::all_of(seen.begin(), seen.end(), is_dead) &&
            threads == numbers_in(tasks);
 }
 
-std::vector<process_info> read_processes(const std::string& proc, const std::vector<pid_t>& pids, bool& blind) {
-    auto all = read_states(proc, pids, blind);
+std::vector<process_info> read_processes(const std::string& proc, const std::vector<pid_t>& pids,
+                                         const strangers& crowds, bool& blind) {
+    auto all = read_states(proc, pids, crowds, blind);
     for (auto& each : all)
         if (!blind && each.first_thread_ended && each.has_threads)
-            each.zombie = all_threads_ended(proc, each.pid, blind);
+            each.zombie = all_threads_ended(proc, each.pid, crowds, blind);
     return all;
 }
 
-bool read_process(const std::string& proc, pid_t pid, process_info& out, bool& blind) {
-    auto found = read_processes(proc, {pid}, blind);
+bool read_process(const std::string& proc, pid_t pid, process_info& out, const strangers& crowds, bool& blind) {
+    auto found = read_processes(proc, {pid}, crowds, blind);
     if (!found.empty()) out = std::move(found.front());
     return !found.empty();
 }
@@ -125,6 +143,7 @@ std::map<pid_t, process_info> with_parents(const std::string& proc, pid_t root, 
     std::multimap<pid_t, pid_t> children;
     std::map<pid_t, int> tries;
     std::vector<pid_t> open;
+    const auto crowds = strangers_of(proc, root);
     auto note = [&](process_info process) {
         auto pid = process.pid;
         children.emplace(process.parent, pid);
@@ -137,7 +156,8 @@ std::map<pid_t, process_info> with_parents(const std::string& proc, pid_t root, 
         open.pop_back();
         auto parent = known.contains(pid) ? known[pid].parent : 0;
         if (parent == 0 || pid == root || known.contains(parent) || ++tries[pid] > tries_max) continue;
-        if (process_info found; read_process(proc, parent, found, blind) || read_process(proc, pid, found, blind)) {
+        if (process_info found;
+            read_process(proc, parent, found, crowds, blind) || read_process(proc, pid, found, crowds, blind)) {
             note(std::move(found));
             continue;
         }
@@ -158,35 +178,6 @@ std::set<pid_t> ended_children(const std::string& proc) {
     for (pid_t pid : numbers_in(proc).value_or(std::vector<pid_t>{}))
         if (has_one(P_PID, pid)) found.insert(pid);
     return found;
-}
-
-std::string_view unified_group(std::string_view cgroups) {
-    auto at = cgroups.starts_with("0::") ? 0 : cgroups.find("\n0::");
-    return at == std::string_view::npos ? "" : cgroups.substr(at, cgroups.find('\n', at + 1) - at);
-}
-
-// Anybody can copy a brand, but only root can move a process out of a login session or out of another service. A
-// package's own processes may be elsewhere too: `su -` puts them into a session that is no login ("session-c1"). A user
-// can make such a session as well, but he takes the login uid of his login or cron job along. The same holds for
-// `systemd-run --scope`. Any other group, and one that can't be read, is somebody else's.
-bool is_of_somebody_else(std::string_view group, std::string_view own, bool other_login) {
-    if (own.empty() || group == own || group.starts_with(std::string(own) + (own.ends_with('/') ? "" : "/")))
-        return false;
-    // Below a unit, its user may choose the names of the groups. So only the first unit in the path counts.
-    for (auto rest = group; rest.find('/') != std::string_view::npos;) {
-        rest.remove_prefix(rest.find('/') + 1);
-        auto name = rest.substr(0, rest.find('/'));
-        if (name.ends_with(".slice")) continue;
-        bool is_scope = name.ends_with(".scope");
-        if (name == "mainstay.service" || (name.starts_with("mainstay-") && !is_scope && !name.ends_with(".service")))
-            return false;
-        if (name.ends_with(".service")) return true;
-        if (!is_scope) continue;
-        // Only root makes groups below a session. A guard that was started by hand has its packages there.
-        if (name.starts_with("session-") && rest.substr(name.size()).starts_with("/mainstay-")) return false;
-        return other_login || name != rest || !(name.starts_with("session-c") || name.starts_with("run-"));
-    }
-    return true;
 }
 
 // The user of a service can give his processes the marks of another package, but he leaves the control group of his
@@ -268,7 +259,7 @@ void collect_threads(pid_t child) {
 bool has_ended(pid_t pid) {
     process_info info;
     bool blind = false;
-    return read_process("/proc", pid, info, blind) && info.zombie;
+    return read_process("/proc", pid, info, strangers_of("/proc", ::getpid()), blind) && info.zombie;
 }
 
 std::uint64_t start_of(pid_t pid) {
@@ -291,7 +282,7 @@ std::uint64_t parse_start(std::string_view line) {
 std::optional<std::vector<process_info>> process_table::look_at_states() const {
     auto pids = numbers_in(proc_);
     bool blind = !pids;
-    auto all = read_processes(proc_, pids.value_or(std::vector<pid_t>{}), blind);
+    auto all = read_processes(proc_, pids.value_or(std::vector<pid_t>{}), strangers_of(proc_, root_), blind);
     return blind ? std::nullopt : std::optional(std::move(all));
 }
 

@@ -23,7 +23,9 @@ constexpr std::chrono::milliseconds answer_patience{200};  // with one file
 constexpr std::size_t left_at_once = 4;                    // so long the guard may stand still
 constexpr std::size_t left_max = 64;                       // each has a stack in locked memory
 
-timely_reader::answer read_whole(const std::string& path, std::size_t bytes_max) {
+}  // namespace
+
+timely_reader::answer timely_reader::read_whole(const std::string& path, std::size_t bytes_max) {
     timely_reader::answer out;
     unique_fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (!file) out.error = errno;
@@ -37,23 +39,20 @@ timely_reader::answer read_whole(const std::string& path, std::size_t bytes_max)
     return out;
 }
 
-}  // namespace
-
 bool is_our_trouble(int code) { return code == EMFILE || code == ENFILE || code == ENOMEM; }
 
 // One walk over the files, in a thread of its own.
 class timely_reader::errand {
 public:
-    errand(std::vector<std::string> paths, std::size_t bytes_max, excerpt keep)
-        : paths_(std::move(paths)), bytes_max_(bytes_max), keep_(keep) {}
+    errand(std::vector<std::string> paths, file_reader read_one)
+        : paths_(std::move(paths)), read_one_(std::move(read_one)) {}
 
     void run() {
         std::unique_lock lock(mutex_);
         while (!left_behind_ && answers_.size() < paths_.size()) {
             const auto& path = paths_[answers_.size()];
             lock.unlock();
-            auto found = read_whole(path, bytes_max_);
-            if (keep_ != nullptr) keep_(found.text).swap(found.text);
+            auto found = read_one_(path);
             lock.lock();
             answers_.push_back(std::move(found));
             came_.notify_all();
@@ -82,8 +81,7 @@ public:
 
 private:
     const std::vector<std::string> paths_;
-    const std::size_t bytes_max_;
-    const excerpt keep_;
+    const file_reader read_one_;
     std::mutex mutex_;
     std::condition_variable came_;
     std::vector<answer> answers_;
@@ -94,6 +92,11 @@ private:
 
 std::vector<timely_reader::answer> timely_reader::read(const std::vector<std::string>& paths, std::size_t bytes_max,
                                                        excerpt keep) {
+    auto read_one = [bytes_max, keep](const std::string& path) {
+        auto found = read_whole(path, bytes_max);
+        if (keep != nullptr) keep(found.text).swap(found.text);
+        return found;
+    };
     auto end = clock::now() + walk_time_;
     std::erase_if(left_, [](const auto& item) { return item->is_over(); });
     std::vector<answer> out(paths.size());
@@ -107,7 +110,7 @@ std::vector<timely_reader::answer> timely_reader::read(const std::vector<std::st
         std::vector<std::string> asked;
         asked.reserve(wanted.size());
         for (auto i : wanted) asked.push_back(paths[i]);
-        auto walk = std::make_shared<errand>(std::move(asked), bytes_max, keep);
+        auto walk = std::make_shared<errand>(std::move(asked), read_one);
         // Where no thread is to be had, who is to be ended has to be found all the same.
         if (!run_beside([walk] { walk->run(); })) walk->run();
         auto came = walk->wait(end);
@@ -122,10 +125,10 @@ std::vector<timely_reader::answer> timely_reader::read(const std::vector<std::st
 }
 
 std::optional<std::vector<timely_reader::answer>> timely_reader::read_all(std::vector<std::string> paths,
-                                                                          std::size_t bytes_max, excerpt keep) {
+                                                                          const file_reader& read_one) {
     std::vector<answer> out;
     for (std::size_t held = 0; held < left_at_once; ++held) {
-        auto walk = std::make_shared<errand>(paths, bytes_max, keep);
+        auto walk = std::make_shared<errand>(paths, read_one);
         if (!run_beside([walk] { walk->run(); })) walk->run();
         auto came = walk->wait();
         paths.erase(paths.begin(), paths.begin() + static_cast<std::ptrdiff_t>(came.size()));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,8 +33,12 @@ public:
                                            excerpt keep = nullptr);
     // For files that hold up one reader, but not the next: such a file is read again. Returns nothing if that happens
     // too often.
+    // `read_one` runs in other threads, which may outlive the call.
+    using file_reader = std::function<answer(const std::string& path)>;
     [[nodiscard]] static std::optional<std::vector<answer>> read_all(std::vector<std::string> paths,
-                                                                     std::size_t bytes_max, excerpt keep);
+                                                                     const file_reader& read_one);
+    // Has no time limit.
+    [[nodiscard]] static answer read_whole(const std::string& path, std::size_t bytes_max);
 
 private:
     class errand;

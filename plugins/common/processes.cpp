@@ -1,6 +1,7 @@
 #include "common/processes.hpp"
 
 #include <dirent.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -103,6 +104,10 @@ std::vector<process> processes_that(const std::function<bool(const std::string&)
         auto pid = static_cast<pid_t>(std::stol(name));
         auto place = "/proc/" + name;
         if (pid == ::getpid() || pid == 1) continue;
+        // Even the status of a user's process can be slow to read, but not the owner of its directory.
+        struct stat info {};
+        if (std::chrono::steady_clock::now() > users_until && ::stat(place.c_str(), &info) == 0 && info.st_uid != 0)
+            continue;
         auto handle = handle_of(pid);
         bool of_root = is_of_root(place);
         if ((!of_root && std::chrono::steady_clock::now() > users_until) || !holds(place)) continue;

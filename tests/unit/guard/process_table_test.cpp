@@ -258,3 +258,23 @@ TEST_CASE("many slow files together hold a look up only for its own time") {
     CHECK(found.back().text.empty());  // the time was over before its turn
     const std::fstream end_of_waiting(paths.front(), std::ios::in | std::ios::out);
 }
+
+TEST_CASE("a look leaves out the crowd of a user with thousands of groups, and nobody else") {
+    made_up_proc proc;
+    auto add = [&proc](pid_t pid, pid_t parent, const std::string& group) {
+        proc.add(pid, parent, "");
+        proc.place(pid, group, "7");
+        std::ofstream(proc.path() + '/' + std::to_string(pid) + "/status", std::ios::app)
+            << "Groups:\t" << std::string(20000, '1');
+    };
+    add(10, 0, "/system.slice/mainstay.service");
+    add(11, 10, "/user.slice/user-8.slice/user@8.service/own.scope");
+    for (pid_t pid = 20; pid < 30; ++pid) add(pid, 10, "/system.slice/mainstay.service/mainstay-g-web");
+    for (pid_t pid = 30; pid < 40; ++pid) add(pid, 10, "/user.slice/user-7.slice/session-c1.scope");
+    for (pid_t pid = 100; pid < 200; ++pid)
+        add(pid, pid - 1, "/user.slice/user-7.slice/session-" + std::to_string(pid) + ".scope");
+    auto all = process_table(proc.path(), 10).look();
+    REQUIRE(all);
+    CHECK(std::count_if(all->begin(), all->end(), [](const auto& each) { return each.pid < 100; }) == 22);
+    CHECK(all->size() <= 30);
+}
