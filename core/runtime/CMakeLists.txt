@@ -11,6 +11,7 @@ mainstay_library(runtime
   instance_configs.cpp
   key_change.cpp
   key_spread.cpp
+  key_talk.cpp
   links.cpp
   machine_watch.cpp
   node_reports.cpp

@@ -17,13 +17,14 @@
 #include "model/timing.hpp"
 #include "node/peers/wire.hpp"
 #include "runtime/clock.hpp"
-#include "runtime/key_spread.hpp"
 #include "runtime/plugin/heartbeat_link.hpp"
 #include "runtime/punctual.hpp"
 
 namespace mainstay::runtime {
 
 namespace {
+
+using send_kind = plugin::heartbeat_link::send_kind;
 
 constexpr std::size_t datagram_max = 65536;
 constexpr duration ping_period{1'000'000};
@@ -149,19 +150,21 @@ struct links::worker {
     std::map<std::string, time_point> unlisted;   // nodes with the cluster's key that no configuration here names
     std::map<std::string, std::string> unusable;  // links whose plugin could not be made, and why
     node::links_seen told;                        // as last seen by the core
-    key_spread spreading;
-    key_spread watching;  // who uses the key that was spread
-    next_key coming;
     link_handlers tell;
+    key_talk talk{name,
+                  sealing,
+                  {.send = [this](const auto& to, auto frame, bytes body) { everywhere(to, frame, std::move(body)); },
+                   .tell = [this](key_news news) { tell.keys(std::move(news)); },
+                   .session_began = [this](time_point now) { known_at = now + session_known; }}};
 
     worker(const cluster_keys& keys, const std::string& own) : name(own), sealing(keys, new_session(), own) {}
 
     void configure(const wanted_links& wanted);
     std::unique_ptr<link> make(const cluster_config& cluster, const link_in_use& wanted);
     static std::vector<std::uint32_t> ends_of(const link& on, const std::string& peer);
-    static void give(link& on, std::uint32_t peer, plugin::heartbeat_link::send_kind kind, const bytes& datagram);
-    static void put(link& on, std::uint32_t peer, plugin::heartbeat_link::send_kind kind, const bytes& sealed);
-    void everywhere(const std::string& to, plugin::heartbeat_link::send_kind kind, frame_kind frame, bytes body);
+    static void give(link& on, std::uint32_t peer, send_kind kind, const bytes& datagram);
+    static void put(link& on, std::uint32_t peer, send_kind kind, const bytes& sealed);
+    void everywhere(const std::string& to, frame_kind frame, bytes body);
     void beats_every(duration period, time_point now);
     void send_beat(const bytes& published, duration waited, time_point now, bool all);
     void woken_by(link& by, bool has_given, time_point now);
@@ -174,14 +177,11 @@ struct links::worker {
     void greet(link& on, std::uint32_t peer);
     void greet_next(link& on, const bytes* hello);
     void greet_outsider(link& on, const std::string& peer);
-    void use_next_key(time_point now);
-    void drop_next_key();
     void about_keys(time_point now);
-    void key_came(const seals::opened& item, time_point now);
     void greeted(link& from, std::string_view datagram, time_point now);
     void take(link& from, const seals::opened& item, time_point now);
     void control(link& from, const seals::opened& item, time_point now);
-    void put(link& on, const std::string& peer, plugin::heartbeat_link::send_kind kind, const bytes& sealed);
+    void put(link& on, const std::string& peer, send_kind kind, const bytes& sealed);
     void ping(time_point now);
     void probe(link& on);
     [[nodiscard]] bool is_dead(link& item, time_point now) const;
@@ -192,8 +192,7 @@ struct links::worker {
 links::links(const std::string& own_name, const cluster_keys& keys, std::string plugin_dir, link_handlers tell)
     : shared_(std::make_unique<shared>()) {
     worker_ = std::make_unique<worker>(keys, own_name);
-    // The former daemon may have confirmed this key, and the node that has offered it counts on that.
-    if (keys.next) (void)worker_->coming.takes("another node", *keys.next, boot_now() - keys.next_age);
+    worker_->talk.resume(keys, boot_now());
     worker_->plugin_dir = std::move(plugin_dir);
     worker_->tell = std::move(tell);
     event_fd_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -229,7 +228,7 @@ void links::watch_thread(duration passed, duration patience) {
     shared_->unread += passed;
     if (shared_->unread < std::max(patience, 2 * shared_->beat.period) || std::exchange(shared_->hangs, true)) return;
     node::links_seen seen;
-    seen.links.emplace_back("all links", "the heartbeat thread hangs, perhaps in the driver of a serial port");
+    seen.links.emplace_back("all links", "the heartbeat thread hangs, perhaps in the plugin of a link");
     worker_->tell.seen(std::move(seen));
 }
 
@@ -268,12 +267,7 @@ void links::ask(std::function<void(worker&)> what) {
 }
 
 void links::spread_key(const seal_key& item, std::vector<std::string> nodes) {
-    ask([item, nodes = std::move(nodes)](worker& me) {
-        auto now = boot_now();
-        if (!me.coming.takes(me.name, item, now)) return me.tell.keys(key_spread_end{{}, me.coming.holder()});
-        me.sealing.accept(item);
-        me.spreading.begin(item, nodes, now);
-    });
+    ask([item, nodes = std::move(nodes)](worker& me) { me.talk.spread(item, nodes, boot_now()); });
 }
 
 void links::accept_key(const seal_key& next) {
@@ -281,25 +275,18 @@ void links::accept_key(const seal_key& next) {
 }
 
 void links::key_taken(const std::string& from, const seal_key& item) {
-    ask([from, key = secret::name_of(item)](worker& me) {
-        me.everywhere(from, plugin::heartbeat_link::send_kind::log, frame_kind::key_taken, key);
-    });
+    ask([from, key = secret::name_of(item)](worker& me) { me.everywhere(from, frame_kind::key_taken, key); });
 }
 
 void links::use_next_key(std::vector<std::string> nodes) {
-    ask([nodes = std::move(nodes)](worker& me) {
-        me.use_next_key(boot_now());
-        me.watching.begin(me.spreading.key(), nodes, boot_now());
-    });
+    ask([nodes = std::move(nodes)](worker& me) { me.talk.use_spread_key(nodes, boot_now()); });
 }
 
 // Usually a greeting with that key has come first. But somebody may drop the greetings.
 void links::key_changed(std::string key, std::set<std::string> without) {
     ask([key = std::move(key), without = std::move(without)](worker& me) {
         me.sealing.shut_out(key, without);
-        if (!me.sealing.is_next(key)) return;
-        me.use_next_key(boot_now());
-        me.tell.keys(next_key_used{});
+        if (me.sealing.is_next(key)) me.talk.follow(boot_now());
     });
 }
 
@@ -356,8 +343,7 @@ void links::run() {
         for (auto& item : asked) item(me);
         me.about_keys(now);
         me.sealing.time_passes(now);
-        for (auto& item : sends)
-            me.everywhere(item.to, plugin::heartbeat_link::send_kind::log, frame_kind::data, std::move(item.data));
+        for (auto& item : sends) me.everywhere(item.to, frame_kind::data, std::move(item.data));
         if (alive && (urgent || now >= me.next_beat)) {
             me.send_beat(beat.data, waited, now, urgent);
             if (now >= me.next_beat) me.next_beat = std::max(me.next_beat + me.beat_period, now + me.beat_period / 2);
@@ -483,12 +469,12 @@ std::unique_ptr<links::link> links::worker::make(const cluster_config& cluster, 
     return fresh;
 }
 
-void links::worker::put(link& on, std::uint32_t peer, plugin::heartbeat_link::send_kind kind, const bytes& sealed) {
+void links::worker::put(link& on, std::uint32_t peer, send_kind kind, const bytes& sealed) {
     bool whole = !on.slow || on.sent++ % long_form_every == 0;
     give(on, peer, kind, whole ? long_form(sealed) : short_form(sealed));
 }
 
-void links::worker::give(link& on, std::uint32_t peer, plugin::heartbeat_link::send_kind kind, const bytes& datagram) {
+void links::worker::give(link& on, std::uint32_t peer, send_kind kind, const bytes& datagram) {
     if (datagram.size() > on.transport.mtu()) return;
     on.transport.send(boot_now(), peer, kind, datagram);
     // What a busy line has queued is sent by tick, which must be asked again when it had nothing to do.
@@ -502,20 +488,18 @@ std::vector<std::uint32_t> links::worker::ends_of(const link& on, const std::str
     return out;
 }
 
-void links::worker::put(link& on, const std::string& peer, plugin::heartbeat_link::send_kind kind,
-                        const bytes& sealed) {
+void links::worker::put(link& on, const std::string& peer, send_kind kind, const bytes& sealed) {
     for (auto end : ends_of(on, peer)) put(on, end, kind, sealed);
 }
 
-void links::worker::everywhere(const std::string& to, plugin::heartbeat_link::send_kind kind, frame_kind frame,
-                               bytes body) {
+void links::worker::everywhere(const std::string& to, frame_kind frame, bytes body) {
     auto sealed = sealing.seal(frame, std::move(body), to);
     for (auto& item : list) {
         if (to.empty()) {
-            put(*item, plugin::heartbeat_link::all_peers, kind, sealed);
+            put(*item, plugin::heartbeat_link::all_peers, send_kind::log, sealed);
         } else {
             greet_outsider(*item, to);
-            put(*item, to, kind, sealed);
+            put(*item, to, send_kind::log, sealed);
         }
     }
 }
@@ -549,7 +533,7 @@ void links::worker::send_beat(const bytes& published, duration waited, time_poin
         auto period = std::min(item->beat_period, std::max(beat_period, item->shortest_period));
         if (due) item->next_beat = std::max(item->next_beat + period, now + period / 2);
         for (auto end : audience_on(*item)) {
-            put(*item, end, plugin::heartbeat_link::send_kind::beat, sealed);
+            put(*item, end, send_kind::beat, sealed);
             if (now < known_at && !item->slow) greet(*item, end);
         }
         greet_next(*item, says_hello ? &sealed : nullptr);
@@ -571,7 +555,7 @@ std::vector<std::uint32_t> links::worker::audience_on(const link& on) const {
 
 // A greeting names our session. It is repeated, because each one may be lost.
 void links::worker::greet(link& on, std::uint32_t peer) {
-    for (const auto& word : sealing.hello()) give(on, peer, plugin::heartbeat_link::send_kind::log, word);
+    for (const auto& word : sealing.hello()) give(on, peer, send_kind::log, word);
 }
 
 // With each beat one node outside the audience is greeted. So all nodes come to know each other's sessions, which a
@@ -582,7 +566,7 @@ void links::worker::greet_next(link& on, const bytes* hello) {
     if (peer == name || is_in_audience(on, peer)) return;
     auto end = static_cast<std::uint32_t>(on.in_turn);
     greet(on, end);
-    if (hello != nullptr) put(on, end, plugin::heartbeat_link::send_kind::beat, *hello);
+    if (hello != nullptr) put(on, end, send_kind::beat, *hello);
 }
 
 // A node that gets no beats may not know our session yet. The message is lost then, and its repetition gets through.
@@ -606,7 +590,7 @@ void links::worker::ping(time_point now) {
         auto sealed = sealing.seal(frame_kind::ping, with_time(boot_now()));
         for (auto end : audience_on(*item)) {
             greet(*item, end);
-            put(*item, end, plugin::heartbeat_link::send_kind::log, sealed);
+            put(*item, end, send_kind::log, sealed);
         }
     }
 }
@@ -616,7 +600,7 @@ void links::worker::probe(link& on) {
     for (std::size_t i = 0; i < on.names.size(); ++i) {
         if (!on.current[i] || on.names[i] == name || !is_in_audience(on, on.names[i])) continue;
         auto body = with_time(boot_now()) + with_time(time_point{duration{static_cast<std::int64_t>(since.value)}});
-        put(on, static_cast<std::uint32_t>(i), plugin::heartbeat_link::send_kind::log,
+        put(on, static_cast<std::uint32_t>(i), send_kind::log,
             sealing.seal(frame_kind::ping, std::move(body), on.names[i]));
     }
 }
@@ -685,66 +669,22 @@ void links::worker::greeted(link& from, std::string_view datagram, time_point no
         unlisted[heard->sender] = now;
         return;
     }
-    if (heard->by_next) {
-        use_next_key(now);
-        tell.keys(next_key_used{});
-    }
+    if (heard->by_next) talk.follow(now);
     if (heard->is_new_holder) tell.log("info", "gives its session key to a new daemon of " + heard->sender);
-    watching.answered(heard->sender);
+    talk.greeted_by(heard->sender);
     for (auto& item : list) {
         if (item->slow && !heard->for_slow_links) continue;
         for (const auto& answer : heard->answers)
-            for (auto end : ends_of(*item, heard->sender))
-                give(*item, end, plugin::heartbeat_link::send_kind::log, answer);
+            for (auto end : ends_of(*item, heard->sender)) give(*item, end, send_kind::log, answer);
     }
-}
-
-void links::worker::use_next_key(time_point now) {
-    coming.free();
-    sealing.use_next(new_session(), now);
-    known_at = now + session_known;
-}
-
-void links::worker::drop_next_key() {
-    coming.free();
-    sealing.drop_next();
-    tell.keys(next_key_given_up{});
 }
 
 void links::worker::about_keys(time_point now) {
-    for (const auto& node : spreading.due(now))
-        if (auto sealed = sealing.seal_for(node, secret::view_of(spreading.key())))
-            everywhere(node, plugin::heartbeat_link::send_kind::log, frame_kind::key_offered, std::move(*sealed));
-    if (auto end = spreading.ended(now)) {
-        if (!end->missing.empty() || !end->busy.empty()) {
-            drop_next_key();
-            everywhere("", plugin::heartbeat_link::send_kind::log, frame_kind::key_given_up,
-                       secret::name_of(spreading.key()));
-        }
-        tell.keys(std::move(*end));
-    }
-    if (auto end = watching.ended(now)) tell.keys(key_use_end{std::move(end->missing)});
+    talk.tick(now);
     // What comes in short form counts for the last session that was named.
     if (sealing.goes_over(now))
         for (auto& item : list) item->sent = 0;
     if (sealing.forgets(now)) tell.log("info", "who has only the former key is not heard any more");
-}
-
-void links::worker::key_came(const seals::opened& item, time_point now) {
-    if (item.kind == frame_kind::key_taken) return spreading.taken(item.sender, item.body);
-    if (item.kind == frame_kind::key_refused) return spreading.refused(item.body);
-    if (!coming.is_newest(item.sender, bytes(item.session.begin(), item.session.end()), item.counter)) return;
-    if (item.kind == frame_kind::key_given_up) {
-        // An earlier build names no key. Any other key may be the one that the sender uses already.
-        if (item.sender == coming.holder() && (item.body.empty() || coming.is_named(item.body))) drop_next_key();
-        return;
-    }
-    auto raw = sealing.open_from(item.session, item.body);
-    auto key = raw ? secret::key_from(*raw) : std::nullopt;
-    // The offer may be for a former session of this node. Any frame makes the sender forget that one.
-    if (!key) return everywhere(item.sender, plugin::heartbeat_link::send_kind::log, frame_kind::ping, with_time(now));
-    if (coming.takes(item.sender, *key, now)) return tell.keys(key_offered{item.sender, *key});
-    everywhere(item.sender, plugin::heartbeat_link::send_kind::log, frame_kind::key_refused, coming.holder());
 }
 
 void links::worker::take(link& from, const seals::opened& item, time_point now) {
@@ -772,10 +712,10 @@ void links::worker::control(link& from, const seals::opened& item, time_point no
     std::string_view own(reinterpret_cast<const char*>(sealing.session_now().data()), session_bytes);
     if (item.kind == frame_kind::ping) {
         bytes answer(reinterpret_cast<const char*>(item.session.data()), item.session.size());
-        put(from, item.sender, plugin::heartbeat_link::send_kind::log,
-            sealing.seal(frame_kind::pong, answer + body, item.sender));
+        put(from, item.sender, send_kind::log, sealing.seal(frame_kind::pong, answer + body, item.sender));
     } else if (item.kind >= frame_kind::key_offered) {
-        if (item.first_copy) key_came(item, now);
+        // An offer may be for a former session of this node. Any frame makes the sender forget that one.
+        if (item.first_copy && !talk.take(item, now)) everywhere(item.sender, frame_kind::ping, with_time(now));
     } else if (item.kind == frame_kind::pong && body.starts_with(own)) {
         auto sent = time_from(std::string_view(body).substr(session_bytes));
         if (sent >= time_point{} && sent <= now) from.peers[item.sender].round_trip = now - sent;

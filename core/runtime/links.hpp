@@ -17,7 +17,7 @@
 #include "base/result.hpp"
 #include "model/config.hpp"
 #include "node/io.hpp"
-#include "runtime/key_spread.hpp"
+#include "runtime/key_talk.hpp"
 #include "runtime/seal.hpp"
 
 namespace mainstay::runtime {
@@ -50,18 +50,6 @@ struct wanted_links {
     // links are not new.
     log_index since;
 };
-
-// News about a change of the cluster's key (key_change.hpp).
-struct key_offered {
-    std::string from;
-    seal_key key;
-};
-struct next_key_used {};      // by another node
-struct next_key_given_up {};  // by the node that has offered it
-struct key_use_end {
-    std::vector<std::string> missing;  // the nodes that were not seen to use this node's new key
-};
-using key_news = std::variant<key_offered, key_spread_end, next_key_used, next_key_given_up, key_use_end>;
 
 // All are called on the heartbeat thread. `seen` tells what is wrong on this machine, whenever it changes. If
 // that thread hangs, publish() calls `seen`.

@@ -1,0 +1,71 @@
+#include "runtime/key_talk.hpp"
+
+namespace mainstay::runtime {
+
+void key_talk::resume(const cluster_keys& keys, time_point now) {
+    if (keys.next) (void)coming_.takes("another node", *keys.next, now - keys.next_age);
+}
+
+void key_talk::spread(const seal_key& item, const std::vector<std::string>& nodes, time_point now) {
+    if (!coming_.takes(name_, item, now)) return out_.tell(key_spread_end{{}, coming_.holder()});
+    sealing_.accept(item);
+    spreading_.begin(item, nodes, now);
+}
+
+void key_talk::use_spread_key(const std::vector<std::string>& nodes, time_point now) {
+    use_next(now);
+    watching_.begin(spreading_.key(), nodes, now);
+}
+
+void key_talk::follow(time_point now) {
+    use_next(now);
+    out_.tell(next_key_used{});
+}
+
+void key_talk::use_next(time_point now) {
+    coming_.free();
+    sealing_.use_next(new_session(), now);
+    out_.session_began(now);
+}
+
+void key_talk::drop_next() {
+    coming_.free();
+    sealing_.drop_next();
+    out_.tell(next_key_given_up{});
+}
+
+void key_talk::tick(time_point now) {
+    for (const auto& node : spreading_.due(now))
+        if (auto sealed = sealing_.seal_for(node, secret::view_of(spreading_.key())))
+            out_.send(node, frame_kind::key_offered, std::move(*sealed));
+    if (auto end = spreading_.ended(now)) {
+        if (!end->missing.empty() || !end->busy.empty()) {
+            drop_next();
+            out_.send("", frame_kind::key_given_up, secret::name_of(spreading_.key()));
+        }
+        out_.tell(std::move(*end));
+    }
+    if (auto end = watching_.ended(now)) out_.tell(key_use_end{std::move(end->missing)});
+}
+
+bool key_talk::take(const seals::opened& item, time_point now) {
+    if (item.kind == frame_kind::key_taken) spreading_.taken(item.sender, item.body);
+    if (item.kind == frame_kind::key_refused) spreading_.refused(item.body);
+    if (item.kind != frame_kind::key_offered && item.kind != frame_kind::key_given_up) return true;
+    if (!coming_.is_newest(item.sender, bytes(item.session.begin(), item.session.end()), item.counter)) return true;
+    if (item.kind == frame_kind::key_given_up) {
+        // An earlier build names no key. Any other key may be the one that the sender uses already.
+        if (item.sender == coming_.holder() && (item.body.empty() || coming_.is_named(item.body))) drop_next();
+        return true;
+    }
+    auto raw = sealing_.open_from(item.session, item.body);
+    auto key = raw ? secret::key_from(*raw) : std::nullopt;
+    if (!key) return false;
+    if (coming_.takes(item.sender, *key, now))
+        out_.tell(key_offered{item.sender, *key});
+    else
+        out_.send(item.sender, frame_kind::key_refused, coming_.holder());
+    return true;
+}
+
+}  // namespace mainstay::runtime
