@@ -31,6 +31,29 @@ bool has_condition(const settings& unit) {
     return count("Condition") > count(unit_permits);
 }
 
+// The paths of lines such as AssertPathExists=/a. With a `!` or a `|`, the word "yes" stands before the path.
+word_list demanded_paths(const word_list& tests) {
+    word_list out;
+    for (std::size_t i = 1; i < tests.size(); ++i)
+        for (const char* kind :
+             {"PathExists", "PathIsDirectory", "DirectoryNotEmpty", "FileNotEmpty", "FileIsExecutable"})
+            if (tests[i - 1].ends_with(kind) && tests[i].starts_with('/')) out.push_back(tests[i]);
+    return out;
+}
+
+// The files without which systemd does not start the unit.
+word_list demanded_files(const settings& unit) {
+    auto out = demanded_paths(unit.all_of({"Asserts", "Conditions"}));
+    if (unit.commands.contains("ExecStartPre") && !unit.commands.at("ExecStartPre").empty()) return out;
+    const auto files = unit.all("EnvironmentFiles");
+    for (std::size_t i = 0; i < files.size(); ++i) {
+        bool is_optional = i + 1 < files.size() && files[i + 1] == "yes";
+        if (files[i].starts_with('/') && !is_optional && files[i].find_first_of("*?[") == std::string::npos)
+            out.push_back(files[i]);
+    }
+    return out;
+}
+
 class lack_finder {
 public:
     lack_finder(word_list coming, const settings_source& settings_of)
@@ -42,10 +65,14 @@ public:
         for (std::size_t i = 0; i < std::min(needed_.size(), units_max); ++i)
             if (auto lack = add_needs_of(settings_of_(needed_[i])); !lack.empty()) return lack;
         if (runs_nothing(top) && parts_.empty()) return needed_.front() + " has no parts";
-        for (const auto& name : needed_)
-            if (auto unit = settings_of_(name); name == needed_.front() || !has_condition(unit))
-                if (auto program = missing_program(unit); !program.empty())
-                    return needs(name, program, "missing or not executable");
+        for (const auto& name : needed_) {
+            const auto unit = settings_of_(name);
+            if (name != needed_.front() && has_condition(unit)) continue;
+            if (auto program = missing_program(unit); !program.empty())
+                return needs(name, program, "missing or not executable");
+            for (const auto& file : demanded_files(unit))
+                if (is_missing_file(file)) return needs(name, file, "missing");
+        }
         return {};
     }
 
@@ -102,13 +129,25 @@ private:
         // The mode counts, and not access(): root may have no rights on a file server.
         struct stat info {};
         if (::stat(program.c_str(), &info) == 0 ? (info.st_mode & 0111U) != 0 : errno != ENOENT) return false;
+        return !may_be_mounted(program);
+    }
+
+    // Other units of the package may make files while they start, but hardly in /etc or /usr.
+    [[nodiscard]] bool is_missing_file(const std::string& file) const {
+        if (has_word(coming_, "/") || file.starts_with("/run/") || file.starts_with("/dev/")) return false;
+        if (needed_.size() > 1 && !file.starts_with("/etc/") && !file.starts_with("/usr/")) return false;
+        struct stat info {};
+        return ::stat(file.c_str(), &info) != 0 && errno == ENOENT && !may_be_mounted(file);
+    }
+
+    [[nodiscard]] bool may_be_mounted(const std::filesystem::path& file) const {
         std::error_code none;
-        for (auto at = program; at.has_relative_path(); at = at.parent_path()) {
+        for (auto at = file; at.has_relative_path(); at = at.parent_path()) {
             // A link may lead to a file system that is mounted later.
             bool is_link = std::filesystem::is_symlink(at, none) && !has_word({"/bin", "/sbin", "/lib"}, at);
-            if (is_link || has_word(coming_, at)) return false;
+            if (is_link || has_word(coming_, at)) return true;
         }
-        return true;
+        return false;
     }
 
     word_list coming_;

@@ -1,4 +1,4 @@
-// Does this machine lack a unit or a program without which a unit can't do its work?
+// Does this machine lack a unit, a program or a file without which a unit can't do its work?
 #pragma once
 
 #include <string>

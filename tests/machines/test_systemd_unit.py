@@ -147,6 +147,15 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "hactl package move web node2")
         self.assertNotEqual(self.on("node2", "pgrep -ox nginx"), stray)
 
+    def test_a_database_that_exists_on_one_node_only(self):
+        self.form_as_the_readme_says()
+        self.on("node2", "mv /etc/postgresql/15/main /root/away")
+        self.machines.write("node1", "/root/db.conf", DB)
+        for command in ("package add db.conf", "status"):
+            self.until("node1", f"hactl {command} 2>&1 | tr -s ' \\n' ' '", "postgresql.conf, which is missing on node2")
+        self.on("node2", "mv /root/away /etc/postgresql/15/main")
+        self.until("node1", "hactl status", "any one of 2 nodes")
+
     def test_a_large_target_and_what_its_standby_lacks(self):
         self.form_as_the_readme_says()
         workers = [f"worker-with-a-rather-long-name-for-its-queue@{i}.service" for i in range(24)]
