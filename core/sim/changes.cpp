@@ -348,6 +348,8 @@ void fault_source::member_returns(bool links_are_well) {
         bool ignored = waits.starts_with("nothing: ") || (links_are_well && waits.find("reset") != std::string::npos);
         bool stale = daemon == nullptr || daemon->state().formed();
         if (in ? !ignored : has_vote(*leader, name)) continue;
+        // A former leader may not know that the node has come back since, and has the only vote now.
+        if (leader->log().active().back().set.version < world_.committed_voters().version) return;
         if (!in) changed.cluster.nodes.push_back(machines_.at(name));
         if (!in && !stale) continue;
         world_.count("mark_member_reset");
