@@ -167,8 +167,9 @@ problems judge_trials(const std::vector<new_instance>& instances, const std::vec
                              {},
                              {}});
         }
+        // This one names no keyword: the line is right, and the device works.
         if (!trials[i].warning.empty())
-            found.push_back({problem::level::warning, where, keyword, trials[i].warning, {}, {}});
+            found.push_back({problem::level::warning, where, {}, trials[i].warning, {}, {}});
         // Many machines can't reach their own BMC. That does not matter where other nodes ask it.
         bool only_own = keyword == "stonith_plugin" && config.nodes.size() == 1 &&
                         config.nodes[0].name == config.own_node && !heard.empty();
