@@ -140,7 +140,7 @@ public:
         if (machine_->is_service_disabled())
             all.emplace_back(
                 "this node would not come back after a boot or a fence: systemctl enable mainstay. If the service is "
-                "masked, unmask it before any shutdown, or its packages fail to halt");
+                "masked, unmask it first");
         const auto& cluster = node_->state().config.cluster;
         const auto* own = is_virtual_ ? node_named(cluster, options_.node) : nullptr;
         if (own != nullptr && !own->watchdog_device.empty() && fence_levels(cluster, own->name).empty())

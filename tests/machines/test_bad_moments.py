@@ -4,6 +4,7 @@ from case import MachinesCase
 SLOW_UNIT = "[Service]\nExecStartPre=/bin/sh -c '[ ! -e /run/slow ] || sleep 1000'\nExecStart=/bin/sleep 5000\n"
 BY_SYSTEMCTL = "#!/bin/sh\ncase $1 in start | stop) exec systemctl $1 app ;; esac\n"
 APP = "package_name app\nexternal_script /etc/mainstay/app.sh\n"
+SLEEPER = "package_name app\nnode_name node1\nnode_name node2\nservice_name s\nservice_cmd /bin/sleep 5000\n"
 ORDER = "systemctl show -p Before nginx"
 
 
@@ -42,6 +43,20 @@ class BadMoments(MachinesCase):
         self.machines.write("node1", "/usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n", 0o755)
         self.assertIn("Nothing was removed", self.refused("node1", "dpkg --remove mainstay"))
         self.runs_on("node1")
+
+    def test_a_masked_service_stops_in_good_order(self):
+        self.form_as_the_readme_says()
+        self.machines.write("node1", "/root/app.conf", SLEEPER, 0o600)
+        self.on("node1", "hactl package add /root/app.conf")
+        self.runs_on("node1", "app")
+        self.on("node1", "hactl node detach node1; systemctl mask --now mainstay; pgrep -x sleep")
+        self.on("node1", "systemctl unmask mainstay; systemctl start mainstay")
+        self.until("node1", "hactl node attach node1 && echo is back", "is back")
+        self.on("node1", "systemctl mask mainstay")
+        self.power_off("node1")
+        for package in ("web", "app"):
+            self.runs_on("node2", package)
+            self.assertIn(f"package {package} on node1: halted", self.on("node2", "hactl history"))
 
     def test_a_revert_and_a_reset_leave_the_unit_to_the_cluster(self):
         self.form_as_the_readme_says()
