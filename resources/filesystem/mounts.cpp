@@ -125,10 +125,15 @@ std::optional<mount_entry> mounted_at(const std::string& directory) {
     return found;
 }
 
-std::vector<std::string> plain_mounts_below(const std::string& directory) {
+static std::vector<std::string> mounts_below(const std::string& directory) {
     std::vector<std::string> places;
     for (const auto& item : mounts_in("/proc/self/mountinfo"))
         if (item.directory.starts_with(directory + '/')) places.push_back(item.directory);
+    return places;
+}
+
+std::vector<std::string> plain_mounts_below(const std::string& directory) {
+    auto places = mounts_below(directory);
     for (const auto& outer : places)
         for (const auto& inner : places)
             if (inner.starts_with(outer + '/')) return {};
@@ -137,8 +142,7 @@ std::vector<std::string> plain_mounts_below(const std::string& directory) {
 
 std::string mounted_below(const std::string& directory) {
     std::string names;
-    for (const auto& item : mounts_in("/proc/self/mountinfo"))
-        if (item.directory.starts_with(directory + '/')) names += (names.empty() ? "" : " ") + item.directory;
+    for (const auto& place : mounts_below(directory)) names += (names.empty() ? "" : " ") + place;
     return names;
 }
 

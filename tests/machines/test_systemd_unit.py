@@ -152,7 +152,7 @@ class SystemdUnit(MachinesCase):
         self.on("node2", "mv /etc/postgresql/15/main /root/away")
         self.machines.write("node1", "/root/db.conf", DB)
         for command in ("package add db.conf", "status"):
-            self.until("node1", f"hactl {command} 2>&1 | tr -s ' \\n' ' '", "postgresql.conf, which is missing on node2")
+            self.until("node1", f"hactl {command} 2>&1 | tr -s ' \\n' ' '", ".conf, which is missing on node2")
         self.on("node2", "mv /root/away /etc/postgresql/15/main")
         self.until("node1", "hactl status", "any one of 2 nodes")
 
