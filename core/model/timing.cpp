@@ -120,8 +120,10 @@ std::string explain(const timings& t) {
         bool whole = value.count() % 1'000 == 0;
         return whole ? duration_text(value) : fmt::format("{:g}ms", static_cast<double>(value.count()) / 1e3);
     };
-    auto out = fmt::format("member timeout  {:>9}\nheartbeat       {:>9}\n", text(t.member_timeout),
-                           text(t.heartbeat_interval));
+    auto out = fmt::format(
+        "member timeout  {:>9}  a node that stalls so long counts as dead: raise it if machines swap or pause\n"
+        "heartbeat       {:>9}\n",
+        text(t.member_timeout), text(t.heartbeat_interval));
     out += fmt::format(
         "election        {:>9}  at most: member timeout + {} candidates x {} + {} round trips of {} + {} syncs of {}\n",
         text(t.election), t.voters, text(t.rank_step), election_round_trips, text(t.round_trip), election_syncs,

@@ -443,10 +443,10 @@ private:
             return add(cluster::package_halt{item.name(), item.now->generation, leaving_.at(item.name())});
         }
         bool wish = item.now->wish.node || item.now->wish.avoid || item.now->wish.anywhere;
-        if (wish && item.now->phase == package_phase::running && item.where == item.now->owner)
-            add(cluster::package_move_given_up{item.name(), item.refused == 0
-                                                                ? "it is where it should be"
-                                                                : plan_->text_of(plan_->refused(item).front())});
+        if (!wish || item.now->phase != package_phase::running || item.where != item.now->owner) return;
+        if (item.refused == 0) return add(cluster::package_move_given_up{item.name(), "it is where it should be"});
+        const auto first = plan_->refused(item).front();
+        add(cluster::package_move_given_up{item.name(), state_.node_name(first.node) + ": " + plan_->text_of(first)});
     }
 
     [[nodiscard]] std::string why_halt(const subject& item) {
