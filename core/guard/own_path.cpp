@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/statvfs.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -46,6 +47,15 @@ bool may_be_mounted_by_a_user(int file) {
     return ::fstatfs(file, &kind) != 0 || (kind.f_type == fuse_magic && (kind.f_flags & ST_NOSUID) != 0);
 }
 
+std::set<std::string> writers_by_mode(const std::string& path, const struct stat& info) {
+    std::set<std::string> out;
+    if ((info.st_mode & S_IWOTH) != 0) out.insert("anybody");
+    if ((info.st_mode & S_IWGRP) == 0) return out;  // with an access control list, this bit is its mask
+    if (info.st_gid != 0) out.insert("gid " + std::to_string(info.st_gid));
+    if (::getxattr(path.c_str(), "system.posix_acl_access", nullptr, 0) > 0) out.insert("somebody in an ACL");
+    return out;
+}
+
 result<place> place_of(const std::string& path) {
     auto wrong = [&path](const std::string& why) { return fail(path + ": " + why); };
     auto slash = path.rfind('/');
@@ -60,10 +70,12 @@ result<place> place_of(const std::string& path) {
         struct stat held {};
         if (!next || ::fstat(next.get(), &held) != 0) return wrong(std::strerror(errno));
         if (!S_ISLNK(held.st_mode)) {
-            shared = (held.st_mode & S_IWOTH) != 0 || ((held.st_mode & S_IWGRP) != 0 && held.st_gid != 0);
+            shared = !writers_by_mode("/proc/self/fd/" + std::to_string(next.get()), held).empty();
             movable = movable || !is_ours(held) || (shared && (held.st_mode & S_ISVTX) == 0) ||
                       may_be_mounted_by_a_user(next.get());
             found.directory = std::move(next);
+            if (name == ".." && !found.way.empty()) found.way.erase(found.way.rfind('/'));
+            if (name != ".." && name != ".") found.way.append("/") += name;
             continue;
         }
         if (!is_ours(held)) return wrong(name + " is a symbolic link of another user");
@@ -73,7 +85,9 @@ result<place> place_of(const std::string& path) {
         auto size = ::readlinkat(next.get(), "", target, sizeof target);
         if (size <= 0) return wrong(std::strerror(errno));
         rest.insert(0, target, static_cast<std::size_t>(size));
-        if (target[0] == '/') found.directory.reset(::open("/", directory_flags));
+        if (target[0] != '/') continue;
+        found.directory.reset(::open("/", directory_flags));
+        found.way.clear();
     }
     return found;
 }

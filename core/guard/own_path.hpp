@@ -1,6 +1,9 @@
 // Paths of files that root writes in directories that may belong to somebody else.
 #pragma once
 
+#include <sys/stat.h>
+
+#include <set>
 #include <string>
 
 #include "base/result.hpp"
@@ -11,7 +14,11 @@ namespace mainstay::guard {
 struct place {
     unique_fd directory;
     std::string name;
+    std::string way{};  // the names that have led to the directory, without links; empty for "/"
 };
+
+// Who other than root and the owner may write the file: "anybody", "gid 104", "somebody in an ACL".
+[[nodiscard]] std::set<std::string> writers_by_mode(const std::string& path, const struct stat& info);
 
 // Opens the directory that holds `path`. It follows only links that belong to root or to the calling user, because the
 // owner of a directory could otherwise lead the guard to any file.

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
 
 #include <algorithm>
 #include <array>
@@ -28,18 +27,11 @@ namespace {
 
 namespace fs = std::filesystem;
 
-void add_by_mode(const fs::path& path, const struct stat& info, std::set<std::string>& out) {
-    if ((info.st_mode & S_IWOTH) != 0) out.insert("anybody");
-    if ((info.st_mode & S_IWGRP) == 0) return;  // with an access control list, this bit is its mask
-    if (info.st_gid != 0) out.insert("gid " + std::to_string(info.st_gid));
-    if (::getxattr(path.c_str(), "system.posix_acl_access", nullptr, 0) > 0) out.insert("somebody in an ACL");
-}
-
 void add_writers(const fs::path& path, const struct stat& info, std::set<std::string>& out) {
     if (info.st_uid != 0 && info.st_uid != ::geteuid()) out.insert("uid " + std::to_string(info.st_uid));
     // In a sticky directory nobody can replace a directory of somebody else. For files, see writers_on_the_way().
     bool sticky = S_ISDIR(info.st_mode) && (info.st_mode & S_ISVTX) != 0;
-    if (!S_ISLNK(info.st_mode) && !sticky) add_by_mode(path, info, out);
+    if (!S_ISLNK(info.st_mode) && !sticky) out.merge(writers_by_mode(path, info));
 }
 
 std::set<std::string> writers_on_the_way(const fs::path& path, bool sticky_protects = true) {
@@ -64,8 +56,8 @@ std::set<std::string> writers_on_the_way(const fs::path& path, bool sticky_prote
         add_writers(next, info, out);
         // A user can move one of root's files or links into a sticky directory, but not one of root's directories.
         if (struct stat above{}; !S_ISDIR(info.st_mode) && ::stat(here.c_str(), &above) == 0)
-            add_by_mode(here, above, out);
-        if (!sticky_protects && S_ISDIR(info.st_mode)) add_by_mode(next, info, out);
+            out.merge(writers_by_mode(here, above));
+        if (!sticky_protects && S_ISDIR(info.st_mode)) out.merge(writers_by_mode(next, info));
         if (!S_ISLNK(info.st_mode)) {
             if (may_be_mounted_by_a_user(file.get())) {
                 out.insert("whoever has mounted " + next.string() + " (FUSE with nosuid)");
@@ -80,7 +72,8 @@ std::set<std::string> writers_on_the_way(const fs::path& path, bool sticky_prote
         --links_left;
     }
     // The way ends in a directory. Even if that is sticky, others can make the file that is missing there.
-    if (struct stat last{}; ::stat(here.c_str(), &last) == 0 && S_ISDIR(last.st_mode)) add_by_mode(here, last, out);
+    if (struct stat last{}; ::stat(here.c_str(), &last) == 0 && S_ISDIR(last.st_mode))
+        out.merge(writers_by_mode(here, last));
     return out;
 }
 

@@ -14,37 +14,12 @@
 #include <fstream>
 
 #include "base/limits.hpp"
+#include "guard/own_path.hpp"
 #include "guard/writers.hpp"
 
 namespace mainstay::runtime {
 
 namespace {
-
-// Follows only the symbolic links of root and of this user. Another user's link could lead to any directory.
-result<unique_fd> open_directory(int from, const std::filesystem::path& path, int links_left) {
-    unique_fd at(::openat(from, path.is_absolute() ? "/" : ".", O_PATH | O_CLOEXEC));
-    for (const auto& name : path.relative_path()) {
-        if (name.empty()) continue;
-        unique_fd next(::openat(at.get(), name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
-        struct stat info {};
-        if (!next || ::fstat(next.get(), &info) != 0) return fail(std::strerror(errno));
-        if (S_ISLNK(info.st_mode)) {
-            if (info.st_uid != 0 && info.st_uid != ::geteuid())
-                return fail(name.string() + " is a symbolic link of another user");
-            // The owner of the directory may have given that name to another link.
-            if (::fstat(at.get(), &info) != 0 || (info.st_uid != 0 && info.st_uid != ::geteuid()))
-                return fail(name.string() + " is a symbolic link in a directory of another user");
-            std::array<char, PATH_MAX + 1> target{};
-            if (links_left == 0 || ::readlinkat(next.get(), "", target.data(), PATH_MAX) < 0)
-                return fail(std::strerror(ELOOP));
-            auto behind = open_directory(at.get(), target.data(), links_left - 1);
-            if (!behind) return behind;
-            next = std::move(*behind);
-        }
-        at = std::move(next);
-    }
-    return at;
-}
 
 named_text read_if_roots(const std::string& path) {
     auto wrong = against_own_file(path);
@@ -101,11 +76,11 @@ result<void> write_private_file(const std::string& path, std::string_view text) 
 }
 
 result<void> replace_file(const std::string& path, std::string_view text, unsigned mode) {
-    constexpr int links_max = 8;
-    const std::filesystem::path given(path);
-    auto directory = open_directory(AT_FDCWD, given.parent_path(), links_max);
-    if (!directory) return fail(path + " can't be written: " + directory.error().message);
-    auto target = "/proc/self/fd/" + std::to_string(directory->get()) + '/' + given.filename().string();
+    std::error_code none;
+    const auto whole = std::filesystem::absolute(path, none).string();
+    const auto place = guard::place_of(whole);
+    if (!place) return fail(path + " can't be written" + place.error().message.substr(whole.size()));
+    auto target = "/proc/self/fd/" + std::to_string(place->directory.get()) + '/' + place->name;
     auto fresh = target + ".XXXXXX";
     unique_fd file(::mkostemp(fresh.data(), O_CLOEXEC));
     while (file && !text.empty()) {

@@ -1,4 +1,5 @@
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include <catch2/catch.hpp>
@@ -98,6 +99,11 @@ TEST_CASE("a log leads to no other file, whoever owns its directory") {
     REQUIRE(::chmod(d.file("sticky").c_str(), 01777) == 0);
     std::filesystem::create_directory_symlink(d.path, d.file("sticky/moved"));
     refused(d.file("sticky/moved/victim"), "others may write");
+    // setfacl -m u:nobody:rwx. After the version come the rights and the kind of each entry, and its user.
+    const std::uint32_t acl[] = {2, 0x70001, ~0U, 0x70002, nobody, 0x50004, ~0U, 0x70010, ~0U, 0x50020, ~0U};
+    REQUIRE(::chmod(d.file("sticky").c_str(), 0755) == 0);
+    if (::setxattr(d.file("sticky").c_str(), "system.posix_acl_access", acl, sizeof acl, 0) == 0)
+        refused(d.file("sticky/moved/victim"), "others may write");
     // A link that root made is the administrator's.
     std::filesystem::create_directory_symlink(d.file("theirs"), d.file("logs"));
     log_file good(d.file("logs/new.log"));
