@@ -21,6 +21,7 @@
 #include "holders.hpp"
 #include "mount_point.hpp"
 #include "mounts.hpp"
+#include "started.hpp"
 
 namespace {
 
@@ -102,8 +103,7 @@ public:
         bool checked = std::exchange(checked_, false);
         if (auto now = mounted()) {
             if (is_ours(*now) == fs::same_source::yes) {
-                started_ = true;
-                fs::mark_as_of_a_package(now->directory, true);
+                take(now->directory);
                 return {sdk::outcome::ok, source_ + " was mounted already"};
             }
             return {sdk::outcome::failed, now->source + " is mounted on " + directory_ + " already"};
@@ -125,12 +125,14 @@ public:
 
     sdk::answer stop() {
         auto retries = params_.integer("umount_retries");
+        std::string place;     // of the mount that the start has made
         bool was_own = false;  // if true, a mount at this place may now be another package's
         for (std::int64_t tried = 0;; ++tried) {
             auto own = fs::moved_from(directory_);
             if (!own && was_own) return released(sdk::outcome::ok, {});
             was_own = own.has_value();
-            auto now = own ? own : mounted();
+            if (auto made = fs::started_for(directory_)) place = made->directory;
+            auto now = own ? own : place.empty() ? mounted() : fs::mounted_at(place);
             if (!now) return released(sdk::outcome::ok, {});
             // A different file system is mounted there. We must neither unmount it nor end the processes that use it.
             if (!own && is_ours(*now) == fs::same_source::no)
@@ -155,6 +157,9 @@ public:
 
     sdk::answer status() {
         auto now = mounted();
+        if (auto made = fs::started_for(directory_); made && (!now || now->directory != made->directory))
+            return {sdk::outcome::not_running,
+                    "it is mounted on " + made->directory + " now: a link was changed, or a directory renamed"};
         if (!now) return {sdk::outcome::not_running, directory_ + " is no mount point"};
         if (is_ours(*now) != fs::same_source::yes && now->type != type_)
             return {sdk::outcome::not_running, now->source + " is mounted on " + directory_};
@@ -182,8 +187,7 @@ private:
             }
             auto wrong = point.mover.empty() ? mount(point.path) : fs::mount_exactly(directory_, point, mount);
             if (wrong.empty()) {
-                started_ = true;
-                fs::mark_as_of_a_package(point.path, true);
+                take(point.path);
                 return {sdk::outcome::ok, {}};
             }
             auto busy = fs::hidden_by_mount(point.path);
@@ -192,6 +196,13 @@ private:
                 return {sdk::outcome::failed,
                         "mount of " + source_ + ": " + wrong + kept_busy_by(busy) + about_space(wrong)};
         }
+    }
+
+    void take(const std::string& path) {
+        started_ = true;
+        fs::mark_as_of_a_package(path, true);
+        // Where a user may move it, mount_exactly() keeps the note.
+        if (auto made = fs::mounted_at(path); made && fs::mover_of(path).empty()) fs::note_start(directory_, *made);
     }
 
     // The kernel copies each mount into the namespaces of users, and refuses it if one of those is full.
@@ -257,6 +268,7 @@ private:
     // Makes the answer of stop() once the file system is unmounted. The stop still fails if the disk is in use.
     sdk::answer released(sdk::outcome outcome, std::string text) {
         fs::forget_mount(directory_);
+        fs::forget_start(directory_);
         constexpr auto patience = 3s;  // the kernel may take a moment after the unmount
         auto until = std::chrono::steady_clock::now() + patience;
         auto device = is_local() ? fs::block_device_of(source_) : std::string();
@@ -278,17 +290,16 @@ private:
     // Read-only is no fault if the options ask for it, if nothing else is possible, or if this is part of another file
     // system.
     [[nodiscard]] bool may_be_read_only() const {
-        auto options = ',' + params_.text("mount_options") + ',';
-        for (char& each : options)
-            if (each == ' ') each = ',';
-        for (const char* word : {",ro,", ",-r,", ",--read-only,", ",bind,", ",rbind,"})
-            if (options.find(word) != std::string::npos) return true;
+        if (fs::allows_read_only(params_.text("mount_options"))) return true;
         for (const char* type : {"iso9660", "squashfs", "erofs", "cramfs", "udf", "none", "overlay"})
             if (type_ == type) return true;
         return false;
     }
 
     [[nodiscard]] fs::same_source is_ours(const fs::mount_entry& entry) const {
+        if (entry.directory == "/" || fs::is_started_for_another(directory_, entry)) return fs::same_source::no;
+        // The path of the source may lead elsewhere by now.
+        if (auto made = fs::started_for(directory_); made && made->id == entry.id) return fs::same_source::yes;
         return fs::mounted_from(source_, type_, entry, directory_);
     }
 

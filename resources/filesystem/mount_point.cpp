@@ -31,11 +31,6 @@ std::string mark_of(const std::string& path) {
     return "/run/mainstay/mounted-" + std::to_string(std::hash<std::string>()(path));
 }
 
-// The kernel reuses mount ids, so we compare more than the id.
-std::string identity_of(const mount_entry& item) {
-    return item.id + ' ' + item.device + ' ' + item.source + ' ' + item.root;
-}
-
 }  // namespace
 
 result<mount_point> find_mount_point(const std::string& directory) {
@@ -47,6 +42,8 @@ result<mount_point> find_mount_point(const std::string& directory) {
     auto path = kit::link_target(fixed_name(found->directory));
     // A user can move the directory so deep that the kernel does not tell its path. Then nobody knows who owns the way.
     if (path.empty()) return fail(directory + " has a path that is too long");
+    // A user can move the directory meanwhile. If it has left a bind mount, the kernel even calls it "/".
+    if (path != (found->way.empty() ? "/" : found->way)) return fail(directory + " is being moved");
     return mount_point{std::move(found->directory), path, mover_of(path)};
 }
 

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -46,6 +47,27 @@ std::string number_of(const struct stat& device) {
 }
 
 }  // namespace
+
+std::string identity_of(const mount_entry& item) {
+    return item.id + ' ' + item.device + ' ' + item.source + ' ' + item.root;
+}
+
+bool allows_read_only(std::string options) {
+    std::replace_if(
+        options.begin(), options.end(), [](char c) { return c == ',' || c == '=' || c == '"'; }, ' ');
+    std::istringstream words(options);
+    for (std::string word; words >> word;) {
+        if (word.starts_with('-') && !word.starts_with("--")) {
+            // Short options may stand together, and the value of -o may follow without a blank.
+            auto value = word.find('o');
+            if (word.find_first_of("rBR") < value) return true;
+            word.erase(0, value + 1);
+        }
+        for (const char* known : {"ro", "--read-only", "bind", "rbind", "--bind", "--rbind"})
+            if (word == known) return true;
+    }
+    return false;
+}
 
 std::string device_path(const std::string& source) {
     constexpr std::array names{std::pair{"UUID=", "/dev/disk/by-uuid/"}, std::pair{"LABEL=", "/dev/disk/by-label/"},

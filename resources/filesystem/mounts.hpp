@@ -42,4 +42,10 @@ enum class same_source { yes, no, unknown };
 // The file behind a loop device, by its name in /sys/dev/block or /sys/block; empty when it is none.
 [[nodiscard]] std::string backing_file(const std::string& device);
 
+// The kernel reuses mount ids, so this has more than the id.
+[[nodiscard]] std::string identity_of(const mount_entry& item);
+
+// True if these options of `mount` ask for read-only, or for a bind mount.
+[[nodiscard]] bool allows_read_only(std::string options);
+
 }  // namespace mainstay::filesystem

@@ -501,3 +501,61 @@ TEST_CASE("filesystem: a process with endless maps does not hold up a start") {
     REQUIRE(test::eventually([&] { return test::read_file(dir / "ready") == "1"; }));
     CHECK(host.call(verb::start).outcome == outcome::ok);
 }
+
+TEST_CASE("filesystem: the halt finds the mount after root has changed the way to it") {
+    const test::scratch dir;
+    test::shell("cd " + dir.path() + "; mkdir -p source r1/data r2/data; ln -s r1 now");
+    auto config = mounting(dir / "source", dir / "now/data", "none", {{"mount_options", "-o bind"}});
+    test::host_process host(config, nullptr, own_mounts);
+    REQUIRE(host.call(verb::start).text.empty());
+    test::shell("cd " + dir.path() + GENERATE(as<std::string>(), "; ln -sfn r2 now", "; mv r1 r3"));
+    CHECK_THAT(host.call(verb::status).text, Contains("/data now"));
+    CHECK(host.call(verb::stop).outcome == outcome::ok);
+    CHECK_THAT(test::read_file("/proc/" + std::to_string(host.process().pid()) + "/mounts"), !Contains(dir.path()));
+}
+
+TEST_CASE("filesystem: another package does not take the mount under another spelling") {
+    const test::scratch dir;
+    test::shell("cd " + dir.path() + "; mkdir source place; ln -s place link");
+    auto on = [&dir](const char* name) {
+        return mounting(dir / "source", dir / name, "none", {{"mount_options", "-o bind"}});
+    };
+    test::host_process host(on("place"), nullptr, own_mounts);
+    REQUIRE(host.call(verb::start).text.empty());
+    auto mounts = "/proc/" + std::to_string(host.process().pid()) + "/ns/mnt";
+    test::host_process other(on("link"), nullptr,
+                             [&mounts] { ::setns(::open(mounts.c_str(), O_RDONLY | O_CLOEXEC), 0); });
+    CHECK(other.call(verb::start).outcome == outcome::failed);
+    (void)other.call(verb::stop);
+    CHECK(host.call(verb::status).outcome == outcome::ok);
+    CHECK(host.call(verb::stop).outcome == outcome::ok);
+}
+
+TEST_CASE("filesystem: read-only can be asked for in many spellings") {
+    const test::scratch dir;
+    for (const char* options : {"-oro", "--options=ro", "-vr", "-o\tro", "-orelatime"}) {
+        CAPTURE(options);
+        test::host_process host(mounting("tmpfs", dir.path(), "tmpfs", {{"mount_options", options}}), nullptr,
+                                own_mounts);
+        REQUIRE(host.call(verb::start).outcome == outcome::ok);
+        in_sight_of(host, "mount -o remount,ro " + dir.path());
+        CHECK((host.call(verb::status).outcome == outcome::ok) == (std::string(options) != "-orelatime"));
+        CHECK(host.call(verb::stop).outcome == outcome::ok);
+    }
+}
+
+// The kernel gives the path "/" for such a directory. This test only asks for the status: a stop would have ended all
+// processes of the machine.
+TEST_CASE("filesystem: a directory that is moved out of its bind mount is not taken for the root") {
+    const test::scratch dir;
+    test::shell("cd " + dir.path() + "; mkdir app; install -d -o 4711 his his/var his/var/logs away away/logs");
+    test::host_process host(mounting("tmpfs", dir / "app/var/logs", "tmpfs"), nullptr, own_mounts);
+    in_sight_of(host, "mount --bind " + dir / "his " + dir / "app");
+    test::child swapper({"/usr/bin/python3", "-c", R"(
+import ctypes, sys
+swap = ctypes.CDLL(None).renameat2
+while True: swap(-100, sys.argv[1].encode(), -100, sys.argv[2].encode(), 2)
+)",
+                         dir / "his/var", dir / "away"});
+    for (int look = 0; look < 3000; ++look) REQUIRE_THAT(host.call(verb::status).text, Contains("is no mount point"));
+}

@@ -1,0 +1,70 @@
+#include "started.hpp"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+
+#include "common/processes.hpp"
+
+namespace mainstay::filesystem {
+
+namespace {
+
+constexpr const char* notes_folder = "/run/mainstay-mounts/";
+
+struct start_note {
+    std::string identity;
+    std::string path;
+    std::string anchor;
+};
+
+std::string note_name(const std::string& directory) { return std::to_string(std::hash<std::string>()(directory)); }
+
+// A mount point can't be renamed. So its name and the directory that holds it stay the same.
+std::string anchor_of(const std::filesystem::path& path) {
+    struct stat above {};
+    (void)::stat(path.parent_path().c_str(), &above);
+    return std::to_string(above.st_dev) + ' ' + std::to_string(above.st_ino) + ' ' + path.filename().string();
+}
+
+start_note read_note(const std::string& name) {
+    start_note note;
+    std::ifstream in(notes_folder + name);
+    for (auto* field : {&note.identity, &note.path, &note.anchor}) std::getline(in, *field, '\0');
+    return note;
+}
+
+}  // namespace
+
+void note_start(const std::string& directory, const mount_entry& made) {
+    (void)::mkdir(notes_folder, 0700);
+    std::ofstream(notes_folder + note_name(directory))
+        << identity_of(made) << '\0' << made.directory << '\0' << anchor_of(made.directory);
+}
+
+void forget_start(const std::string& directory) { (void)::unlink((notes_folder + note_name(directory)).c_str()); }
+
+std::optional<mount_entry> started_for(const std::string& directory) {
+    const auto note = read_note(note_name(directory));
+    if (note.identity.empty()) return std::nullopt;
+    for (auto& item : mounts_in("/proc/self/mountinfo"))
+        if (identity_of(item) == note.identity &&
+            (item.directory == note.path || anchor_of(item.directory) == note.anchor))
+            return std::move(item);
+    return std::nullopt;
+}
+
+bool is_started_for_another(const std::string& directory, const mount_entry& item) {
+    auto names_it = [&item](const std::string& name) {
+        const auto note = read_note(name);
+        return note.identity == identity_of(item) && note.path == item.directory;
+    };
+    if (names_it(note_name(directory))) return false;
+    const auto all = kit::entries_of(notes_folder);
+    return std::any_of(all.begin(), all.end(), names_it);
+}
+
+}  // namespace mainstay::filesystem
