@@ -45,6 +45,11 @@ word_list demanded_paths(const word_list& tests) {
 word_list demanded_files(const settings& unit) {
     auto out = demanded_paths(unit.all_of({"Asserts", "Conditions"}));
     if (unit.commands.contains("ExecStartPre") && !unit.commands.at("ExecStartPre").empty()) return out;
+    bool is_made = !unit.all_of({"RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths", "MountImages",
+                                 "TemporaryFileSystem", "PAMName", "StateDirectory", "CacheDirectory", "LogsDirectory",
+                                 "ConfigurationDirectory"})
+                        .empty();
+    if (auto place = unit.one("WorkingDirectory"); place.starts_with('/') && !is_made) out.push_back(place);
     const auto files = unit.all("EnvironmentFiles");
     for (std::size_t i = 0; i < files.size(); ++i) {
         bool is_optional = i + 1 < files.size() && files[i + 1] == "yes";

@@ -110,7 +110,8 @@ public:
     explicit unit_resource(const sdk::setup& setup)
         : params_(setup.params), host_(setup.host), unit_(params_.text("unit")) {
         if (unit_.find('/') != std::string::npos) throw sdk::refused("unit '" + unit_ + "' is a path, and no name");
-        unit_ = mainstay::full_unit_name(unit_);
+        name_ = mainstay::full_unit_name(unit_);
+        unit_ = mainstay::systemd_unit::unit_behind(name_);
         (void)reach_systemd().look_at(unit_);  // a bad name, or a machine without systemd, is found before any start
     }
 
@@ -121,6 +122,7 @@ public:
             if (auto stopped = stop(); stopped.outcome != sdk::outcome::ok) return stopped;
         }
         auto systemd = reach_systemd();
+        if (unit_ == name_ || systemd.is_down_for_good(unit_)) stand_for(systemd.real_name(name_));
         auto before = systemd.look_at(unit_);
         if (before.load != "loaded") return {sdk::outcome::not_running, unit_ + " is " + before.load + " on this node"};
         // The start would fail, and systemd would remove the pid file, which is all that shows that server.
@@ -193,6 +195,7 @@ public:
             if (back == family.end()) {
                 mainstay::systemd_unit::forget_family(unit_);
                 stop_empty_wholes(systemd);
+                stand_for(name_);
                 return {sdk::outcome::ok, {}};
             }
             if (round == rounds) return {sdk::outcome::failed, *back + " did not stop: something starts it again"};
@@ -223,6 +226,11 @@ public:
     }
 
 private:
+    void stand_for(std::string unit) {
+        mainstay::systemd_unit::note_unit_behind(name_, unit);
+        unit_ = std::move(unit);
+    }
+
     [[nodiscard]] unit_manager reach_systemd() const {
         return unit_manager([this] { host_.log(sdk::severity::warning, "systemd does not answer; still waiting"); });
     }
@@ -417,7 +425,7 @@ private:
     // `systemctl revert` removes them. A shutdown would then end the unit before its package is halted.
     void restore_drop_ins(unit_manager& systemd, const std::string& unit) {
         std::error_code none;
-        bool runs_here = std::filesystem::exists(mainstay::unit_permits + ('/' + unit_), none);
+        bool runs_here = std::filesystem::exists(mainstay::unit_permits + ('/' + name_), none);
         if (!runs_here || unit_manager::is_of_cluster(unit) || !not_restored_.insert(unit).second) return;
         try {
             if (!systemd.let_cluster_stop(unit)) return;
@@ -449,7 +457,8 @@ private:
 
     sdk::values params_;
     sdk::host host_;
-    std::string unit_;
+    std::string name_;                    // as configured
+    std::string unit_;                    // the same, or the unit behind that alias while it runs
     std::set<std::string> not_restored_;  // units whose drop-ins are not tried again
     std::optional<unsigned> restarts_;    // at the last status
     unsigned restarts_when_well_ = 0;

@@ -9,6 +9,7 @@
 #include <fstream>
 #include <iterator>
 #include <set>
+#include <stdexcept>
 #include <thread>
 
 #include "base/unit_name.hpp"
@@ -19,17 +20,21 @@ namespace mainstay::systemd_unit {
 
 namespace {
 
-void collect(unit_manager& systemd, const std::string& unit, std::set<std::string>& seen,
-             std::vector<std::string>& out) {
+void collect(unit_manager& systemd, const std::string& unit, std::set<std::string>& seen, std::vector<std::string>& out,
+             bool is_dependent = false) {
     if (!seen.insert(unit).second) return;
-    for (const auto& other :
-         systemd.related(unit, {"TriggeredBy", "Triggers", "ConsistsOf", "BoundBy", "PropagatesStopTo"}))
-        collect(systemd, other, seen, out);
+    for (const auto& other : systemd.related(unit, {"TriggeredBy", "Triggers"}))
+        collect(systemd, other, seen, out, is_dependent);
+    // A dependent that is down needs no stop, so its parts go on. They may be those of another package.
+    if (!is_dependent || !systemd.is_down_for_good(unit))
+        for (const auto& other : systemd.related(unit, {"ConsistsOf", "PropagatesStopTo"}))
+            collect(systemd, other, seen, out);
+    for (const auto& other : systemd.related(unit, {"BoundBy"})) collect(systemd, other, seen, out, true);
     if (unit.ends_with(".socket"))
         for (const auto& other : systemd.connections_of(unit)) collect(systemd, other, seen, out);
     // A target such as local-fs.target would lead to the whole machine.
     for (const auto& other : systemd.related(unit, {"RequiredBy", "RequisiteOf"}))
-        if (!other.ends_with(".target")) collect(systemd, other, seen, out);
+        if (!other.ends_with(".target")) collect(systemd, other, seen, out, true);
     out.push_back(unit);
 }
 
@@ -52,7 +57,20 @@ bool is_unit_of_a_package(const std::string& unit) {
 
 std::string family_file(const std::string& unit) { return "/run/systemd/system/" + unit + ".d/mainstay-family"; }
 
+std::string alias_file(const std::string& name) { return "/run/mainstay-alias-" + name; }
+
 }  // namespace
+
+std::string unit_behind(const std::string& name) {
+    std::string unit;
+    return std::ifstream(alias_file(name)) >> unit ? unit : name;
+}
+
+void note_unit_behind(const std::string& name, const std::string& unit) {
+    if (unit == name) return (void)std::remove(alias_file(name).c_str());
+    if (!(std::ofstream(alias_file(name)) << unit << std::flush))
+        throw std::runtime_error(alias_file(name) + " can't be written");
+}
 
 std::vector<std::string> remembered_family(const std::string& unit) {
     std::ifstream in(family_file(unit));
@@ -89,6 +107,7 @@ std::vector<std::string> units_to_stop(unit_manager& systemd, const std::string&
     std::set<std::string> seen{"mainstay.service"};
     std::vector<std::string> all;
     collect(systemd, unit, seen, all);
+    for (const auto& name : parts_of(systemd, unit)) collect(systemd, name, seen, all);
     for (const auto& name : remembered_family(unit)) collect(systemd, name, seen, all);
     std::vector<std::string> out;
     std::set<std::string> left;

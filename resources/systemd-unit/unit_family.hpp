@@ -11,6 +11,10 @@ namespace mainstay::systemd_unit {
 // A socket, a timer or a path: it starts another unit.
 [[nodiscard]] bool is_trigger(const std::string& unit);
 
+// An alias may go, or lead to another unit, while its server runs. So a file names the unit from its start to its stop.
+[[nodiscard]] std::string unit_behind(const std::string& name);
+void note_unit_behind(const std::string& name, const std::string& unit);
+
 // A part that is masked, removed or edited keeps running, but systemd forgets whose part it was. So a file lists the
 // parts, and the services of their sockets and timers, until they have stopped.
 void remember_family(unit_manager& systemd, const std::string& unit);

@@ -401,6 +401,12 @@ std::vector<std::string> unit_manager::connections_of(const std::string& socket)
     });
 }
 
+std::string unit_manager::real_name(const std::string& unit) {
+    const auto* idle = if_idle(unit);
+    auto name = idle != nullptr ? idle->one("Id") : over_upgrades([&] { return property(path_of(unit), any, "Id"); });
+    return name.empty() ? unit : name;
+}
+
 std::string unit_manager::pam_name(const std::string& unit) {
     return over_upgrades([&] { return property(path_of(unit), "org.freedesktop.systemd1.Service", "PAMName"); });
 }

@@ -156,6 +156,26 @@ class SystemdUnit(MachinesCase):
         self.on("node2", "mv /root/away /etc/postgresql/15/main")
         self.until("node1", "hactl status", "any one of 2 nodes")
 
+    def test_an_alias_that_goes_and_an_idle_unit_above_two_packages(self):
+        self.form_as_the_readme_says()
+        part = "[Unit]\nPartOf=stack.service\n[Service]\nExecStart=/bin/sleep "
+        units = {"a": part + "7001\n", "b": part + "7002\n",
+                 "stack": "[Unit]\nRequires=a.service b.service\n[Service]\nExecStart=/bin/true\n"}
+        for node in self.machines.names:
+            for name, text in units.items():
+                self.machines.write(node, f"/etc/systemd/system/{name}.service", text)
+            self.on(node, "ln -s a.service /etc/systemd/system/other.service; systemctl daemon-reload")
+        for name in ("b", "other"):
+            text = DB.replace("postgresql@15-main", name).replace("package_name db", f"package_name {name}")
+            self.machines.write("node1", "/root/db.conf", text)
+            said = self.on("node1", "hactl package add db.conf")
+            self.runs_on("node1", name)
+        self.on("node1", "rm /etc/systemd/system/other.service; systemctl daemon-reload; systemctl reload mainstay")
+        self.on("node1", "hactl package move other node2")
+        self.assertEqual(self.on("node1", "systemctl is-active a b", check=False).split(), ["inactive", "active"])
+        self.assertNotIn("service_failed", self.on("node1", "hactl history"))
+        self.assertIn("is an alias of a.service", said)
+
     def test_a_large_target_and_what_its_standby_lacks(self):
         self.form_as_the_readme_says()
         workers = [f"worker-with-a-rather-long-name-for-its-queue@{i}.service" for i in range(24)]

@@ -65,6 +65,15 @@ void judge_tie(const configuration& config, const named_program& item, const std
                     by_halt ? "UP" : "DOWN"));
 }
 
+void judge_alias(const named_program& item, const unit_names& names, problems& found) {
+    const auto written = item.path.substr(unit_prefix.size());
+    if (names.own.size() == 1 && !names.own.contains(written))
+        checking::add_warning(
+            found, item.where, item.keyword,
+            fmt::format("{0} is an alias of {1}, and systemctl disable may remove an alias: write {1}", written,
+                        *names.own.begin()));
+}
+
 // /etc/init.d/nginx and nginx.service are one server. The lock of the unit does not stop the script.
 void judge_init_scripts(const std::vector<named_program>& programs,
                         const std::map<std::string, const named_program*>& owners, problems& found) {
@@ -118,6 +127,7 @@ void judge_shared_units(const configuration& config, const std::vector<named_pro
         if (!item.path.starts_with(unit_prefix)) continue;
         for (const auto& name : units.emplace_back(&item, names_of_unit(item, looks)).second.own)
             owners.emplace(name, &item);
+        judge_alias(item, units.back().second, found);
     }
     for (const auto& [item, names] : units)
         for (const auto& name : names.parts) owners.emplace(name, item);
