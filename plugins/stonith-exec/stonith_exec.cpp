@@ -107,11 +107,20 @@ private:
              .timeout = std::max(left, 1ms)});
     }
 
+    // sh, bash and Python exit with 2 after these words.
+    static bool is_broken_script(const std::string& output) {
+        for (const char* words :
+             {": Syntax error", ": syntax error", ": unexpected EOF", ": parameter not set", ": Bad substitution",
+              ": can't open file", ": 0: cannot open", ": error: unrecognized arguments"})
+            if (output.find(words) != std::string::npos) return true;
+        return false;
+    }
+
     // A script that fails may exit with 2 as well. `with_words` shows what it has printed.
     static sdk::answer read_back(const sdk::node& node, clock::time_point deadline, bool with_words = false) {
         auto end = run(node, "status", deadline);
         if (end.exited_with(0)) return {sdk::outcome::on, "read back: on"};
-        if (end.exited_with(2))
+        if (end.exited_with(2) && !is_broken_script(end.output))
             return {sdk::outcome::off, with_words ? "status command: " + end.text() : "read back: off"};
         return {sdk::outcome::unknown, "status command: " + end.text()};
     }

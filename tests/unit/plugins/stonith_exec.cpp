@@ -111,3 +111,11 @@ TEST_CASE("stonith-exec: configurations that can't work are refused") {
     CHECK_THAT(test::host_process(two_nodes({{"command", "x"}, {"assume_off_after", "1s"}})).refusal(),
                Contains("assume_off_after is for devices without a status command"));
 }
+
+TEST_CASE("stonith-exec: a typo in the script does not say that a node is off") {
+    const test::scratch dir;
+    test::write_file(dir / "typo", "if true; then\n");
+    for (const char* shell : {"sh ", "bash "})
+        CHECK(test::host_process(two_nodes({{"command", shell + dir / "typo"}})).call(verb::status, "b").outcome ==
+              outcome::unknown);
+}
