@@ -59,6 +59,11 @@ std::string node_hit_with(const state& now, const std::map<std::string, std::str
 
 }  // namespace
 
+std::string command_to_test(const state& now, const std::string& device, const std::string& node) {
+    return "hactl node fence " + node +
+           (fence_levels(now.config.cluster, node).size() > 1 ? " --device " + device : "");
+}
+
 problems against_swapped_targets(const state& now, const cluster_config& wanted) {
     problems found;
     for (const auto& device : wanted.stonith)
@@ -67,11 +72,10 @@ problems against_swapped_targets(const state& now, const cluster_config& wanted)
             const auto hit = own.empty() ? "" : node_hit_with(now, settings);
             // If that node keeps the same settings, they do not select the machine.
             if (hit.empty() || settings_for(device, hit) == settings) continue;
-            checking::add_warning(
-                found, own.front().where, "stonith_node_param",
-                fmt::format("these settings of {0} were seen to switch {1} off. If they still do, "
-                            "packages can run twice: correct them, or test them (hactl node fence {0})",
-                            node, hit));
+            checking::add_warning(found, own.front().where, "stonith_node_param",
+                                  fmt::format("these settings of {0} were seen to switch {1} off. If they still do, "
+                                              "packages can run twice: correct them, or test them ({2})",
+                                              node, hit, command_to_test(now, device.name, node)));
         }
     return found;
 }
@@ -107,6 +111,12 @@ bool failed_by_executor(const state& now, node_id target) {
         return !device.covers(name) ||
                device_fails(now, device.name, now.node_name(fence->second.request.executor), name);
     });
+}
+
+bool was_test_of_another(const state& now, const std::string& device, node_id target) {
+    auto found = now.fences.find(target);
+    return found != now.fences.end() && found->second.request.reason.find(with_device) != std::string::npos &&
+           !found->second.result.device.empty() && !names_device(found->second.result, device);
 }
 
 bool has_failed_its_test(const state& now, const std::string& device, node_id target) {
@@ -196,8 +206,8 @@ void fail_fence_test_of(state& now, node_id executor, wall_time when) {
     for (const auto* device : levels.front())
         now.alarms[wrong_device_alarm(device->name, now.node_name(target))] = {
             fmt::format("{} Fencing device {} fences nobody by itself until you correct it (hactl edit) or test it "
-                        "again (hactl node fence {})",
-                        text, device->name, now.node_name(target)),
+                        "again ({})",
+                        text, device->name, command_to_test(now, device->name, now.node_name(target))),
             when};
 }
 

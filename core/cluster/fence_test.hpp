@@ -15,9 +15,14 @@ namespace mainstay::cluster {
 // The node that the present life of `executor` is to switch off in a fence test; or none.
 [[nodiscard]] node_id fence_test_of(const state& now, node_id executor);
 
+// Without --device another device may do the work, and the machine is switched off for nothing.
+[[nodiscard]] std::string command_to_test(const state& now, const std::string& device, const std::string& node);
+
 // `hactl node fence --device`. The device is written after the actor of the command, because every version keeps that
 // text for the node that fences. An older version ignores it there, and uses the devices in their order.
 [[nodiscard]] std::string actor_with_device(const std::string& actor, const std::string& device);
+// The last fence of the target was asked for with --device, and did not use this device.
+[[nodiscard]] bool was_test_of_another(const state& now, const std::string& device, node_id target);
 // The fencing levels of the target; or only the level of the device that an administrator has asked for.
 [[nodiscard]] std::vector<std::vector<const stonith_device*>> levels_to_use(const state& now, node_id target);
 

@@ -317,6 +317,7 @@ private:
             auto alarm = state_.alarms.find(cluster::subject_of(cluster::alarm_kind::fence_failed, node.first));
             return device.covers(node.first) && alarm != state_.alarms.end() &&
                    !cluster::failed_by_executor(state_, node.second) &&
+                   !cluster::was_test_of_another(state_, device.name, node.second) &&
                    (seen == now_.devices_seen.end() || seen->second.us <= alarm->second.since.us);
         });
     }

@@ -153,7 +153,8 @@ struct links::worker {
     link_handlers tell;
     key_talk talk{name,
                   sealing,
-                  {.send = [this](const auto& to, auto frame, bytes body) { everywhere(to, frame, std::move(body)); },
+                  {.send = [this](const std::string& to, frame_kind frame,
+                                  bytes body) { everywhere(to, frame, std::move(body)); },
                    .tell = [this](key_news news) { tell.keys(std::move(news)); },
                    .session_began = [this](time_point now) { known_at = now + session_known; }}};
 

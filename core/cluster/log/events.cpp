@@ -218,7 +218,8 @@ void describe(story& told, const cluster_event& body) {
     if (body.event == device_event && !detail_of(body, "now").empty())
         return told.say(body.event, body.severity,
                         "fencing device " + body.source + " from " + detail_of(body, "target") +
-                            ": this alarm is replaced by the one for all nodes");
+                            ": this alarm is replaced by " +
+                            (detail_of(body, "now") == "for all" ? "the one for all nodes" : "those for single nodes"));
     if (body.event == device_event) {
         auto text = "fencing device " + body.source + (body.severity == "alarm" ? " does not work" : " works again") +
                     " from " + detail_of(body, "target");

@@ -30,8 +30,8 @@ void distrust_device(fold& at, const std::string& device, const std::string& liv
     at.raise(wrong_device_alarm(device, lives),
              "fencing device " + device + " said that " + lives +
                  " is off, and it was not: it fences nobody by itself until it has been tried. Are cables or outlets "
-                 "swapped? Then hactl node fence " +
-                 lives);
+                 "swapped? Then " +
+                 command_to_test(at.state, device, lives));
 }
 
 // The packages start elsewhere when the node has fallen silent. Their history must not thank the device for that.

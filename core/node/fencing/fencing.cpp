@@ -124,6 +124,7 @@ void fencing::tell_of_device(turn& now, const std::string& device, const std::st
     string_pairs details{{"target", cluster::asked_by(now.self.name, about)},
                          {"said", fails ? found->second : std::string()}};
     if (!fails && !about.empty() && devices_.all().at(device).fails_for_all()) details.emplace_back("now", "for all");
+    if (!fails && about.empty() && devices_.all().at(device).works == false) details.emplace_back("now", "for some");
     const auto& lives = devices_.all().at(device).lives;
     if (fails && !lives.empty() && (about.empty() || about == lives)) details.emplace_back("lives", lives);
     now.submit(cluster::cluster_event{now.self.id, device, cluster::device_event, fails ? "alarm" : "info",
