@@ -61,10 +61,25 @@ result<void> choose_fencing(const context& c, first_node& node, new_files& made)
     return keep_bmc_password(c, made);
 }
 
+// After a reinstall nothing on this machine knows of its cluster. But the other nodes still call it.
+result<void> look_for_cluster(const context& c) {
+    const auto peer = sender_of_heartbeats(cluster_config().heartbeat_port);
+    if (peer.empty()) return {};
+    auto text = peer +
+                " sends heartbeats to this machine, so a cluster has it as a node already. A second cluster could run "
+                "the same packages twice";
+    if (!c.given.force)
+        return fail(text + ". To come back, type hactl cluster invite there, and hactl cluster join " + peer +
+                    " here. Or go on with --force");
+    c.to.err("hactl: warning: " + text + '\n');
+    return {};
+}
+
 result<void> write_first_file(const context& c, const std::string& path, new_files& made) {
     first_node node{c.given.words.front(), c.around.node, own_networks(), find_devices()};
     if (node.networks.empty()) return fail("this machine has no address in a network with others");
     std::erase_if(node.networks, [v6 = node.networks.front().v6](const auto& item) { return item.v6 != v6; });
+    if (auto alone = look_for_cluster(c); !alone) return alone;
     show_findings(c, node);
     if (auto chosen = choose_fencing(c, node, made); !chosen) return chosen;
     return made.add(path, first_file(node));

@@ -40,6 +40,8 @@ class BadMoments(MachinesCase):
         self.form_as_the_readme_says()
         self.on("node2", "systemctl mask mainstay")
         self.until("node2", "hactl status --check", "unmask")
+        self.assertIn("is masked", self.on("node2", "dpkg -i mainstay_0*.deb", check=False))
+        self.on("node2", "systemctl is-active mainstay")
         self.machines.write("node1", "/usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n", 0o755)
         self.assertIn("Nothing was removed", self.refused("node1", "dpkg --remove mainstay"))
         self.runs_on("node1")
@@ -67,3 +69,9 @@ class BadMoments(MachinesCase):
         self.refused("node2", "systemctl daemon-reload; systemctl start nginx; systemctl is-active nginx")
         self.on("node2", said.split("without a cluster: ")[1])
         self.on("node2", "systemctl start nginx; systemctl is-active nginx")
+
+    def test_the_setup_script_runs_again_on_a_reinstalled_machine(self):
+        self.form_as_the_readme_says()
+        self.on("node1", "dpkg --purge mainstay; rm -rf /etc/mainstay /var/lib/mainstay; dpkg -i mainstay_0*.deb")
+        self.assertIn("hactl cluster join 10.77.0.2", self.refused("node1", "hactl cluster init portal --yes"))
+        self.on("node1", "[ ! -e /etc/mainstay/key ]; hactl cluster init portal --yes --force")
