@@ -131,7 +131,7 @@ public:
             auto own = fs::moved_from(directory_);
             if (!own && was_own) return released(sdk::outcome::ok, {});
             was_own = own.has_value();
-            if (auto made = fs::started_for(directory_)) place = made->directory;
+            if (auto made = fs::started_for(key())) place = made->directory;
             auto now = own ? own : place.empty() ? mounted() : fs::mounted_at(place);
             if (!now) return released(sdk::outcome::ok, {});
             // A different file system is mounted there. We must neither unmount it nor end the processes that use it.
@@ -157,7 +157,7 @@ public:
 
     sdk::answer status() {
         auto now = mounted();
-        if (auto made = fs::started_for(directory_); made && (!now || now->directory != made->directory))
+        if (auto made = fs::started_for(key()); made && (!now || now->directory != made->directory))
             return {sdk::outcome::not_running,
                     "it is mounted on " + made->directory + " now: a link was changed, or a directory renamed"};
         if (!now) return {sdk::outcome::not_running, directory_ + " is no mount point"};
@@ -198,11 +198,14 @@ private:
         }
     }
 
+    // Packages that exclude each other may mount different disks on one directory.
+    [[nodiscard]] std::string key() const { return source_ + '\n' + directory_; }
+
     void take(const std::string& path) {
         started_ = true;
         fs::mark_as_of_a_package(path, true);
         // Where a user may move it, mount_exactly() keeps the note.
-        if (auto made = fs::mounted_at(path); made && fs::mover_of(path).empty()) fs::note_start(directory_, *made);
+        if (auto made = fs::mounted_at(path); made && fs::mover_of(path).empty()) fs::note_start(key(), *made);
     }
 
     // The kernel copies each mount into the namespaces of users, and refuses it if one of those is full.
@@ -268,7 +271,7 @@ private:
     // Makes the answer of stop() once the file system is unmounted. The stop still fails if the disk is in use.
     sdk::answer released(sdk::outcome outcome, std::string text) {
         fs::forget_mount(directory_);
-        fs::forget_start(directory_);
+        fs::forget_start(key());
         constexpr auto patience = 3s;  // the kernel may take a moment after the unmount
         auto until = std::chrono::steady_clock::now() + patience;
         auto device = is_local() ? fs::block_device_of(source_) : std::string();
@@ -297,9 +300,9 @@ private:
     }
 
     [[nodiscard]] fs::same_source is_ours(const fs::mount_entry& entry) const {
-        if (entry.directory == "/" || fs::is_started_for_another(directory_, entry)) return fs::same_source::no;
+        if (entry.directory == "/" || fs::is_started_for_another(key(), entry)) return fs::same_source::no;
         // The path of the source may lead elsewhere by now.
-        if (auto made = fs::started_for(directory_); made && made->id == entry.id) return fs::same_source::yes;
+        if (auto made = fs::started_for(key()); made && made->id == entry.id) return fs::same_source::yes;
         return fs::mounted_from(source_, type_, entry, directory_);
     }
 

@@ -21,7 +21,7 @@ struct start_note {
     std::string anchor;
 };
 
-std::string note_name(const std::string& directory) { return std::to_string(std::hash<std::string>()(directory)); }
+std::string note_name(const std::string& key) { return std::to_string(std::hash<std::string>()(key)); }
 
 // A mount point can't be renamed. So its name and the directory that holds it stay the same.
 std::string anchor_of(const std::filesystem::path& path) {
@@ -39,16 +39,16 @@ start_note read_note(const std::string& name) {
 
 }  // namespace
 
-void note_start(const std::string& directory, const mount_entry& made) {
+void note_start(const std::string& key, const mount_entry& made) {
     (void)::mkdir(notes_folder, 0700);
-    std::ofstream(notes_folder + note_name(directory))
+    std::ofstream(notes_folder + note_name(key))
         << identity_of(made) << '\0' << made.directory << '\0' << anchor_of(made.directory);
 }
 
-void forget_start(const std::string& directory) { (void)::unlink((notes_folder + note_name(directory)).c_str()); }
+void forget_start(const std::string& key) { (void)::unlink((notes_folder + note_name(key)).c_str()); }
 
-std::optional<mount_entry> started_for(const std::string& directory) {
-    const auto note = read_note(note_name(directory));
+std::optional<mount_entry> started_for(const std::string& key) {
+    const auto note = read_note(note_name(key));
     if (note.identity.empty()) return std::nullopt;
     for (auto& item : mounts_in("/proc/self/mountinfo"))
         if (identity_of(item) == note.identity &&
@@ -57,12 +57,12 @@ std::optional<mount_entry> started_for(const std::string& directory) {
     return std::nullopt;
 }
 
-bool is_started_for_another(const std::string& directory, const mount_entry& item) {
+bool is_started_for_another(const std::string& key, const mount_entry& item) {
     auto names_it = [&item](const std::string& name) {
         const auto note = read_note(name);
         return note.identity == identity_of(item) && note.path == item.directory;
     };
-    if (names_it(note_name(directory))) return false;
+    if (names_it(note_name(key))) return false;
     const auto all = kit::entries_of(notes_folder);
     return std::any_of(all.begin(), all.end(), names_it);
 }

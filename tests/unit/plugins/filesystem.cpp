@@ -514,16 +514,17 @@ TEST_CASE("filesystem: the halt finds the mount after root has changed the way t
     CHECK_THAT(test::read_file("/proc/" + std::to_string(host.process().pid()) + "/mounts"), !Contains(dir.path()));
 }
 
-TEST_CASE("filesystem: another package does not take the mount under another spelling") {
+TEST_CASE("filesystem: another package does not take the mount under another spelling, or for another source") {
     const test::scratch dir;
-    test::shell("cd " + dir.path() + "; mkdir source place; ln -s place link");
-    auto on = [&dir](const char* name) {
-        return mounting(dir / "source", dir / name, "none", {{"mount_options", "-o bind"}});
+    test::shell("cd " + dir.path() + "; mkdir source second place; ln -s place link");
+    auto on = [&dir](const char* name, const char* source = "source") {
+        return mounting(dir / source, dir / name, "none", {{"mount_options", "-o bind"}});
     };
     test::host_process host(on("place"), nullptr, own_mounts);
     REQUIRE(host.call(verb::start).text.empty());
     auto mounts = "/proc/" + std::to_string(host.process().pid()) + "/ns/mnt";
-    test::host_process other(on("link"), nullptr,
+    const bool by_link = GENERATE(true, false);
+    test::host_process other(by_link ? on("link") : on("place", "second"), nullptr,
                              [&mounts] { ::setns(::open(mounts.c_str(), O_RDONLY | O_CLOEXEC), 0); });
     CHECK(other.call(verb::start).outcome == outcome::failed);
     (void)other.call(verb::stop);
