@@ -15,7 +15,6 @@ add_subdirectory(resources)
 add_subdirectory(tests)
 
 mainstay_unit(mainstay.service node)
-mainstay_keep_when_masked(mainstay.service)
 mainstay_unit(mainstay-arbitrator.service arbitrator)
 install(FILES cmake/mainstay-resources.target DESTINATION lib/systemd/system)
 install(FILES cmake/mainstay-sessions.conf DESTINATION lib/systemd/system/session-.scope.d)

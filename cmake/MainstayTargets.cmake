@@ -51,19 +51,6 @@ function(mainstay_unit name component)
     include(\"${PROJECT_SOURCE_DIR}/cmake/install-unit.cmake\")" COMPONENT ${component})
 endfunction()
 
-# systemd forgets the file of a unit that is masked while it runs, but it still reads the drop-ins. So a drop-in repeats
-# the settings that an orderly stop needs.
-function(mainstay_keep_when_masked name)
-  set(source ${PROJECT_SOURCE_DIR}/cmake/${name}.in)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${source})
-  set(kept "After|Before|Conflicts|Type|KillMode|TimeoutStopSec|Delegate")
-  file(STRINGS ${source} lines REGEX "^(.Unit.$|.Service.$|(${kept})=)")
-  list(JOIN lines "\n" text)
-  set(drop_in ${PROJECT_BINARY_DIR}/${name}.d/00-when-masked.conf)
-  file(WRITE ${drop_in} "# A copy of lines of ${name}. They still count if it is masked while it runs.\n${text}\n")
-  install(FILES ${drop_in} DESTINATION lib/systemd/system/${name}.d)
-endfunction()
-
 # mainstay_manual(NAME COMPONENT [OTHER_NAMES...]): the manual page cmake/man/NAME.8.
 function(mainstay_manual name component)
   foreach(title ${name} ${ARGN})

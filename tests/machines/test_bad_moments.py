@@ -54,7 +54,7 @@ class BadMoments(MachinesCase):
         self.on("node1", "hactl node detach node1; systemctl mask --now mainstay; pgrep -x sleep")
         self.on("node1", "systemctl unmask mainstay; systemctl start mainstay")
         self.until("node1", "hactl node attach node1 && echo is back", "is back")
-        self.on("node1", "systemctl mask mainstay")
+        self.on("node1", "hactl node detach node1; systemctl mask mainstay")
         self.power_off("node1")
         for package in ("web", "app"):
             self.runs_on("node2", package)
