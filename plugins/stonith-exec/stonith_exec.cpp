@@ -111,7 +111,8 @@ private:
     static bool is_broken_script(const std::string& output) {
         for (const char* words :
              {": Syntax error", ": syntax error", ": unexpected EOF", ": parameter not set", ": Bad substitution",
-              ": can't open file", ": 0: cannot open", ": error: unrecognized arguments"})
+              ": can't open file", ": 0: cannot open", ": .: cannot open", ": set: Illegal option", ": invalid choice",
+              "arguments are required", ": error: unrecognized arguments"})
             if (output.find(words) != std::string::npos) return true;
         return false;
     }

@@ -94,11 +94,15 @@ std::string bmc::obstacle(clock::time_point deadline) const {
     return why.empty() ? why : silent(why);
 }
 
-bool bmc::opens_unsigned_session() const {
+std::optional<bool> bmc::opens_unsigned_session() const {
+    std::optional<bool> any = false;
     for (const auto& address : names_->look_up(node_.params.text("host")).addresses)
-        for (const auto& suite : ciphers_)
-            if (accepts_unsigned(address, node_.params.text("port"), std::stoi(suite))) return true;
-    return false;
+        for (const auto& suite : ciphers_) {
+            const auto answer = accepts_unsigned(address, node_.params.text("port"), std::stoi(suite));
+            if (answer == true) return true;
+            if (!answer) any.reset();
+        }
+    return any;
 }
 
 // The login does cover the level. The first one has the full level, to show that the account gets it.
@@ -108,9 +112,12 @@ bmc::reply bmc::probe(clock::time_point deadline) {
         return power_at(reading_level, "status", deadline);
     }
     auto seen = power("status", deadline);
-    if (!seen.problem.empty() || opens_unsigned_.has_value()) return seen;
-    opens_unsigned_ = opens_unsigned_session();
-    if (*opens_unsigned_ && power_at(reading_level, "status", deadline).problem.empty())
+    if (!seen.problem.empty()) return seen;
+    if (!opens_unsigned_ && questions_left_ > 0) {
+        opens_unsigned_ = opens_unsigned_session();
+        if (!opens_unsigned_) --questions_left_;
+    }
+    if (opens_unsigned_ == true && power_at(reading_level, "status", deadline).problem.empty())
         notes_.remember_unsigned(account());
     return seen;
 }

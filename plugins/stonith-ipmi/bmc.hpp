@@ -41,7 +41,7 @@ private:
     [[nodiscard]] std::string account() const {
         return node_.params.text("user") + ' ' + node_.params.text("privilege");
     }
-    [[nodiscard]] bool opens_unsigned_session() const;
+    [[nodiscard]] std::optional<bool> opens_unsigned_session() const;
     [[nodiscard]] reply power_at(const std::string& level, const std::string& action, clock::time_point deadline);
     [[nodiscard]] kit::command_end run(const std::string& level, const std::string& action,
                                        clock::time_point deadline) const;
@@ -52,7 +52,8 @@ private:
     bmc_notes notes_;
     std::shared_ptr<machine::name_memory> names_ = std::make_shared<machine::name_memory>();
     std::vector<std::string> ciphers_;    // the one that worked last comes first
-    std::optional<bool> opens_unsigned_;  // asked once, after the first login
+    std::optional<bool> opens_unsigned_;  // asked after the first login
+    int questions_left_ = 5;              // some BMCs refuse a session by silence, which costs time
 };
 
 }  // namespace mainstay::ipmi

@@ -55,10 +55,10 @@ unsigned char login_algorithm(int suite) { return suite <= 5 ? 1 : suite <= 14 ?
 
 }  // namespace
 
-bool accepts_unsigned(const std::string& host, const std::string& port, int suite) {
+std::optional<bool> accepts_unsigned(const std::string& host, const std::string& port, int suite) {
     const auto address = numeric_address(host, port);
     const auto socket = address ? socket_to(*address) : kit::unique_fd();
-    if (!socket) return false;
+    if (!socket) return std::nullopt;
     const auto login = login_algorithm(suite);
     // Tables 13-9 and 13-10.
     send_login_step(socket.get(), open_session,
@@ -69,9 +69,10 @@ bool accepts_unsigned(const std::string& host, const std::string& port, int suit
     pollfd ready{socket.get(), POLLIN, 0};
     (void)::poll(&ready, 1, static_cast<int>(ask_again.count()));
     std::array<unsigned char, head + 36> answer{};
-    if (::recv(socket.get(), answer.data(), answer.size(), 0) != std::ssize(answer)) return false;
+    const auto size = ::recv(socket.get(), answer.data(), answer.size(), 0);
+    if (size < 0) return std::nullopt;
     const auto body = datagram(answer).subspan(head);
-    if (answer[5] != open_session + 1 || body[1] != 0) return false;
+    if (size != std::ssize(answer) || answer[5] != open_session + 1 || body[1] != 0) return false;
     // A BMC has few sessions. An error in the last step of the login frees this one.
     send_login_step(socket.get(), rakp_3, {0, 0x0f, 0, 0, body[8], body[9], body[10], body[11]});
     constexpr std::size_t signature_at = 24;

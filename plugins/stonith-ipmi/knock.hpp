@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <string>
 
 namespace mainstay::ipmi {
@@ -13,6 +14,7 @@ using clock = std::chrono::steady_clock;
 
 // Does the BMC open a session with the login of this cipher suite, but without signatures? The login does not cover the
 // choice of the suite. So somebody on the way could change ours to such a one, and then use our session.
-[[nodiscard]] bool accepts_unsigned(const std::string& host, const std::string& port, int suite);
+// Returns nothing if no answer comes in time.
+[[nodiscard]] std::optional<bool> accepts_unsigned(const std::string& host, const std::string& port, int suite);
 
 }  // namespace mainstay::ipmi
