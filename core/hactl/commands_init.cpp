@@ -12,6 +12,7 @@
 #include "hactl/setting_up.hpp"
 #include "model/value.hpp"
 #include "runtime/configuration_files.hpp"
+#include "runtime/heartbeat_sender.hpp"
 #include "runtime/own_files.hpp"
 #include "secret/key.hpp"
 
@@ -63,7 +64,10 @@ result<void> choose_fencing(const context& c, first_node& node, new_files& made)
 
 // After a reinstall nothing on this machine knows of its cluster. But the other nodes still call it.
 result<void> look_for_cluster(const context& c) {
-    const auto peer = sender_of_heartbeats(cluster_config().heartbeat_port);
+    const auto own = own_addresses();
+    std::vector<std::string> addresses(own.size());
+    std::transform(own.begin(), own.end(), addresses.begin(), [](const auto& each) { return each.address; });
+    const auto peer = runtime::sender_of_heartbeats(addresses, cluster_config().heartbeat_port);
     if (peer.empty()) return {};
     auto text = peer +
                 " sends heartbeats to this machine, so a cluster has it as a node already. A second cluster could run "

@@ -3,9 +3,7 @@
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <net/if.h>
-#include <netdb.h>
 #include <netinet/in.h>
-#include <poll.h>
 #include <spawn.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -14,7 +12,6 @@
 #include <algorithm>
 #include <array>
 #include <bit>
-#include <chrono>
 #include <cstdio>
 #include <filesystem>
 #include <memory>
@@ -23,7 +20,6 @@
 #include <sstream>
 #include <string_view>
 
-#include "guard/unique_fd.hpp"
 #include "model/address.hpp"
 #include "runtime/own_files.hpp"
 
@@ -120,47 +116,7 @@ std::string first_ups(const std::string& root) {
     return {};
 }
 
-guard::unique_fd udp_listener(const std::string& address, const std::string& port) {
-    const addrinfo hints{.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV, .ai_socktype = SOCK_DGRAM};
-    addrinfo* found = nullptr;
-    if (::getaddrinfo(address.c_str(), port.c_str(), &hints, &found) != 0) return {};
-    const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found, ::freeaddrinfo);
-    guard::unique_fd socket(::socket(found->ai_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-    if (::bind(socket.get(), found->ai_addr, found->ai_addrlen) != 0) return {};
-    return socket;
-}
-
-// Takes one datagram. Returns the address of its sender, if that has used `port`.
-std::string next_sender(int socket, const std::string& port) {
-    sockaddr_storage storage{};
-    auto* from = reinterpret_cast<sockaddr*>(&storage);
-    socklen_t size = sizeof storage;
-    std::array<char, NI_MAXHOST> host{};
-    std::array<char, NI_MAXSERV> service{};
-    bool came = ::recvfrom(socket, nullptr, 0, 0, from, &size) >= 0 &&
-                ::getnameinfo(from, size, host.data(), host.size(), service.data(), service.size(),
-                              NI_NUMERICHOST | NI_NUMERICSERV) == 0;
-    return came && port == service.data() ? host.data() : "";
-}
-
 }  // namespace
-
-// Each address has its own socket, so that the broadcasts of a neighbouring cluster don't count.
-std::string sender_of_heartbeats(unsigned port) {
-    using namespace std::chrono_literals;
-    std::vector<guard::unique_fd> sockets;
-    std::vector<pollfd> ready;
-    for (const auto& own : own_addresses())
-        if (auto socket = udp_listener(own.address, std::to_string(port)))
-            ready.push_back({sockets.emplace_back(std::move(socket)).get(), POLLIN, 0});
-    for (auto end = std::chrono::steady_clock::now() + 1200ms;
-         !ready.empty() && std::chrono::steady_clock::now() < end;) {
-        (void)::poll(ready.data(), ready.size(), 100);
-        for (const auto& socket : sockets)
-            if (auto from = next_sender(socket.get(), std::to_string(port)); !from.empty()) return from;
-    }
-    return {};
-}
 
 bool is_there(const std::string& path) {
     struct stat info {};

@@ -21,9 +21,6 @@ struct own_network {
 // The same, with the further addresses of each interface.
 [[nodiscard]] std::vector<own_network> own_addresses();
 
-// Listens for a second on this UDP port. Returns the address of a machine that sends from the same port, or empty.
-[[nodiscard]] std::string sender_of_heartbeats(unsigned port);
-
 // The first of each kind; empty if none was found.
 struct own_devices {
     std::string bmc;  // its address

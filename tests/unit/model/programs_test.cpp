@@ -403,6 +403,7 @@ TEST_CASE("a unit may not run already on a node that is added to its package") {
     const std::string unit = "resource_name r\nresource_plugin systemd-unit\nresource_param unit x\n";
     lab more("package_name web\nnode_name n1\nnode_name n2\n" + unit);
     spare_unchanged(more.programs, parsed("package_name web\nnode_name n1\n" + unit), more.config);
+    for (auto& [node, look] : more.looks) look.seen[std::string(unit_prefix) + "x.service"].digest = "x.service";
     REQUIRE(more.judged().size() == 1);
     CHECK_THAT(more.judged()[0], Catch::Contains("x.service runs already on n2,"));
 }
