@@ -70,11 +70,11 @@ result<void> look_for_cluster(const context& c) {
     const auto peer = runtime::sender_of_heartbeats(addresses, cluster_config().heartbeat_port);
     if (peer.empty()) return {};
     auto text = peer +
-                " sends heartbeats to this machine, so a cluster has it as a node already. A second cluster could run "
-                "the same packages twice";
+                " seems to send heartbeats to this machine. If a cluster has it as a node already, a second one could "
+                "run the same packages twice";
     if (!c.given.force)
-        return fail(text + ". To come back, type hactl cluster invite there, and hactl cluster join " + peer +
-                    " here. Or go on with --force");
+        return fail(text + ". If that cluster is yours, type hactl cluster invite there, and hactl cluster join " +
+                    peer + " here. Or go on with --force");
     c.to.err("hactl: warning: " + text + '\n');
     return {};
 }

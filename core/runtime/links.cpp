@@ -664,14 +664,17 @@ duration links::worker::longest_round_trip() const {
 
 void links::worker::greeted(link& from, std::string_view datagram, time_point now) {
     sealing.expect_echoes_within(longest_round_trip());
-    auto heard = sealing.hear(datagram, now, from.slow);
+    auto heard = sealing.hear(datagram, now, from.slow, from.names);
     if (!heard) return note_unreadable(from, now);
     if (std::find(from.names.begin(), from.names.end(), heard->sender) == from.names.end()) {
-        unlisted[heard->sender] = now;
+        auto has_it = [&heard](const auto& on) { return !ends_of(*on, heard->sender).empty(); };
+        if (std::none_of(list.begin(), list.end(), has_it)) unlisted[heard->sender] = now;
         return;
     }
     if (heard->by_next) talk.follow(now);
     if (heard->is_new_holder) tell.log("info", "gives its session key to a new daemon of " + heard->sender);
+    if (heard->is_new_session)
+        tell.log("info", "accepts a new session of " + heard->sender + " on link " + from.config.name);
     talk.greeted_by(heard->sender);
     for (auto& item : list) {
         if (item->slow && !heard->for_slow_links) continue;

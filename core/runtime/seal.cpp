@@ -211,7 +211,8 @@ std::vector<bytes> seals::hello() const {
     return out;
 }
 
-std::optional<seals::greeted> seals::hear(std::string_view datagram, time_point now, bool by_slow_link) {
+std::optional<seals::greeted> seals::hear(std::string_view datagram, time_point now, bool by_slow_link,
+                                          const std::vector<std::string>& on_link) {
     auto sealed = datagram.substr(std::min<std::size_t>(datagram.size(), 1));
     const auto* with = &keys_.key;
     auto text = secret::open(*with, of_greetings, sealed);
@@ -226,6 +227,7 @@ std::optional<seals::greeted> seals::hear(std::string_view datagram, time_point 
         return std::nullopt;
     }
     greeted out{item->sender, {}, with != &keys_.key};
+    if (!on_link.empty() && std::count(on_link.begin(), on_link.end(), item->sender) == 0) return out;
     if (!out.by_next && shut_out_.contains(item->sender)) return out;
     if (*session == own_.id || (coming_ && *session == coming_->id)) return out;
     auto add = [&out](std::optional<bytes> answer) {
@@ -236,7 +238,10 @@ std::optional<seals::greeted> seals::hear(std::string_view datagram, time_point 
     if (item->kind == says::challenge && is_to_answer(*item, now, pause / 2)) add(answer(*with, *item));
     if (key_holders_.size() >= answered_max) key_holders_.clear();
     out.is_new_holder = !out.answers.empty() && key_holders_.insert(item->half + item->sender).second;
-    if (item->kind == says::echo) trust(*with, *item, now);
+    if (item->kind == says::echo && !known_.contains(*session)) {
+        trust(*with, *item, now);
+        out.is_new_session = known_.contains(*session);
+    }
     add(ask(*with, *session, now, item->kind == says::hello ? pause : asked_again));
     out.for_slow_links = by_slow_link || now >= slow_links_free_;
     if (out.for_slow_links && !by_slow_link && !out.answers.empty()) slow_links_free_ = now + slow_answer_pause;

@@ -105,9 +105,12 @@ public:
         // Anybody can replay greetings on a network, and the answers would fill a serial line. So few go there, unless
         // the greeting has come over such a line.
         bool for_slow_links = false;
+        bool is_new_session = false;  // it may speak as the sender from now on
     };
-    // Returns nothing if none of our cluster keys has sealed the datagram.
-    [[nodiscard]] std::optional<greeted> hear(std::string_view datagram, time_point now, bool by_slow_link = false);
+    // Returns nothing if none of our cluster keys has sealed the datagram. `on_link` names the nodes of the link, if it
+    // is not empty. The greeting of another node changes nothing, or its replay would use up the turn of the real one.
+    [[nodiscard]] std::optional<greeted> hear(std::string_view datagram, time_point now, bool by_slow_link = false,
+                                              const std::vector<std::string>& on_link = {});
 
     // Seals for one node alone: other nodes that know this session can't open it. Returns nothing for a node
     // that has not shown the present key.

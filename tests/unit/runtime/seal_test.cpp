@@ -520,3 +520,17 @@ TEST_CASE("each daemon that gets the session's key is told of, also under the na
         CHECK_FALSE(n1.sealing.hear(challenge, now + duration{100'000})->is_new_holder);
     }
 }
+
+TEST_CASE("a greeting on a link that lacks its sender uses nothing up, and each new session is told") {
+    pair_of two;
+    const std::vector<std::string> others{"n0", "n3"};
+    auto after_replay = [&others](node_at& to, const bytes& word) {
+        CHECK(to.sealing.hear(word, now, false, others)->answers.empty());
+        return to.sealing.hear(word, now, false, {"n1", "n2"}).value();
+    };
+    const auto asked = after_replay(two.n1, two.n2.sealing.hello().front());
+    const auto answered = after_replay(two.n2, asked.answers.at(0));
+    CHECK(answered.is_new_holder);
+    CHECK(after_replay(two.n1, answered.answers.at(0)).is_new_session);
+    CHECK_FALSE(after_replay(two.n1, answered.answers.at(0)).is_new_session);
+}
