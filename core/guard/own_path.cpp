@@ -66,6 +66,7 @@ result<place> place_of(const std::string& path) {
     bool movable = false;  // somebody else could have moved one of root's links to this place
     bool shared = false;   // others may write this directory. Even if it is sticky, they can move a link into it
     for (auto name = take_first(rest); !name.empty(); name = take_first(rest)) {
+        if (name == ".." && movable) return wrong("'..' stands behind a directory that others may replace");
         unique_fd next(::openat(found.directory.get(), name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
         struct stat held {};
         if (!next || ::fstat(next.get(), &held) != 0) return wrong(std::strerror(errno));

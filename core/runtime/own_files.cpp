@@ -77,7 +77,7 @@ result<void> write_private_file(const std::string& path, std::string_view text) 
 
 result<void> replace_file(const std::string& path, std::string_view text, unsigned mode) {
     std::error_code none;
-    const auto whole = std::filesystem::absolute(path, none).string();
+    const auto whole = std::filesystem::absolute(path, none).lexically_normal().string();
     const auto place = guard::place_of(whole);
     if (!place) return fail(path + " can't be written" + place.error().message.substr(whole.size()));
     auto target = "/proc/self/fd/" + std::to_string(place->directory.get()) + '/' + place->name;

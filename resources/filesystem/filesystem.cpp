@@ -135,7 +135,11 @@ public:
             auto now = own ? own : place.empty() ? mounted() : fs::mounted_at(place);
             if (!now) return released(sdk::outcome::ok, {});
             // A different file system is mounted there. We must neither unmount it nor end the processes that use it.
-            if (!own && is_ours(*now) == fs::same_source::no)
+            const bool is_foreign = !own && is_ours(*now) == fs::same_source::no;
+            if (is_foreign && fs::started_for(key()))
+                return {sdk::outcome::failed,
+                        now->source + " is mounted over " + directory_ + ". Unmount that, then halt the package again"};
+            if (is_foreign)
                 return released(sdk::outcome::not_running,
                                 now->source + " is mounted on " + directory_ + ", and stays");
             auto wrong = unmount(now->directory);

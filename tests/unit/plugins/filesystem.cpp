@@ -560,3 +560,20 @@ while True: swap(-100, sys.argv[1].encode(), -100, sys.argv[2].encode(), 2)
                          dir / "his/var", dir / "away"});
     for (int look = 0; look < 3000; ++look) REQUIRE_THAT(host.call(verb::status).text, Contains("is no mount point"));
 }
+
+TEST_CASE("filesystem: a mount that somebody has covered is not halted") {
+    const test::scratch dir;
+    test::host_process host(mounting("ours", dir.path(), "tmpfs"), nullptr, own_mounts);
+    REQUIRE(host.call(verb::start).text.empty());
+    in_sight_of(host, "mount -t tmpfs cover " + dir.path());
+    CHECK(host.call(verb::stop).outcome == outcome::failed);
+    in_sight_of(host, "umount " + dir.path());
+    CHECK(host.call(verb::stop).outcome == outcome::ok);
+}
+
+TEST_CASE("filesystem: a source is not reached by going up from a user's directory") {
+    const test::scratch dir;
+    test::shell("cd " + dir.path() + "; mkdir source place; install -d -o 4711 his his/x");
+    auto config = mounting(dir / "his/x/../../source", dir / "place", "none", {{"mount_options", "-o bind"}});
+    CHECK_THAT(test::host_process(config, nullptr, own_mounts).call(verb::start).text, Contains("others may replace"));
+}
