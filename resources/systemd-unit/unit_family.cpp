@@ -31,7 +31,10 @@ void collect(unit_manager& systemd, const std::string& unit, std::set<std::strin
             collect(systemd, other, seen, out);
     for (const auto& other : systemd.related(unit, {"BoundBy"})) collect(systemd, other, seen, out, true);
     if (unit.ends_with(".socket"))
-        for (const auto& other : systemd.connections_of(unit)) collect(systemd, other, seen, out);
+        for (const auto& other : systemd.connections_of(unit))
+            // All instances of a socket's template give their connections the same kind of name.
+            if (auto by = systemd.related(other, {"TriggeredBy"}); by.empty() || units::has_word(by, unit))
+                collect(systemd, other, seen, out);
     // A target such as local-fs.target would lead to the whole machine.
     for (const auto& other : systemd.related(unit, {"RequiredBy", "RequisiteOf"}))
         if (!other.ends_with(".target")) collect(systemd, other, seen, out, true);

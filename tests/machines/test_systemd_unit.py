@@ -176,6 +176,22 @@ class SystemdUnit(MachinesCase):
         self.assertNotIn("service_failed", self.on("node1", "hactl history"))
         self.assertIn("is an alias of a.service", said)
 
+    def test_two_sockets_of_one_template(self):
+        self.form_as_the_readme_says()
+        units = {"socket": "[Socket]\nListenStream=%i\nAccept=yes\n",
+                 "service": "[Service]\nExecStart=/bin/sleep 7001\n"}
+        for node in self.machines.names:
+            for kind, text in units.items():
+                self.machines.write(node, f"/etc/systemd/system/echo@.{kind}", text)
+        for port in (7011, 7012):
+            text = DB.replace("postgresql@15-main", f"echo@{port}.socket").replace("_name db", f"_name e{port}")
+            self.machines.write("node1", "/root/db.conf", text)
+            self.on("node1", "hactl package add db.conf")
+            self.runs_on("node1", f"e{port}")
+        self.on("node1", ": </dev/tcp/127.0.0.1/7012")
+        self.until("node1", "pgrep -ax sleep", "7001")
+        self.on("node1", "hactl package move e7011 node2; systemctl is-active echo@7012.socket")
+
     def test_a_large_target_and_what_its_standby_lacks(self):
         self.form_as_the_readme_says()
         workers = [f"worker-with-a-rather-long-name-for-its-queue@{i}.service" for i in range(24)]
