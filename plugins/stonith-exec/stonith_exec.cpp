@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
-#include <set>
 #include <string>
 #include <thread>
 
@@ -74,9 +73,7 @@ public:
         const auto* node = setup_.find(name);
         if (node == nullptr) return unknown_node(name);
         if (pattern(*node, "status").empty()) return {sdk::outcome::unknown, "the device has no status command"};
-        auto seen = read_back(*node, clock::now() + node->params.duration("timeout"), true);
-        if (seen.outcome == sdk::outcome::on) tells_on_.insert(node->name);
-        return seen;
+        return read_back(*node, clock::now() + node->params.duration("timeout"), true);
     }
 
 private:
@@ -114,7 +111,9 @@ private:
               ": can't open file", ": 0: cannot open", ": .: cannot open", ": set: Illegal option", ": invalid choice",
               "arguments are required", ": error: unrecognized arguments"})
             if (output.find(words) != std::string::npos) return true;
-        return false;
+        // A script goes on after a wrong test, so that counts only as its last word.
+        const auto last = kit::last_line(output);
+        return last.find(": [: ") != std::string::npos || last.find(": test: ") != std::string::npos;
     }
 
     // A script that fails may exit with 2 as well. `with_words` shows what it has printed.
@@ -132,14 +131,17 @@ private:
         const auto deadline = clock::now() + node->params.duration("timeout");
         auto end = run(*node, action, deadline);
         if (pattern(*node, "status").empty()) return without_read_back(*node, action, end);
-        // Only the state counts, and devices switch with a delay. But if the `off` command failed, don't simply trust
-        // `status`: exit code 2 may also mean "could not run". Then the state is a proof only if `status` has said "on"
-        // for this node before, and `off` itself did not exit with 2.
-        bool tells = tells_on_.count(node->name) > 0 && !end.exited_with(2);
-        bool believed = action != "off" || end.exited_with(0) || tells;
+        // Only the state counts, and devices switch with a delay. But after a failed `off`, exit code 2 of `status` may
+        // also mean that it could not run.
+        bool believed = action != "off" || end.exited_with(0);
         for (auto pause = 20ms;; pause = std::min<milliseconds>(pause * 2, 500ms)) {
             auto seen = read_back(*node, deadline);
             if (seen.outcome == wanted && believed) return seen;
+            if (seen.outcome == wanted)
+                return {sdk::outcome::unknown,
+                        "status says off, which counts only if off exits with 0, also for a machine that is off "
+                        "already; off command: " +
+                            end.text()};
             if (clock::now() + pause >= deadline || !end.exited_with(0))
                 return {sdk::outcome::unknown, std::string(action) + " command: " + end.text() + "; " + seen.text};
             std::this_thread::sleep_for(pause);
@@ -157,7 +159,6 @@ private:
     }
 
     sdk::setup setup_;
-    std::set<std::string> tells_on_;  // nodes for which a status has said "on"
 };
 
 }  // namespace

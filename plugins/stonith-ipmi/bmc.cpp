@@ -1,6 +1,7 @@
 #include "bmc.hpp"
 
 #include <fcntl.h>
+#include <resolv.h>
 #include <sys/mman.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
@@ -13,6 +14,7 @@
 
 #include "common/text.hpp"
 #include "common/unique_fd.hpp"
+#include "machine/name_memory.hpp"
 #include "relay.hpp"
 
 namespace mainstay::ipmi {
@@ -94,9 +96,21 @@ std::string bmc::obstacle(clock::time_point deadline) const {
     return why.empty() ? why : silent(why);
 }
 
+// The process that fences may be new, so the last address comes from the notes.
+void bmc::find_address() {
+    const auto host = node_.params.text("host");
+    addresses_ = notes_.addresses();
+    // With an address in hand, a silent name server gets one second, and not ten.
+    if (!addresses_.empty() && ::res_init() == 0) _res.retrans = _res.retry = 1;
+    auto fresh = machine::name_memory().look_up(host);
+    if (fresh.code != 0 && fresh.code != EAI_NONAME) return;
+    addresses_ = std::move(fresh.addresses);
+    if (addresses_ != std::vector{host}) notes_.remember_addresses(addresses_);
+}
+
 std::optional<bool> bmc::opens_unsigned_session() const {
     std::optional<bool> any = false;
-    for (const auto& address : names_->look_up(node_.params.text("host")).addresses)
+    for (const auto& address : addresses_)
         for (const auto& suite : ciphers_) {
             const auto answer = accepts_unsigned(address, node_.params.text("port"), std::stoi(suite));
             if (answer == true) return true;
@@ -161,15 +175,13 @@ kit::command_end bmc::run(const std::string& level, const std::string& action, c
         if (guid.empty()) guid = named;
         return named == guid && (!node_.params.boolean("check_guid") || notes_.fits(guid));
     };
-    auto end = through_relay(
-        names_->look_up(node_.params.text("host")).addresses, node_.params.text("port"), is_welcome,
-        [&](const std::string& port) {
-            argv.insert(argv.end(), {"-H", "127.0.0.1", "-p", port, "chassis", "power", action});
-            return kit::run_command({.argv = std::move(argv),
-                                     .timeout = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock::now()),
-                                     .as_nobody = anybody_may_run(find_ipmitool()),
-                                     .given_file = password.get()});
-        });
+    auto end = through_relay(addresses_, node_.params.text("port"), is_welcome, [&](const std::string& port) {
+        argv.insert(argv.end(), {"-H", "127.0.0.1", "-p", port, "chassis", "power", action});
+        return kit::run_command({.argv = std::move(argv),
+                                 .timeout = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock::now()),
+                                 .as_nobody = anybody_may_run(find_ipmitool()),
+                                 .given_file = password.get()});
+    });
     if (!guid.empty() && !is_welcome(guid)) return {.output = std::string(wrong_bmc)};
     if (end.exited_with(0) && !guid.empty()) notes_.remember(guid);
     return end;

@@ -3,7 +3,6 @@
 
 #include <mainstay/setup.hpp>
 
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,7 +10,6 @@
 #include "bmc_notes.hpp"
 #include "common/run_command.hpp"
 #include "knock.hpp"
-#include "machine/name_memory.hpp"
 
 namespace mainstay::ipmi {
 
@@ -27,6 +25,8 @@ public:
 
     // Returns why no command can work now (program, password file, network), or an empty text.
     [[nodiscard]] std::string obstacle(clock::time_point deadline) const;
+    // Looks the name of the BMC up, for the commands that follow.
+    void find_address();
     // `action` is off, on or status.
     [[nodiscard]] reply power(const std::string& action, clock::time_point deadline);
     // A status that no fence waits for. If its session could be taken over, it gets no right to switch the machine.
@@ -50,7 +50,7 @@ private:
 
     sdk::node node_;
     bmc_notes notes_;
-    std::shared_ptr<machine::name_memory> names_ = std::make_shared<machine::name_memory>();
+    std::vector<std::string> addresses_;
     std::vector<std::string> ciphers_;    // the one that worked last comes first
     std::optional<bool> opens_unsigned_;  // asked after the first login
     int questions_left_ = 5;              // some BMCs refuse a session by silence, which costs time

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <fstream>
 #include <iterator>
+#include <sstream>
 
 #include "common/unique_fd.hpp"
 #include "guard/writers.hpp"
@@ -47,6 +48,17 @@ void bmc_notes::remember_unsigned(const std::string& account) const {
 
 bool bmc_notes::is_unsigned(const std::string& account) const {
     return ('\n' + note_in(unsigned_file())).find('\n' + account + '\n') != std::string::npos;
+}
+
+void bmc_notes::remember_addresses(const std::vector<std::string>& all) const {
+    std::string text;
+    for (const auto& each : all) text.append(each) += '\n';
+    if (all != addresses()) write_note(file() + ".addresses", text, O_TRUNC);
+}
+
+std::vector<std::string> bmc_notes::addresses() const {
+    std::istringstream lines(note_in(file() + ".addresses"));
+    return {std::istream_iterator<std::string>(lines), {}};
 }
 
 bool bmc_notes::is_known() const { return !note_in(file_).empty(); }

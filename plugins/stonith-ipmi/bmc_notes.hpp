@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <string>
+#include <vector>
 
 namespace mainstay::ipmi {
 
@@ -24,6 +25,10 @@ public:
     void remember_unsigned(const std::string& account) const;
     [[nodiscard]] bool is_unsigned(const std::string& account) const;
     [[nodiscard]] std::string unsigned_file() const { return file() + ".unsigned"; }
+
+    // What the name server has last said about the BMC's name.
+    void remember_addresses(const std::vector<std::string>& all) const;
+    [[nodiscard]] std::vector<std::string> addresses() const;
 
 private:
     std::filesystem::path file_;

@@ -116,6 +116,7 @@ private:
         // The network may have been away, and not the node. Mainstay ends this call if it hears the node meanwhile.
         if (auto away = out_of_reach_.extract(found->first); away && action == "off" && begin - away.mapped() < 1min)
             std::this_thread::sleep_for(std::min<clock::duration>(time_to_be_heard, (deadline - clock::now()) / 2));
+        device.find_address();
         return looks ? probe(device, deadline) : switch_to(device, action, deadline);
     }
 

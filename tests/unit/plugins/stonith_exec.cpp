@@ -78,17 +78,16 @@ TEST_CASE("stonith-exec: a command that can't be run is no proof, though it ends
     }
 }
 
-TEST_CASE("stonith-exec: an off that is refused counts where the machine is off and the status can tell") {
+TEST_CASE("stonith-exec: after an off that is refused, the status proves nothing") {
     const test::scratch dir;
     auto command = "case %a in off) echo no right >&2; exit 1 ;; *) " + switch_script(dir) + " %a %p ;; esac";
-    test::host_process host(two_nodes({{"command", command}, {"timeout", "1s"}}));
-    test::write_file(dir / "switch.b", "off\n");
-    CHECK(host.call(verb::off, "b").outcome == outcome::unknown);  // it may say so whatever it is asked
+    test::host_process host(two_nodes({{"command", command}, {"timeout", "10s"}}));
     test::write_file(dir / "switch.b", "on\n");
     CHECK(host.call(verb::status, "b").outcome == outcome::on);
-    CHECK(host.call(verb::off, "b").outcome == outcome::unknown);
     test::write_file(dir / "switch.b", "off\n");
-    CHECK(host.call(verb::off, "b").outcome == outcome::off);
+    const auto reply = host.call(verb::off, "b");
+    CHECK(reply.outcome == outcome::unknown);
+    CHECK_THAT(reply.text, Contains("only if off exits with 0") && Contains("no right"));
 }
 
 TEST_CASE("stonith-exec: failures and hangs are unknown and say what the command said") {
@@ -114,7 +113,7 @@ TEST_CASE("stonith-exec: configurations that can't work are refused") {
 
 TEST_CASE("stonith-exec: a typo in the script does not say that a node is off") {
     const test::scratch dir;
-    test::write_file(dir / "typo", "if true; then\n");
+    test::write_file(dir / "typo", GENERATE(as<std::string>(), "if true; then\n", "[ $state = on ]\n"));
     for (const char* shell : {"sh ", "bash "})
         CHECK(test::host_process(two_nodes({{"command", shell + dir / "typo"}})).call(verb::status, "b").outcome ==
               outcome::unknown);

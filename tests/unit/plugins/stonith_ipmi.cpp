@@ -83,10 +83,14 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: off is read back until the power is gon
 
 TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a fence does not need the name server, if the name was known before") {
     test::write_file(dir / "hosts", "127.0.0.1 bmc.lab\n");
-    test::host_process host(config({{"host", "bmc.lab"}}), &net, [this] { replace_file("/etc/hosts", dir / "hosts"); });
-    CHECK(host.call(verb::status, "b").outcome == outcome::on);
+    // As in the daemon, the probe and the fence have different processes.
+    auto call = [this](verb what) {
+        auto own_hosts = [this] { replace_file("/etc/hosts", dir / "hosts"); };
+        return test::host_process(config({{"host", "bmc.lab"}}), &net, own_hosts).call(what, "b").outcome;
+    };
+    CHECK(call(verb::status) == outcome::on);
     REQUIRE(::truncate((dir / "hosts").c_str(), 0) == 0);  // and no name server can be reached from this network
-    CHECK(host.call(verb::off, "b").outcome == outcome::off);
+    CHECK(call(verb::off) == outcome::off);
 }
 
 TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a BMC that takes the command and stays on proves nothing") {

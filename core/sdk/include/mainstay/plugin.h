@@ -145,7 +145,8 @@ typedef struct mainstay_host {
 
 /* stonith: `off` has to read the state back before it answers OFF. Answers are ON, OFF,
    OFF_ASSUMED, UNKNOWN, or FAILED (the device surely did not act). `status` may add the field
-   "warning", which `hactl cluster check` shows for a new or changed device. */
+   "warning", which `hactl cluster check` shows for a new or changed device. `status` and `off`
+   run in different processes, so one can't remember anything for the other. */
 typedef struct mainstay_stonith_functions {
     uint32_t struct_size;
     uint32_t (*off)(void* instance, mainstay_string node, const mainstay_sink* sink);
