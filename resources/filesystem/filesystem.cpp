@@ -137,8 +137,9 @@ public:
             // A different file system is mounted there. We must neither unmount it nor end the processes that use it.
             const bool is_foreign = !own && is_ours(*now) == fs::same_source::no;
             if (is_foreign && fs::started_for(key()))
-                return {sdk::outcome::failed,
-                        now->source + " is mounted over " + directory_ + ". Unmount that, then halt the package again"};
+                return {sdk::outcome::failed, source_ + " is still in use on this node: it is mounted on " +
+                                                  directory_ + ", and " + now->source +
+                                                  " covers it. Unmount that, then halt the package again"};
             if (is_foreign)
                 return released(sdk::outcome::not_running,
                                 now->source + " is mounted on " + directory_ + ", and stays");

@@ -563,11 +563,12 @@ while True: swap(-100, sys.argv[1].encode(), -100, sys.argv[2].encode(), 2)
 
 TEST_CASE("filesystem: a mount that somebody has covered is not halted") {
     const test::scratch dir;
-    test::host_process host(mounting("ours", dir.path(), "tmpfs"), nullptr, own_mounts);
+    test::shell("mkdir " + dir / "place");
+    test::host_process host(mounting("ours", dir / "place", "tmpfs"), nullptr, own_mounts);
     REQUIRE(host.call(verb::start).text.empty());
-    in_sight_of(host, "mount -t tmpfs cover " + dir.path());
+    in_sight_of(host, "mount -t tmpfs cover " + dir / "place");
     CHECK(host.call(verb::stop).outcome == outcome::failed);
-    in_sight_of(host, "umount " + dir.path());
+    in_sight_of(host, "umount " + dir / "place");
     CHECK(host.call(verb::stop).outcome == outcome::ok);
 }
 
