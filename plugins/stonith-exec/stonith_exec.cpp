@@ -8,6 +8,7 @@
 #include <string>
 #include <thread>
 
+#include "base/broken_script.hpp"
 #include "common/run_command.hpp"
 #include "common/stonith_parameters.hpp"
 #include "common/text.hpp"
@@ -104,14 +105,8 @@ private:
              .timeout = std::max(left, 1ms)});
     }
 
-    // sh, bash and Python exit with 2 after these words.
-    static bool is_broken_script(const std::string& output) {
-        for (const char* words :
-             {": Syntax error", ": syntax error", ": unexpected EOF", ": parameter not set", ": Bad substitution",
-              ": can't open file", ": 0: cannot open", ": .: cannot open", ": set: Illegal option", ": invalid choice",
-              "arguments are required", ": error: unrecognized arguments"})
-            if (output.find(words) != std::string::npos) return true;
-        // A script goes on after a wrong test, so that counts only as its last word.
+    // A status often ends with a test. If the device has said nothing, that test lacks a word, and exits with 2.
+    static bool ends_with_wrong_test(const std::string& output) {
         const auto last = kit::last_line(output);
         return last.find(": [: ") != std::string::npos || last.find(": test: ") != std::string::npos;
     }
@@ -120,7 +115,7 @@ private:
     static sdk::answer read_back(const sdk::node& node, clock::time_point deadline, bool with_words = false) {
         auto end = run(node, "status", deadline);
         if (end.exited_with(0)) return {sdk::outcome::on, "read back: on"};
-        if (end.exited_with(2) && !is_broken_script(end.output))
+        if (end.exited_with(2) && !mainstay::is_broken_script(end.output) && !ends_with_wrong_test(end.output))
             return {sdk::outcome::off, with_words ? "status command: " + end.text() : "read back: off"};
         return {sdk::outcome::unknown, "status command: " + end.text()};
     }

@@ -13,6 +13,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/broken_script.hpp"
 #include "common/run_command.hpp"
 #include "common/text.hpp"
 #include "guard/writers.hpp"
@@ -84,7 +85,9 @@ public:
 
     sdk::answer start() {
         if (auto text = script_problem(); !text.empty()) return {sdk::outcome::not_running, text};
-        if (status().outcome == sdk::outcome::ok) return {sdk::outcome::ok, script_ + " was already running"};
+        const auto before = run("status", params_.duration("status_timeout"));
+        if (is_broken(before)) return {sdk::outcome::not_running, state_in(before).text};
+        if (state_in(before).outcome == sdk::outcome::ok) return {sdk::outcome::ok, script_ + " was already running"};
         const auto limit = params_.duration("start_timeout");
         auto end = run("start", limit == 0ms ? no_limit : limit);
         if (!end.exited_with(0)) return {sdk::outcome::failed, script_ + " start: " + end.text()};
@@ -110,8 +113,17 @@ public:
 
     sdk::answer status() {
         if (auto text = script_problem(); !text.empty()) return {sdk::outcome::unknown, text};
-        auto end = run("status", params_.duration("status_timeout"));
+        return state_in(run("status", params_.duration("status_timeout")));
+    }
+
+private:
+    static bool is_broken(const kit::command_end& end) {
+        return end.exited_with(2) && mainstay::is_broken_script(end.output);
+    }
+
+    [[nodiscard]] sdk::answer state_in(const kit::command_end& end) const {
         auto text = script_ + " status: " + end.text();
+        if (is_broken(end)) return {sdk::outcome::unknown, text};
         // With 126 and 127 the shell says that it could not run something.
         if (params_.text("status_by") == "output" && end.what == kit::command_end::how::exited && end.code < 126)
             return says_running(end.output) ? sdk::answer{sdk::outcome::ok, {}}
@@ -121,7 +133,6 @@ public:
         return {sdk::outcome::unknown, text};
     }
 
-private:
     [[nodiscard]] std::string script_problem() const {
         struct stat info {};
         if (::stat(script_.c_str(), &info) != 0) return script_ + ": " + kit::error_text(errno);

@@ -1,6 +1,7 @@
 // What follows from the end of a step: the part's next stage, or a failure (SG 4.8, 4.9). The loop takes it from there.
 #include <algorithm>
 
+#include "base/broken_script.hpp"
 #include "base/mutation.hpp"
 #include "cluster/fail_fast.hpp"
 #include "node/packages/exit_text.hpp"
@@ -22,11 +23,12 @@ report start_verdict(const situation& now, const process_exited& exit) {
     return exit.code == 2 || missing ? report::start_exit_2 : report::start_exit_1;
 }
 
-report halt_verdict(const situation& now, const process_exited& exit) {
+report halt_verdict(const situation& now, const process_exited& exit, bool undoes_start) {
     // SG 4.8: a halt script that is missing counts as one that hangs.
     if (is_missing_program(exit) && now.config.node_fail_fast && !now.maintained) return report::failing_fast;
     if (exit.timed_out) return report::halt_timeout;
-    if (exit.code == 2) return report::halt_exit_2;
+    // A broken script has halted nothing. But if its start has failed too, another node has to get its turn.
+    if (exit.code == 2 && (undoes_start || !is_broken_script(exit.tail))) return report::halt_exit_2;
     return exit.code == 3 ? report::halt_exit_3 : report::halt_exit_1;
 }
 
@@ -66,7 +68,8 @@ bool runner::process_ended(const process_exited& exit, time_point at, effects& o
         if (done != nullptr) step_ended(exit.request, {}, out);
         judge_services(out);
     } else if (done != nullptr) {
-        auto verdict = done->to == verb::start ? start_verdict(now_, exit) : halt_verdict(now_, exit);
+        auto verdict =
+            done->to == verb::start ? start_verdict(now_, exit) : halt_verdict(now_, exit, start_failure_.has_value());
         auto how = how_it_ended(exit);
         step_ended(exit.request,
                    {.ok = exit.code == 0 && !exit.timed_out,

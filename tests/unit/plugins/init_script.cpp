@@ -178,3 +178,11 @@ exit 0)");
     test::host_process without(service(script, {{"status_by", "output"}}));
     CHECK(without.call(verb::status).outcome == outcome::unknown);
 }
+
+TEST_CASE("init-script: a typo in the script does not say that the server has stopped") {
+    const test::scratch dir;
+    test::host_process host(service(make_script(dir, "a='")));
+    CHECK(host.call(verb::status).outcome == outcome::unknown);
+    CHECK(host.call(verb::stop).outcome == outcome::unknown);
+    CHECK(host.call(verb::start).outcome == outcome::not_running);
+}
