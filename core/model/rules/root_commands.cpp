@@ -7,6 +7,7 @@
 #include "base/command_line.hpp"
 #include "base/named_paths.hpp"
 #include "base/shell_words.hpp"
+#include "model/parts.hpp"
 #include "model/rules/findings.hpp"
 #include "model/rules/unit_lacks.hpp"
 #include "model/rules/validations.hpp"
@@ -26,11 +27,32 @@ std::set<std::string> paths_of_command(const package_config& package, const std:
     return paths;
 }
 
-void add_named_paths(const cluster_config& cluster, const package_config& package,
-                     std::vector<named_program>& programs) {
+// A script on the file system of a package need not be there. But where it is, root runs it.
+void add_mounted_scripts(const configuration& config, const package_config& package,
+                         const std::vector<std::string>& nodes, std::vector<named_program>& programs) {
+    std::set<std::string> asked;
+    auto add = [&](const std::string& path, const std::string& keyword, const source_position& where) {
+        if (!path.starts_with('/')) return;
+        for (const auto& owner : config.packages)
+            for (const auto& mount : owner.filesystems)
+                if (findings::lies_below(path, mount.directory) && asked.insert(path).second)
+                    programs.push_back({std::string(named_prefix) + path, package.name, keyword, where, nodes, false});
+    };
+    auto line_of = [&package](const std::string& key) { return checking::position(package.lines, key, package.where); };
+    add(package.run_script, "run_script", line_of("run_script"));
+    add(package.halt_script, "halt_script", line_of("halt_script"));
+    for (const auto& item : external_scripts_of(package))
+        add(item.name, std::string(to_string(item.kind)), line_of(name_of(item)));
+    for (const auto& item : package.resources)
+        if (auto where = item.where; item.plugin == "init-script")
+            add(init_script_of(item, where), "resource_param", where);
+}
+
+void add_named_paths(const configuration& config, const package_config& package, std::vector<named_program>& programs) {
     std::vector<std::string> nodes;
-    for (const auto& node : cluster.nodes)
+    for (const auto& node : config.cluster.nodes)
         if (package.may_run_on(node.name)) nodes.push_back(node.name);
+    add_mounted_scripts(config, package, nodes, programs);
     std::set<std::string> asked;
     auto add = [&](const char* keyword, const std::string& command, const source_position& where) {
         for (const auto& path : paths_of_command(package, command))
@@ -203,7 +225,7 @@ void add_further_questions(const configuration& config, std::vector<named_progra
             programs.push_back(std::move(item));
         }
     }
-    for (const auto& package : config.packages) add_named_paths(config.cluster, package, programs);
+    for (const auto& package : config.packages) add_named_paths(config, package, programs);
     for (const auto& node : config.cluster.nodes)
         programs.push_back({std::string(machine_question), "", "node_name", node.where, {node.name}, false});
 }

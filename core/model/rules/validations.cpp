@@ -44,7 +44,8 @@ std::vector<std::pair<std::string, std::string>> environment_of(const configurat
 bool can_run(const program_looks& looks, const std::string& node, const std::string& path) {
     auto look = looks.find(node);
     if (look == looks.end()) return true;
-    // A check must not run what it is about to warn of.
+    // A check must not run what it is about to warn of, or what a slow node has not looked at.
+    if (!look->second.silence.empty() && look->second.silence != not_heard) return false;
     auto doubt = look->second.seen.find(std::string(named_prefix) + path);
     if (doubt != look->second.seen.end() && !doubt->second.digest.empty()) return false;
     auto seen = look->second.seen.find(path);

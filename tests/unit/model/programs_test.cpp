@@ -5,6 +5,7 @@
 #include <catch2/catch.hpp>
 
 #include "model/rules/check.hpp"
+#include "model/rules/root_commands.hpp"
 #include "model/syntax/parse.hpp"
 
 using namespace mainstay;
@@ -460,4 +461,15 @@ TEST_CASE("a part that a unit has on some nodes only is a warning") {
         look.seen["unit:web.service"] =
             good(node == "n2" ? "web.service " : "web.service a.service Part=a.service ", false);
     CHECK_THAT(all.judged().at(0), Catch::Contains("starts its part a.service on n1 and n3, but not on n2"));
+}
+
+TEST_CASE("the libraries of a script are looked at on the file system of a package too") {
+    const std::string disk = "package_name a\nfs_name /dev/sdb\nfs_directory /d\nfs_type ext4\n";
+    const std::string init = "resource_name r\nresource_plugin init-script\nresource_param script /d/hook\n";
+    for (const auto& lines : {init, std::string("external_script /d/hook\n")}) {
+        lab one(disk + lines);
+        add_further_questions(one.config, one.programs);
+        one.looks["n1"].seen[std::string(named_prefix) + "/d/hook"] = good("uid 7 may change /home/lib");
+        CHECK_THAT(Catch::Detail::stringify(one.judged()), Catch::Contains("That user could become root"));
+    }
 }
