@@ -99,13 +99,13 @@ std::string bmc::obstacle(clock::time_point deadline) const {
 // The process that fences may be new, so the last address comes from the notes.
 void bmc::find_address() {
     const auto host = node_.params.text("host");
-    addresses_ = notes_.addresses();
+    if (auto noted = notes_.addresses(); !noted.empty()) addresses_ = std::move(noted);
     // With an address in hand, a silent name server gets one second, and not ten.
     if (!addresses_.empty() && ::res_init() == 0) _res.retrans = _res.retry = 1;
     auto fresh = machine::name_memory().look_up(host);
     if (fresh.code != 0 && fresh.code != EAI_NONAME) return;
     addresses_ = std::move(fresh.addresses);
-    if (addresses_ != std::vector{host}) notes_.remember_addresses(addresses_);
+    if (!addresses_.empty() && addresses_ != std::vector{host}) notes_.remember_addresses(addresses_);
 }
 
 std::optional<bool> bmc::opens_unsigned_session() const {

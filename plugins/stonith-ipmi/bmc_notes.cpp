@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <fstream>
 #include <iterator>
 #include <sstream>
@@ -53,7 +54,12 @@ bool bmc_notes::is_unsigned(const std::string& account) const {
 void bmc_notes::remember_addresses(const std::vector<std::string>& all) const {
     std::string text;
     for (const auto& each : all) text.append(each) += '\n';
-    if (all != addresses()) write_note(file() + ".addresses", text, O_TRUNC);
+    if (all == addresses()) return;
+    // A fence may read the note just now, and a full disk must not empty it.
+    const auto next = file() + ".new-" + std::to_string(::getpid());
+    write_note(next, text, O_TRUNC);
+    if (note_in(next) != text || std::rename(next.c_str(), (file() + ".addresses").c_str()) != 0)
+        (void)::unlink(next.c_str());
 }
 
 std::vector<std::string> bmc_notes::addresses() const {
