@@ -21,6 +21,15 @@ namespace mainstay::runtime {
 
 namespace {
 
+// The working directory has no links, so a `..` at the beginning can be resolved by its name.
+std::string from_the_root(std::string_view path) {
+    std::error_code none;
+    auto base = std::filesystem::current_path(none);
+    for (; path.starts_with("../"); path.remove_prefix(std::min(path.find_first_not_of('/', 2), path.size())))
+        base = base.parent_path();
+    return base / path;
+}
+
 named_text read_if_roots(const std::string& path) {
     auto wrong = against_own_file(path);
     if (std::error_code none; wrong.empty() && std::filesystem::is_fifo(path, none))
@@ -76,8 +85,7 @@ result<void> write_private_file(const std::string& path, std::string_view text) 
 }
 
 result<void> replace_file(const std::string& path, std::string_view text, unsigned mode) {
-    std::error_code none;
-    const auto whole = std::filesystem::absolute(path, none).lexically_normal().string();
+    const auto whole = from_the_root(path);
     const auto place = guard::place_of(whole);
     if (!place) return fail(path + " can't be written" + place.error().message.substr(whole.size()));
     auto target = "/proc/self/fd/" + std::to_string(place->directory.get()) + '/' + place->name;
