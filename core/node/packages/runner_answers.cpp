@@ -23,12 +23,12 @@ report start_verdict(const situation& now, const process_exited& exit) {
     return exit.code == 2 || missing ? report::start_exit_2 : report::start_exit_1;
 }
 
-report halt_verdict(const situation& now, const process_exited& exit, bool undoes_start) {
+report halt_verdict(const situation& now, const process_exited& exit) {
     // SG 4.8: a halt script that is missing counts as one that hangs.
     if (is_missing_program(exit) && now.config.node_fail_fast && !now.maintained) return report::failing_fast;
     if (exit.timed_out) return report::halt_timeout;
-    // A broken script has halted nothing. But if its start has failed too, another node has to get its turn.
-    if (exit.code == 2 && (undoes_start || !is_broken_script(exit.tail))) return report::halt_exit_2;
+    // A broken script has halted nothing.
+    if (exit.code == 2 && !is_broken_script(exit.tail)) return report::halt_exit_2;
     return exit.code == 3 ? report::halt_exit_3 : report::halt_exit_1;
 }
 
@@ -68,8 +68,7 @@ bool runner::process_ended(const process_exited& exit, time_point at, effects& o
         if (done != nullptr) step_ended(exit.request, {}, out);
         judge_services(out);
     } else if (done != nullptr) {
-        auto verdict =
-            done->to == verb::start ? start_verdict(now_, exit) : halt_verdict(now_, exit, start_failure_.has_value());
+        auto verdict = done->to == verb::start ? start_verdict(now_, exit) : halt_verdict(now_, exit);
         auto how = how_it_ended(exit);
         step_ended(exit.request,
                    {.ok = exit.code == 0 && !exit.timed_out,
