@@ -227,8 +227,7 @@ private:
     }
 
     void unmount_inside(const std::string& directory) const {
-        bool is_bind = type_ == "none" || params_.text("mount_options").find("bind") != std::string::npos;
-        for (const auto& place : fs::unmount_inside(directory, is_bind))
+        for (const auto& place : fs::unmount_inside(directory, is_bind()))
             host_.log(sdk::severity::warning, "has unmounted " + place + ", which kept " + directory_ + " busy");
     }
 
@@ -239,17 +238,33 @@ private:
         return end.exited_with(0) ? std::string() : end.text();
     }
 
+    // mount also takes a path that lacks its first slash. For some types the source is only a name.
+    [[nodiscard]] std::string source_as_path() const {
+        bool is_name = type_ == "tmpfs" || type_ == "zfs" || type_ == "virtiofs" || type_ == "9p";
+        if (source_.starts_with('/') || (is_name && !is_bind())) return source_;
+        std::error_code none;
+        return std::filesystem::exists('/' + source_.substr(0, source_.find('/')), none) ? '/' + source_ : source_;
+    }
+
+    [[nodiscard]] bool is_bind() const {
+        return type_ == "none" || params_.text("mount_options").find("bind") != std::string::npos;
+    }
+
     // A user who may write an image can put a set-user-id shell into it. A user who may replace the source of a bind
     // mount, or a layer of an overlay, can point it at any directory.
     [[nodiscard]] std::string against_source() const {
-        auto sources = type_ == "overlay" ? fs::layers_in(params_.text("mount_options")) : std::vector{source_};
+        auto sources =
+            type_ == "overlay" ? fs::layers_in(params_.text("mount_options")) : std::vector{source_as_path()};
         for (const auto& path : sources)
             if (auto wrong = against_path(path); !wrong.empty()) return wrong;
         return {};
     }
 
     [[nodiscard]] static std::string against_path(const std::string& path) {
-        if (!path.starts_with('/') || (path.starts_with("/dev/") && !path.starts_with("/dev/shm/"))) return {};
+        const auto plain = std::filesystem::path(path).lexically_normal().string();
+        bool is_device =
+            path.starts_with("/dev/") && path.find("/../") == std::string::npos && !plain.starts_with("/dev/shm/");
+        if (!path.starts_with('/') || is_device) return {};
         std::error_code none;
         bool folder = std::filesystem::is_directory(path, none);
         auto place = fs::find_mount_point(path);

@@ -578,3 +578,12 @@ TEST_CASE("filesystem: a source is not reached by going up from a user's directo
     auto config = mounting(dir / "his/x/../../source", dir / "place", "none", {{"mount_options", "-o bind"}});
     CHECK_THAT(test::host_process(config, nullptr, own_mounts).call(verb::start).text, Contains("others may replace"));
 }
+
+TEST_CASE("filesystem: no spelling of a user's source avoids its check") {
+    const test::scratch dir;
+    test::shell("cd " + dir.path() + "; mkdir place; install -d -o 4711 his his/x");
+    for (const auto& source : {(dir / "his/x").substr(1), "/dev/.." + dir / "his/x"}) {
+        auto config = mounting(source, dir / "place", "none", {{"mount_options", "-o bind"}});
+        CHECK_THAT(test::host_process(config, nullptr, own_mounts).call(verb::start).text, Contains("may replace it"));
+    }
+}
