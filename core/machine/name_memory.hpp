@@ -19,14 +19,14 @@ public:
         std::vector<std::string> addresses;
     };
 
-    // Returns numeric addresses, the best one first. The last good answer stands in for a failure, unless the name
-    // server has said that the name does not exist.
+    // Returns numeric addresses, the best one first. The last good answer stands in for any failure, because some
+    // resolvers call a name unknown when they could not ask.
     [[nodiscard]] answer look_up(const std::string& host) {
         auto fresh = ask_resolver(host);
         const std::scoped_lock alone(lock_);
-        if (fresh.code == 0 || fresh.code == EAI_NONAME) return last_[host] = fresh;
+        if (fresh.code == 0) return last_[host] = fresh;
         auto known = last_.find(host);
-        return known != last_.end() && known->second.code == 0 ? known->second : fresh;
+        return known != last_.end() ? known->second : fresh;
     }
 
 private:

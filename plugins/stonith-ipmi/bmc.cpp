@@ -103,7 +103,7 @@ void bmc::find_address() {
     // With an address in hand, a silent name server gets one second, and not ten.
     if (!addresses_.empty() && ::res_init() == 0) _res.retrans = _res.retry = 1;
     auto fresh = machine::name_memory().look_up(host);
-    if (fresh.code != 0 && fresh.code != EAI_NONAME) return;
+    if (fresh.code != 0) return;
     addresses_ = std::move(fresh.addresses);
     if (!addresses_.empty() && addresses_ != std::vector{host}) notes_.remember_addresses(addresses_);
 }

@@ -83,9 +83,14 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: off is read back until the power is gon
 
 TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a fence does not need the name server, if the name was known before") {
     test::write_file(dir / "hosts", "127.0.0.1 bmc.lab\n");
+    // With the first line the lookup fails, with the second the name is unknown.
+    test::write_file(dir / "order", GENERATE(as<std::string>(), "hosts: files dns\n", "hosts: files\n"));
     // As in the daemon, the probe and the fence have different processes.
     auto call = [this](verb what) {
-        auto own_hosts = [this] { replace_file("/etc/hosts", dir / "hosts"); };
+        auto own_hosts = [this] {
+            replace_file("/etc/hosts", dir / "hosts");
+            replace_file("/etc/nsswitch.conf", dir / "order");
+        };
         return test::host_process(config({{"host", "bmc.lab"}}), &net, own_hosts).call(what, "b").outcome;
     };
     CHECK(call(verb::status) == outcome::on);
