@@ -325,6 +325,9 @@ private:
     // Of a path with a variable or a pattern only the directory before that is known.
     void add_path(std::string path, std::string* own_place = nullptr) {
         bool is_device = path.starts_with("/dev/") && path.find("/shm/") == nowhere && path.find("/../") == nowhere;
+        // A program is no device, unless it comes through a descriptor.
+        if (own_place != nullptr && !path.starts_with("/dev/fd/") && path.rfind('/') != std::string_view("/dev").size())
+            is_device = false;
         if (!path.starts_with('/') || is_device) return;
         auto unknown = path.find_first_of("$*?[%");
         if (unknown == nowhere && own_place != nullptr) return void(*own_place = path);

@@ -253,23 +253,22 @@ private:
     // A user who may write an image can put a set-user-id shell into it. A user who may replace the source of a bind
     // mount, or a layer of an overlay, can point it at any directory.
     [[nodiscard]] std::string against_source() const {
-        auto sources =
-            type_ == "overlay" ? fs::layers_in(params_.text("mount_options")) : std::vector{source_as_path()};
+        auto sources = fs::layers_in(type_ == "overlay" ? params_.text("mount_options") : "");
+        sources.push_back(source_as_path());
         for (const auto& path : sources)
             if (auto wrong = against_path(path); !wrong.empty()) return wrong;
         return {};
     }
 
     [[nodiscard]] static std::string against_path(const std::string& path) {
-        const auto plain = std::filesystem::path(path).lexically_normal().string();
-        bool is_device =
-            path.starts_with("/dev/") && path.find("/../") == std::string::npos && !plain.starts_with("/dev/shm/");
-        if (!path.starts_with('/') || is_device) return {};
+        if (!path.starts_with('/')) return {};
         std::error_code none;
         bool folder = std::filesystem::is_directory(path, none);
         auto place = fs::find_mount_point(path);
         if (folder && !place) return place.error().message;
-        auto who = place ? place->mover : mainstay::guard::other_writer(path);
+        // A disk usually belongs to the group `disk`. So only the way to it counts.
+        bool is_disk = path.starts_with("/dev/") && std::filesystem::is_block_file(path, none);
+        auto who = place ? place->mover : is_disk ? fs::mover_of(path) : mainstay::guard::other_writer(path);
         return who.empty() ? who : path + " is not mounted, because " + who + " may replace it (namei -l shows how)";
     }
 

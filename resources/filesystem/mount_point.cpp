@@ -111,6 +111,7 @@ std::vector<std::string> layers_in(std::string options) {
     std::vector<std::string> layers;
     std::istringstream words(options);
     for (std::string word; words >> word;) {
+        if (word.starts_with("--")) word.erase(0, word.find('=') + 1);  // --options=lowerdir=/a
         auto name = word.substr(0, word.find('='));
         if (name == word || !(name.ends_with("dir") || name.ends_with("dir+")) || name == "redirect_dir") continue;
         std::istringstream list(word.substr(name.size() + 1));

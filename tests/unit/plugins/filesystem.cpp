@@ -5,6 +5,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <array>
 #include <catch2/catch.hpp>
 #include <csignal>
 #include <optional>
@@ -551,6 +552,7 @@ TEST_CASE("filesystem: a directory that is moved out of its bind mount is not ta
     const test::scratch dir;
     test::shell("cd " + dir.path() + "; mkdir app; install -d -o 4711 his his/var his/var/logs away away/logs");
     test::host_process host(mounting("tmpfs", dir / "app/var/logs", "tmpfs"), nullptr, own_mounts);
+    REQUIRE(host.call(verb::status).outcome == outcome::not_running);  // so it has its own mounts by now
     in_sight_of(host, "mount --bind " + dir / "his " + dir / "app");
     test::child swapper({"/usr/bin/python3", "-c", R"(
 import ctypes, sys
@@ -585,5 +587,18 @@ TEST_CASE("filesystem: no spelling of a user's source avoids its check") {
     for (const auto& source : {(dir / "his/x").substr(1), "/dev/.." + dir / "his/x"}) {
         auto config = mounting(source, dir / "place", "none", {{"mount_options", "-o bind"}});
         CHECK_THAT(test::host_process(config, nullptr, own_mounts).call(verb::start).text, Contains("may replace it"));
+    }
+}
+
+TEST_CASE("filesystem: a user's directory is no source below /dev either, or for an overlay") {
+    const test::scratch dir;
+    using line = std::array<const char*, 3>;
+    for (auto [source, type, options] :
+         {line{"/dev/pts/x", "none", "-o bind"}, line{"/dev/pts/x", "overlay", "-o bind"},
+          line{"overlay", "overlay", "--options=lowerdir=/dev/pts/x:/usr"}}) {
+        test::host_process host(mounting(source, dir.path(), type, {{"mount_options", options}}), nullptr, own_mounts);
+        REQUIRE(host.call(verb::status).outcome == outcome::not_running);  // so it has its own mounts by now
+        in_sight_of(host, "mount -t tmpfs -o uid=4711,mode=755 his /dev/pts && mkdir /dev/pts/x");
+        CHECK_THAT(host.call(verb::start).text, Contains("uid 4711 may replace it"));
     }
 }
