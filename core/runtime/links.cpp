@@ -28,8 +28,9 @@ using send_kind = plugin::heartbeat_link::send_kind;
 
 constexpr std::size_t datagram_max = 65536;
 constexpr duration ping_period{1'000'000};
-constexpr duration shortest_pause{1'000};  // whatever a plugin wants
-constexpr duration probe_period{200'000};  // of new links beside former ones
+constexpr duration shortest_pause{1'000};   // whatever a plugin wants
+constexpr duration probe_period{200'000};   // of new links beside former ones
+constexpr duration said_again{60'000'000};  // a complaint in the log
 constexpr std::size_t loss_seconds = 10;
 constexpr std::size_t sends_bytes_max = 32U << 20U;  // the largest message to each of the others, and more
 constexpr unsigned long_form_every = 16;
@@ -66,6 +67,7 @@ struct peer_record {
     time_point heard = time_point::min();
     time_point unreadable = time_point::min();  // the newest datagram that the key does not fit
     time_point told = time_point::min();        // in the log
+    time_point told_behind = time_point::min();
     duration round_trip{0};
     time_point greeted = time_point::min();  // by us, although it is not in the audience
     loss_window beats;
@@ -641,7 +643,6 @@ bool links::worker::read(link& from, time_point now) {
 
 // Another key looks like a cut cable from both sides: only this tells them apart.
 void links::worker::note_unreadable(link& from, time_point now) {
-    constexpr duration said_again{60'000'000};
     auto place = from.transport.sender();
     // One that is about to use a new key as well may still say a word with the former one.
     if (place >= from.names.size() || from.names[place] == name || now < known_at) return;
@@ -695,6 +696,12 @@ void links::worker::take(link& from, const seals::opened& item, time_point now) 
     // Taken out of the configuration since its session became known.
     if (std::find(from.names.begin(), from.names.end(), item.sender) == from.names.end()) return;
     auto& peer = from.peers[item.sender];
+    // Somebody with the key can push the counter of a session ahead. That must not look like a mere failure.
+    if ((item.far_behind || item.overdue) && !from.slow && peer.told_behind < now - said_again) {
+        peer.told_behind = now;
+        tell.log("warning", "link " + from.config.name + ": drops old datagrams of " + item.sender +
+                                ". They are delayed or replayed, or somebody with the key uses that node's session");
+    }
     bool data = item.kind == frame_kind::beat || item.kind == frame_kind::data;
     // What comes a second time over the same link says nothing of it: anybody can send a copy.
     bool repeated = peer.session == item.session && item.counter <= peer.counter;

@@ -137,7 +137,6 @@ void seals::time_passes(time_point now) {
 }
 
 bool seals::window::accept(std::uint64_t counter) {
-    constexpr std::uint64_t span = 1024;
     auto bit = [this](std::uint64_t at) -> std::pair<std::uint64_t&, std::uint64_t> {
         return {seen[(at % span) / 64], std::uint64_t{1} << (at % 64)};
     };
@@ -187,6 +186,7 @@ std::optional<seals::opened> seals::open(std::string_view datagram, std::optiona
     out.session = id;
     out.overdue = out.counter < from.overdue_below;
     out.first_copy = from.accept(out.counter);
+    out.far_behind = from.newest - out.counter >= window::span;
     // A node has one session. The former one counts until the new one speaks.
     if (!std::exchange(from.spoke, true))
         std::erase_if(known_, [&](const auto& item) { return item.first != id && item.second.sender == out.sender; });

@@ -92,6 +92,7 @@ public:
         std::uint64_t counter = 0;
         bool first_copy = false;  // this counter was not seen before
         bool overdue = false;
+        bool far_behind = false;  // the session is so far ahead that this frame can never count
     };
     // `link_session` is the newest session heard in long form on this link. Short forms use it, and this call updates
     // it. Returns nothing if no known session has sealed the datagram.
@@ -138,6 +139,7 @@ public:
 
 private:
     struct window {
+        static constexpr std::uint64_t span = 1024;
         std::string sender;
         seal_key key{};
         seal_key half{};                  // the sender's public half of the key agreement

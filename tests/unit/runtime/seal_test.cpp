@@ -534,3 +534,10 @@ TEST_CASE("a greeting on a link that lacks its sender uses nothing up, and each 
     CHECK(after_replay(two.n1, answered.answers.at(0)).is_new_session);
     CHECK_FALSE(after_replay(two.n1, answered.answers.at(0)).is_new_session);
 }
+
+TEST_CASE("it shows when somebody has pushed the counter of a session ahead") {
+    pair_of two;
+    two.meet();
+    CHECK_FALSE(two.n1.open(long_form(sealed_at(session_of(10), 1ULL << 40U, "forged")))->far_behind);
+    CHECK(two.n1.open(two.n2.say("real"))->far_behind);
+}
