@@ -268,7 +268,7 @@ private:
         if (folder && !place) return place.error().message;
         // A disk usually belongs to the group `disk`. So only the way to it counts.
         bool is_disk = path.starts_with("/dev/") && std::filesystem::is_block_file(path, none);
-        auto who = place ? place->mover : is_disk ? fs::mover_of(path) : mainstay::guard::other_writer(path);
+        auto who = place ? place->mover : is_disk ? fs::mover_on_the_way(path) : mainstay::guard::other_writer(path);
         return who.empty() ? who : path + " is not mounted, because " + who + " may replace it (namei -l shows how)";
     }
 

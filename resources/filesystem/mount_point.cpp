@@ -123,6 +123,16 @@ std::vector<std::string> layers_in(std::string options) {
 
 std::string mover_of(const std::string& path) { return guard::other_writer(path.substr(0, path.rfind('/') + 1)); }
 
+std::string mover_on_the_way(const std::string& path) {
+    std::filesystem::path at(path);
+    for (int links_left = 40;; --links_left) {  // as many as Linux follows
+        auto who = mover_of(at);
+        const auto target = kit::link_target(at);
+        if (!who.empty() || target.empty() || links_left == 0) return who;
+        at = at.parent_path() / target;
+    }
+}
+
 std::string unmount_exactly(const std::string& path) {
     auto found = guard::place_of(path);
     if (!found) return found.error().message;

@@ -40,6 +40,8 @@ void mark_as_of_a_package(const std::string& path, bool is_so);
 
 // Who other than root may rename what is at `path`; or empty.
 [[nodiscard]] std::string mover_of(const std::string& path);
+// The same, and for each place to which a link at `path` leads.
+[[nodiscard]] std::string mover_on_the_way(const std::string& path);
 
 // Unmounts, and follows no user's link. Returns why it has failed, or an empty text.
 [[nodiscard]] std::string unmount_exactly(const std::string& path);

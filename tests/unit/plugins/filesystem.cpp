@@ -602,3 +602,15 @@ TEST_CASE("filesystem: a user's directory is no source below /dev either, or for
         CHECK_THAT(host.call(verb::start).text, Contains("uid 4711 may replace it"));
     }
 }
+
+TEST_CASE("filesystem: a disk may belong to a group, but the way to it is root's") {
+    const test::scratch dir;
+    const bool is_his = GENERATE(false, true);
+    test::host_process host(mounting("/dev/pts/by-id/link", dir.path(), "xfs"), nullptr, own_mounts);
+    REQUIRE(host.call(verb::status).outcome == outcome::not_running);  // so it has its own mounts by now
+    in_sight_of(host,
+                "mount -t tmpfs -o mode=755,nodev dev /dev/pts && cd /dev/pts && mkdir by-id d && "
+                "mknod -m 660 d/disk b 240 0 && chgrp 6 d/disk && ln -s ../d/disk by-id/link");
+    if (is_his) in_sight_of(host, "chown 4711 /dev/pts/d");
+    CHECK(host.call(verb::prepare).outcome == (is_his ? outcome::failed : outcome::ok));
+}
