@@ -240,6 +240,12 @@ std::string against_loading(const std::string& program) {
     return files.size() > files_max ? "their number hides who may change the libraries of " + program : "";
 }
 
+std::string against_what_it_runs(const std::string& program) {
+    for (const auto& named : paths_named_by(interpreter_of(program)))
+        if (auto who = other_writer(named); !who.empty()) return who.append(" may change ").append(named);
+    return against_loading(program);
+}
+
 std::string against_trusting_name(const std::string& name) {
     const surroundings usual;
     for (const auto& folder : usual.folders) {
@@ -262,6 +268,7 @@ std::string other_writer(const std::string& path) { return other_writer_in({}, p
 
 std::string against_trusting(const std::string& path) {
     constexpr std::size_t files_max = 500;
+    int programs_left = 32;  // each may load dozens of libraries
     if (path.starts_with('~')) return "its user may change " + path;
     if (path.find_first_of("/$") == std::string::npos) return against_trusting_name(path);
     // Of a path with a variable or a pattern, only the directory before that is known.
@@ -276,10 +283,11 @@ std::string against_trusting(const std::string& path) {
         if (i == 0 || !is_roots)
             if (auto who = other_writer(is_channel(file) ? fs::path(file).parent_path().string() : file); !who.empty())
                 return who.append(" may change ").append(file);
-        if (i == 0)
-            for (const auto& named : paths_named_by(interpreter_of(file)))
-                if (auto who = other_writer(named); !who.empty()) return who.append(" may change ").append(named);
-        if (auto doubt = i == 0 && !is_channel(file) ? against_loading(file) : ""; !doubt.empty()) return doubt;
+        // run-parts and the like start the programs in a directory.
+        bool is_program =
+            i > 0 && ::stat(file.c_str(), &info) == 0 && S_ISREG(info.st_mode) && (info.st_mode & 0111U) != 0;
+        if (i == 0 ? !is_channel(file) : is_program && --programs_left >= 0)
+            if (auto doubt = against_what_it_runs(file); !doubt.empty()) return doubt;
         if (is_of_the_whole_system(file)) continue;
         std::error_code wrong;
         for (fs::directory_iterator at(file, wrong), end; !wrong && at != end && files.size() < files_max;
