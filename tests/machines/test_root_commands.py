@@ -159,7 +159,9 @@ class RootCommands(MachinesCase):
         self.on("node1", "install -D /opt/runpath /opt/bin/runpath")
         variables = f"pev_home /var/lib/app\npev_line {HIS} 2>&1\n"
         drop = "/usr/bin/setpriv --reuid postgres --regid postgres --init-groups"
+        self.on("node1", f"mkdir /opt/jobs; echo '#!{HIS}' >/opt/jobs/one; chmod 755 /opt/jobs/one")
         for line, wanted in ((f"/usr/bin/xargs {HIS}", "could become root"),
+                             ("/bin/run-parts /opt/jobs", f"may change {HIS}"),
                              ("/bin/sh -c 'cd /var/lib/app && perl -Mlib=. -Mserver'", "could become root"),
                              ("/bin/run-parts /opt/now", "may change /opt/now/parts/below/his"),
                              ("/bin/sleep 9 >/opt/out", "could become root"),
