@@ -4,6 +4,7 @@
 #include <array>
 #include <cctype>
 #include <span>
+#include <utility>
 
 #include "base/command_line.hpp"
 #include "base/shell_words.hpp"
@@ -50,6 +51,16 @@ bool may_name_a_program(const std::string& word) {
            std::any_of(word.begin(), word.end(), [](unsigned char c) { return std::isalpha(c) != 0; });
 }
 
+std::string directory_option(std::span<const std::string> words) {
+    for (; !words.empty() && !gives_up_root(words); words = words.subspan(1))
+        for (std::string_view option : {"-C", "--chdir", "--directory"}) {
+            if (words[0] == option && words.size() > 1) return words[1];
+            if (auto slash = words[0].find('/'); words[0].starts_with(option) && slash <= option.size() + 1)
+                return words[0].substr(slash);
+        }
+    return {};
+}
+
 class path_collector {
 public:
     void line(const std::string& text) {
@@ -70,7 +81,8 @@ private:
             words = words.subspan(1);
         constexpr std::string_view open_no_file = " exit umask ulimit [ test /bin/test /usr/bin/test ";
         if (words.empty() || open_no_file.find(' ' + words.front() + ' ') != std::string_view::npos) return;
-        if (words.front() == "cd" && words.size() == 2 && directories_.size() < depth_max) {
+        if ((words.front() == "cd" || words.front() == "pushd") && words.size() == 2 &&
+            directories_.size() < depth_max) {
             auto base = is_absolute(words[1]) ? "" : (directories_.empty() ? "" : directories_.back()) + '/';
             return directories_.push_back(base + words[1]);
         }
@@ -82,6 +94,18 @@ private:
         if (searches_ || !is_for_user)
             for (const auto& directory : directories_) add(directory);
         if (is_for_user) return;
+        arguments(words);
+        // env -C, make -C and the like. The option may mean something else, so the words are read both ways.
+        if (auto place = directory_option(words); is_of_the_whole_system(place) && !is_second_reading_) {
+            auto former = std::exchange(directories_, {place});
+            is_second_reading_ = true;
+            arguments(words.subspan(1));
+            is_second_reading_ = false;
+            directories_ = std::move(former);
+        }
+    }
+
+    void arguments(std::span<const std::string> words) {
         for (; !words.empty(); words = words.subspan(1)) {
             word(words.front());
             if (gives_up_root(words)) return;
@@ -110,8 +134,10 @@ private:
                 may_be_path || (piece.find_first_of("-@+![{$") != 0 &&
                                 std::any_of(directories_.begin(), directories_.end(), is_of_the_whole_system));
             if (slash == std::string::npos && !may_be_path) continue;
-            if (at > 0 && text.compare(at - 1, 3, "://") == 0 && !piece.starts_with("///"))
-                return;  // the rest is on another machine
+            if (at > 0 && text.compare(at - 1, 3, "://") == 0 && !piece.starts_with("///")) {
+                end = std::min(text.find(',', at), text.size());  // up to there it is on another machine
+                continue;
+            }
             // -I/opt/lib, @/opt/arguments
             path(piece.find_first_of("-@+![{") == 0 ? piece.substr(slash) : piece);
         }
@@ -145,6 +171,7 @@ private:
         // These mean something else to each process.
         bool is_own =
             text.starts_with("/dev/std") || text.starts_with("/dev/fd/") || text.starts_with("/proc/self/fd/");
+        is_own = is_own && text.find("/../") == std::string::npos;
         if ((text.starts_with('/') || is_home || is_unknown) && !is_own && text.size() < path_bytes_max)
             found.insert(std::move(text));
     }
@@ -155,6 +182,7 @@ private:
     std::set<std::string> search_path_;     // of a PATH= in the line
     std::size_t depth_ = 0;
     bool searches_ = false;
+    bool is_second_reading_ = false;
     bool has_read_variables_ = false;  // from a file, so any variable may hold a path
 };
 

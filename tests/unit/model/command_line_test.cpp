@@ -176,6 +176,10 @@ TEST_CASE("a path that root is given is found, also behind programs and options 
         CHECK(mainstay::paths_named_by(line).contains("/srv/p"));
     }
     CHECK(mainstay::paths_named_by("cd /srv && setpriv --reuid app x >&- 2>1") == std::set<std::string>{"/srv/1"});
+    for (const char* line : {"env -C /etc awk -f p", "env --chdir=/etc awk -f p", "make -C/etc -f p",
+                             "pushd /etc; awk -f p", "x --opts=url=http://h/,plugin=/etc/p"})
+        CHECK(mainstay::paths_named_by(line).contains("/etc/p"));
+    CHECK_FALSE(mainstay::paths_named_by("x /dev/fd/../root/p").empty());
     CHECK(mainstay::paths_named_by("x $SGE_ROOT/y").contains("$SGE_ROOT/y"));
     CHECK(mainstay::paths_named_by("x ${SG_HOME}/y").contains("${SG_HOME}/y"));
     CHECK(mainstay::paths_named_by("x ${SGSBIN}/y").contains("/usr/sbin/y"));
