@@ -51,13 +51,12 @@ bool may_name_a_program(const std::string& word) {
            std::any_of(word.begin(), word.end(), [](unsigned char c) { return std::isalpha(c) != 0; });
 }
 
-std::string directory_option(std::span<const std::string> words) {
-    for (; !words.empty() && !gives_up_root(words); words = words.subspan(1))
-        for (std::string_view option : {"-C", "--chdir", "--directory"}) {
-            if (words[0] == option && words.size() > 1) return words[1];
-            if (auto slash = words[0].find('/'); words[0].starts_with(option) && slash <= option.size() + 1)
-                return words[0].substr(slash);
-        }
+// The first directory of the whole system that a command names, alone or behind an option.
+std::string system_directory_in(std::span<const std::string> words) {
+    for (; !words.empty() && !gives_up_root(words); words = words.subspan(1)) {
+        auto place = words[0].substr(words[0].starts_with('-') ? std::min(words[0].find('/'), words[0].size()) : 0);
+        if (place != "/" && is_of_the_whole_system(place)) return place;
+    }
     return {};
 }
 
@@ -81,10 +80,10 @@ private:
             words = words.subspan(1);
         constexpr std::string_view open_no_file = " exit umask ulimit [ test /bin/test /usr/bin/test ";
         if (words.empty() || open_no_file.find(' ' + words.front() + ' ') != std::string_view::npos) return;
-        if ((words.front() == "cd" || words.front() == "pushd") && words.size() == 2 &&
+        if ((words.front() == "cd" || words.front() == "pushd") && words.size() >= 2 &&
             directories_.size() < depth_max) {
-            auto base = is_absolute(words[1]) ? "" : (directories_.empty() ? "" : directories_.back()) + '/';
-            return directories_.push_back(base + words[1]);
+            auto base = is_absolute(words.back()) ? "" : (directories_.empty() ? "" : directories_.back()) + '/';
+            return directories_.push_back(base + words.back());
         }
         has_read_variables_ = has_read_variables_ || words.front() == "." || words.front() == "source";
         // An empty place in a search path stands for the directory.
@@ -95,8 +94,8 @@ private:
             for (const auto& directory : directories_) add(directory);
         if (is_for_user) return;
         arguments(words);
-        // env -C, make -C and the like. The option may mean something else, so the words are read both ways.
-        if (auto place = directory_option(words); is_of_the_whole_system(place) && !is_second_reading_) {
+        // Many programs have an option for their working directory, such as env -C. So the words are read both ways.
+        if (auto place = system_directory_in(words); !place.empty() && !is_second_reading_) {
             auto former = std::exchange(directories_, {place});
             is_second_reading_ = true;
             arguments(words.subspan(1));
@@ -118,6 +117,7 @@ private:
             if (text.starts_with('/')) add(text);
             return line(text);
         }
+        if (text.starts_with("CDPATH=") && !text.ends_with('=')) add("$CDPATH");  // it hides where each cd leads
         // A colon or a comma may also belong to the name of a directory.
         auto whole = text.starts_with('/') ? text : text.substr(text.find('=') + 1);
         if (whole.starts_with('/') && whole.find_first_of("$*?[{") == std::string::npos &&
@@ -164,6 +164,7 @@ private:
     void add(std::string text) {
         if (text.starts_with('$'))
             text = with_variables(std::move(text), shell_variables(own_variables.begin(), own_variables.end()));
+        if (text.starts_with("~root/") || text.starts_with("~/")) text.replace(0, text.find('/'), "/root");
         while (text.ends_with('/')) text.pop_back();
         bool is_home = text.starts_with('~') && std::isalpha(static_cast<unsigned char>(text[1])) != 0 &&
                        text.substr(0, text.find('/')) != "~root";

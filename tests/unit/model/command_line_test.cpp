@@ -176,16 +176,18 @@ TEST_CASE("a path that root is given is found, also behind programs and options 
         CHECK(mainstay::paths_named_by(line).contains("/srv/p"));
     }
     CHECK(mainstay::paths_named_by("cd /srv && setpriv --reuid app x >&- 2>1") == std::set<std::string>{"/srv/1"});
-    for (const char* line : {"env -C /etc awk -f p", "env --chdir=/etc awk -f p", "make -C/etc -f p",
-                             "pushd /etc; awk -f p", "x --opts=url=http://h/,plugin=/etc/p"})
+    for (const char* line :
+         {"env -C /etc awk -f p", "env --chdir=/etc awk -f p", "make -C/etc -f p", "unshare -w /etc awk -f p",
+          "cd -P -- /etc && awk -f p", "pushd /etc; awk -f p", "x --opts=url=http://h/,plugin=/etc/p"})
         CHECK(mainstay::paths_named_by(line).contains("/etc/p"));
+    CHECK(mainstay::paths_named_by("CDPATH=/var/lib; cd app").contains("$CDPATH"));
     CHECK_FALSE(mainstay::paths_named_by("x /dev/fd/../root/p").empty());
     CHECK(mainstay::paths_named_by("x $SGE_ROOT/y").contains("$SGE_ROOT/y"));
     CHECK(mainstay::paths_named_by("x ${SG_HOME}/y").contains("${SG_HOME}/y"));
     CHECK(mainstay::paths_named_by("x ${SGSBIN}/y").contains("/usr/sbin/y"));
     CHECK(mainstay::paths_named_by("x /srv/a:1/y").contains("/srv/a:1/y"));
     CHECK(mainstay::paths_named_by("x --from=/srv/a,b/y").contains("/srv/a,b/y"));
-    CHECK(mainstay::paths_named_by("x ~app/y ~root/y ~/y") == std::set<std::string>{"~app/y"});
+    CHECK(mainstay::paths_named_by("x ~app/y ~root/y ~/y") == std::set<std::string>{"~app/y", "/root/y"});
 }
 
 TEST_CASE("a path that only another user is given is not root's concern") {
