@@ -117,7 +117,7 @@ def quick_checks():
 def suites(level):
     if level == "full":
         yield "end to end", lambda: counted(["tests/endtoend/run.py"], 2000)
-        yield "Debian packages on machines that boot", lambda: counted(["tests/machines/run.py"], 900)
+        yield "Debian packages on machines that boot", lambda: counted(["tests/machines/run.py"], 1200)
         yield "campaign", campaign
         return
     yield "simulator", lambda: simulator(BUILD, *SEEDS[level], {"quick": 60, "normal": 500}[level])
