@@ -74,19 +74,14 @@ TEST_CASE("halt script exit 2 says that the package is down all the same") {
     lab.asked();
     lab.ends("run service:feed", -15);
     lab.go_on(lab.ends("run service:probe", -15), "run halt_script");
-    CHECK(lab.go_on(lab.ends("run halt_script", 2)).back() == "stop address");
-    CHECK(lab.news() == words{"halt_exit_2"});
-}
-
-TEST_CASE("exit 2 after a syntax error is a failed halt") {
-    runner_lab lab;
-    lab.run();
-    lab.item.halt(lab.out);
-    lab.asked();
-    lab.ends("run service:feed", -15);
-    lab.go_on(lab.ends("run service:probe", -15), "run halt_script");
-    lab.go_on(lab.ends("run halt_script", 2, false, "/etc/halt: 4: Syntax error: end of file unexpected\n"));
-    CHECK(lab.news() == words{"halt_exit_1"});
+    SECTION("the script says so") {
+        CHECK(lab.go_on(lab.ends("run halt_script", 2)).back() == "stop address");
+        CHECK(lab.news() == words{"halt_exit_2"});
+    }
+    SECTION("but not after a syntax error") {
+        lab.go_on(lab.ends("run halt_script", 2, false, "/etc/halt: 4: Syntax error: end of file unexpected\n"));
+        CHECK(lab.news() == words{"halt_exit_1"});
+    }
 }
 
 TEST_CASE("halt script exit 3 stops the halt, which goes on from there") {
