@@ -12,7 +12,7 @@
 #include "hactl/setting_up.hpp"
 #include "model/value.hpp"
 #include "runtime/configuration_files.hpp"
-#include "runtime/heartbeat_sender.hpp"
+#include "runtime/heartbeat_listener.hpp"
 #include "runtime/own_files.hpp"
 #include "secret/key.hpp"
 

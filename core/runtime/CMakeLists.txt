@@ -6,7 +6,7 @@ mainstay_library(runtime
   configuration_files.cpp
   daemon.cpp
   file_follower.cpp
-  heartbeat_sender.cpp
+  heartbeat_listener.cpp
   host_addresses.cpp
   host_questions.cpp
   instance_configs.cpp

@@ -1,4 +1,4 @@
-#include "runtime/heartbeat_sender.hpp"
+#include "runtime/heartbeat_listener.hpp"
 
 #include <netdb.h>
 #include <poll.h>
