@@ -346,7 +346,54 @@ private:
     int depth_ = 0;
 };
 
+// These take commands or a working directory from their arguments, each in a language of its own.
+constexpr std::string_view take_code =
+    " eval trap cd awk gawk mawk sed find xargs parallel make watch script sg capsh screen tmux run-parts "
+    "start-stop-daemon ";
+
+// Like sh -c, perl -ne or node --eval. The options of an interpreter end at its script.
+bool has_code_as_argument(const std::string& name, rest_of_command arguments) {
+    if (name == "java" || (!is_among(shells, name) && !is_among(interpreters, name))) return false;
+    const char* letters = is_among(shells, name) || name == "python" ? "c" : "ceEMprRB";
+    for (std::string_view before; const auto& word : arguments) {
+        if (word.starts_with("--eval") || word.starts_with("--print")) return true;
+        if (word.starts_with('-') && !word.starts_with("--") && word.find_first_of(letters) < word.find('/'))
+            return true;
+        if ((name == "python" && word == "-m") || (word.starts_with('/') && !before.starts_with('-'))) break;
+        before = word;
+    }
+    return false;
+}
+
+bool is_plain(rest_of_command words) {
+    constexpr std::string_view change_no_path = " exec nice ionice nohup setsid prlimit stdbuf timeout chrt taskset ";
+    for (bool is_wrapped = false; !words.empty(); words = words.subspan(1)) {
+        const auto& word = words.front();
+        const auto name = plain_name(word);
+        if (gives_up_root(words)) return true;
+        if (word.find('$') != nowhere && !word.starts_with("$SG")) return false;
+        if (is_among(change_no_path, name) || (name == "env" && words.size() > 1 && !words[1].starts_with('-'))) {
+            is_wrapped = true;
+            continue;
+        }
+        if (is_assignment(word) && word.find_first_of(" \t;") != nowhere) return false;
+        if (is_assignment(word)) continue;
+        auto has_name = [&name](const wrapper& item) { return is_among(item.names, name); };
+        if (name == "su" || name == "runuser" || is_among(take_code, name) ||
+            std::any_of(wrappers.begin(), wrappers.end(), has_name) || has_code_as_argument(name, words.subspan(1)))
+            return false;
+        // Behind a wrapper, a word without a slash may still be the value of an option.
+        if (!is_wrapped || word.starts_with('/')) break;
+    }
+    return true;
+}
+
 }  // namespace
+
+bool is_plain_command(const std::string& line) {
+    const auto all = simple_commands_of(line);
+    return all.empty() || (all.size() == 1 && !all[0].computes_words && is_plain(all[0].words));
+}
 
 files_run files_run_by(const std::string& command, const std::vector<std::string>& directories) {
     file_finder finder;

@@ -3,6 +3,7 @@
 
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace mainstay {
@@ -24,5 +25,12 @@ struct files_run {
 // True if these words begin with setpriv, su, runuser or sudo, and surely name a user other than root. These programs
 // do nothing with their other arguments while they are root.
 [[nodiscard]] bool gives_up_root(std::span<const std::string> words);
+
+// True if the line is one program with its arguments, perhaps behind `nice`, `timeout` or the like. Any other line is
+// code, and nobody can tell from its text which files it uses.
+[[nodiscard]] bool is_plain_command(const std::string& line);
+
+// How each warning of such a line ends.
+inline constexpr std::string_view not_plain_text = "is more than a program with its arguments";
 
 }  // namespace mainstay

@@ -27,12 +27,22 @@ std::size_t end_of_substitution(std::string_view line, std::size_t at) {
     return line.size();
 }
 
+bool is_letter_of_variable(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; }
+
+// True if `text` begins with a $ that does more than $NAME or ${NAME}.
+bool begins_with_expression(std::string_view text) {
+    if (!text.starts_with("${")) return text.starts_with("$(");
+    const auto* end = std::find_if_not(text.begin() + 2, text.end(), is_letter_of_variable);
+    return end == text.end() || *end != '}';
+}
+
 class line_cutter {
 public:
     std::vector<simple_command> cut(std::string_view line) && {
         for (std::size_t at = 0; at < line.size(); ++at) {
             char here = line[at];
             char next = at + 1 < line.size() ? line[at + 1] : ' ';
+            if (quote_ != '\'' && begins_with_expression(line.substr(at))) computes_ = true;
             if (quote_ != '\'' && here == '\\') {
                 word_ += next;
                 ++at;
@@ -59,6 +69,8 @@ public:
 
 private:
     void take_unquoted(char here) {
+        const bool is_pattern = here == '*' || here == '?' || (here == ']' && !word_.empty());
+        if ((is_pattern || here == '~') && !word_.starts_with("http")) computes_ = true;
         if (std::string_view(" \t<>;&|()\n").find(here) == std::string::npos) return void(word_ += here);
         bool redirects = here == '<' || here == '>';
         if (redirects && word_.find_first_not_of("0123456789") == std::string::npos) word_.clear();
@@ -70,7 +82,8 @@ private:
         if (!words_.empty()) words_.insert(words_.end(), inputs_.begin(), inputs_.end());
         inputs_.clear();
         if (!words_.empty() || !redirected_.empty())
-            commands_.push_back({std::exchange(words_, {}), std::exchange(redirected_, {})});
+            commands_.push_back(
+                {std::exchange(words_, {}), std::exchange(redirected_, {}), std::exchange(computes_, false)});
     }
 
     void take_word() {
@@ -87,12 +100,11 @@ private:
     std::vector<std::string> inputs_;
     std::vector<std::string> redirected_;
     std::string word_;
+    bool computes_ = false;
     char quote_ = 0;
     char redirection_ = 0;           // the next word stands behind this < or >
     bool takes_descriptor_ = false;  // 2>&1 opens no file, but 2>1 does
 };
-
-bool is_letter_of_variable(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; }
 
 bool sets_variable(const std::string& line, const std::string& name) {
     for (auto at = line.find(name + '='); at != std::string::npos; at = line.find(name + '=', at + 1))

@@ -12,6 +12,7 @@ struct simple_command {
     // Without quotes. A file that the command reads with < is its last word, because a shell would run it.
     std::vector<std::string> words;
     std::vector<std::string> redirected;  // the files that the shell itself opens
+    bool computes_words = false;          // by a pattern, a ~, or an expression such as ${NAME%x}
 };
 
 // A command inside of a word, $(COMMAND), becomes `eval COMMAND`, and leaves a $ in that word.

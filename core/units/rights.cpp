@@ -126,7 +126,10 @@ public:
                 if (key.ends_with("ount")) continue;  // ExecMount and the like are systemd's own
                 if (stays_root) look_at_what_runs(each, is_in_root_directory(key, each));
                 if (stays_root || !each.flags) look_at_what_is_named(each);
+                if (stays_root && !is_plain_command(command_of(each))) key_of_code_ = key;
             }
+        if (found_.doubt.empty() && !key_of_code_.empty())
+            found_.doubt = key_of_code_ + "= " + std::string(not_plain_text);
         // MariaDB's unit makes a directory for its user, for example. No administrator could act on a warning of that.
         if (is_as_shipped_) found_.doubt.clear();
         if (keeps_root_) look_at_environment_files();
@@ -263,7 +266,7 @@ private:
     }
 
     // The command as a shell would be given it.
-    [[nodiscard]] std::string line_of(const command& each, const std::string& assignments) const {
+    [[nodiscard]] std::string command_of(const command& each) const {
         auto text = as_shell_word(each.program);
         // systemd cuts the value of a lone $NAME into words.
         for (const auto& word : each.arguments)
@@ -274,10 +277,14 @@ private:
         for (const auto& kind : directory_kinds)
             for (const auto& name : unit_.all(kind.key)) known.emplace_back(kind.variable, kind.place + name);
         known.insert(known.end(), variables_.begin(), variables_.end());
+        return with_variables(text, known);
+    }
+
+    [[nodiscard]] std::string line_of(const command& each, const std::string& assignments) const {
         auto directory = unit_.one("WorkingDirectory");
         auto begin = directory.find('/');  // a mark stands before a directory that may be missing
         return (begin == std::string::npos ? "" : "cd " + as_shell_word(directory.substr(begin)) + "; ") + assignments +
-               with_variables(text, known);
+               command_of(each);
     }
 
     [[nodiscard]] std::string writer_of(const std::string& file) const {
@@ -309,6 +316,7 @@ private:
     bool is_of_root_ = !has_own_user(unit_);
     bool keeps_root_ = false;  // in at least one command
     bool is_as_shipped_ = true;
+    std::string key_of_code_;  // of a command of root's that is not plain
     word_list environment_files_;
     shell_variables variables_;
     std::set<std::string> seen_;
@@ -365,7 +373,9 @@ objections judge_all(const std::vector<related_unit>& all, bool wants_doubts) {
         const auto found = unit_judge(each.told, coming, doubts, wants_doubts).judge();
         // For another unit a refusal would protect nothing. It would only prevent a failover.
         if (each.starts_now && !found.refusal.empty()) return {.refusal = each.name + ": " + found.refusal};
-        if (!found.doubt.empty() && out.doubt.empty()) out.doubt = each.name + ": " + found.doubt;
+        // A user's file that was really seen is the more urgent news.
+        if (!found.doubt.empty() && (out.doubt.empty() || out.doubt.ends_with(not_plain_text)))
+            out.doubt = each.name + ": " + found.doubt;
     }
     return out;
 }

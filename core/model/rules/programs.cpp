@@ -275,6 +275,7 @@ std::vector<named_program> files_of_plugins(const cluster_config& cluster, std::
                 files.more.insert(files.more.end(), {files.program, files.script});
                 for (const auto& path : std::set(files.more.begin(), files.more.end()))
                     if (path.starts_with("/")) nodes[{path, path != files.program}].push_back(node.name);
+                if (runs && !is_plain_command(value)) nodes.try_emplace({std::string(line_of_code), true});
                 auto named = paths_named_by(runs ? value : "");
                 named.merge(names_used_by(runs ? value : ""));
                 for (const auto& path : named) nodes[{std::string(named_prefix) + path, true}].push_back(node.name);

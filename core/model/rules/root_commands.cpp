@@ -55,6 +55,9 @@ void add_named_paths(const configuration& config, const package_config& package,
     add_mounted_scripts(config, package, nodes, programs);
     std::set<std::string> asked;
     auto add = [&](const char* keyword, const std::string& command, const source_position& where) {
+        const auto line = as_it_runs(package, command);
+        if (!is_plain_command(line) && slips_in_command(command, true).empty())
+            programs.push_back({std::string(line_of_code), package.name, keyword, where, {}, false});
         for (const auto& path : paths_of_command(package, command))
             if (asked.insert(path).second)
                 programs.push_back({std::string(named_prefix) + path, package.name, keyword, where, nodes, false});
@@ -149,6 +152,16 @@ bool leaves_a_unit_behind(const std::string& command) {
     return starts;
 }
 
+// Such a line may be quite right. So it gets its warning only while its package or the cluster is being changed.
+void warn_of_code(const named_program& item, const std::string& subject, problems& found) {
+    if (item.in_force) return;
+    const char* other_way = item.keyword.starts_with("service_") ? ", or write service_user USER" : "";
+    findings::report(
+        found, item, false,
+        subject + ", so Mainstay can't see all files that root uses there. Make sure that no user may change one" +
+            other_way);
+}
+
 }  // namespace
 
 problems against_unit_starts(const configuration& in_force, const configuration& wanted) {
@@ -232,6 +245,7 @@ void add_further_questions(const configuration& config, std::vector<named_progra
 
 void judge_root_commands(const named_program& item, const program_looks& looks, problems& found) {
     using namespace findings;
+    if (item.path == line_of_code) return warn_of_code(item, "this command " + std::string(not_plain_text), found);
     nodes_by_text refusals;
     nodes_by_text doubts;
     std::vector<std::string> silent;
@@ -249,6 +263,9 @@ void judge_root_commands(const named_program& item, const program_looks& looks, 
                        ". That user could become root on all nodes; give it to root (namei -l shows the owners)");
         return;
     }
+    for (const auto& [text, nodes] : doubts)
+        if (text.ends_with(not_plain_text)) warn_of_code(item, text + " on " + listed(nodes), found);
+    std::erase_if(doubts, [](const auto& each) { return each.first.ends_with(not_plain_text); });
     auto says_more = [&item](const problem& known) {
         return known.message.starts_with(item.path.substr(named_prefix.size()) + " runs as root");
     };

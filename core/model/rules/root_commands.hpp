@@ -13,6 +13,8 @@ namespace mainstay {
 inline constexpr std::string_view named_prefix = "named:";        // before a path, or the name of a program
 inline constexpr std::string_view commands_prefix = "commands:";  // before a unit
 inline constexpr std::string_view machine_question = "machine:";  // Mainstay's own directories, and root's PATH
+// No node is asked for this one. It stands for a line that is no plain command.
+inline constexpr std::string_view line_of_code = "named:";
 
 [[nodiscard]] inline bool is_about_root_commands(std::string_view path) {
     return path.starts_with(named_prefix) || path.starts_with(commands_prefix) || path == machine_question;

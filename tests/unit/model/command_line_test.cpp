@@ -238,3 +238,37 @@ TEST_CASE("a shell may find its script in the search path") {
         CHECK_THAT(mainstay::files_run_by(line).names, Catch::VectorContains(std::string("tool")));
     }
 }
+
+TEST_CASE("a line is plain if it is one program with its arguments") {
+    for (const char* line :
+         {"", "/bin/sleep infinity", "/opt/x -c /etc/x >>/var/log/x 2>&1", "TZ=UTC exec nice -n 5 /opt/x find",
+          "/usr/bin/env A=1 timeout -s TERM 5 /bin/sh -e /opt/x", "/bin/sh /opt/x -c 1", "python3 -m app -c 1",
+          "curl -f http://[::1]/?a", "pgrep -f 'x.*y'", "mail -s \"${MAINSTAY_EVENT}\" root", "[ -e /run/x ]",
+          "java -cp /opt/x.jar Main", "/bin/su app -c 'cd /; x'", "$SGSBIN/cmrunserv"}) {
+        CAPTURE(line);
+        CHECK(mainstay::is_plain_command(line));
+    }
+    for (const char* line : {"cd /etc && ./x",
+                             "a | b",
+                             "/opt/x $(y)",
+                             "/opt/x `y`",
+                             "/opt/x$((1))",
+                             "/opt/x ${A:=/b}",
+                             "/opt/*/x",
+                             "/opt/x ~root/y",
+                             "$X",
+                             "/bin/sh -ec x",
+                             "nice bash -o errexit -c x",
+                             "perl -ne x",
+                             "node --eval x",
+                             "python3 -Bc x",
+                             "env -C /etc x",
+                             "find /etc -exec x {} +",
+                             "timeout 5 flock /run/x y",
+                             "su root -c x",
+                             "run-parts /etc/x",
+                             "PAGER='sh x' /opt/x"}) {
+        CAPTURE(line);
+        CHECK_FALSE(mainstay::is_plain_command(line));
+    }
+}

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 
+#include "base/command_line.hpp"
 #include "model/rules/check.hpp"
 #include "model/rules/root_commands.hpp"
 #include "model/syntax/parse.hpp"
@@ -472,4 +473,21 @@ TEST_CASE("the libraries of a script are looked at on the file system of a packa
         one.looks["n1"].seen[std::string(named_prefix) + "/d/hook"] = good("uid 7 may change /home/lib");
         CHECK_THAT(Catch::Detail::stringify(one.judged()), Catch::Contains("That user could become root"));
     }
+}
+
+TEST_CASE("a line of code that root runs gets a warning while its package is changed") {
+    const std::string service = "package_name a\nservice_name s\nservice_cmd /bin/sh -c 'a | b'\n";
+    const std::string unit = "package_name a\nresource_name r\nresource_plugin systemd-unit\nresource_param unit u\n";
+    auto warning = Catch::Contains("can't see all files that root uses");
+    for (const auto& text : {service, unit}) {
+        lab one(text);
+        add_further_questions(one.config, one.programs);
+        one.looks["n1"].seen["commands:u.service"] = good("ExecStop= " + std::string(not_plain_text));
+        CHECK_THAT(Catch::Detail::stringify(one.judged()), warning && !Catch::Contains("That user"));
+        spare_unchanged(one.programs, one.config, one.config);
+        CHECK_THAT(Catch::Detail::stringify(one.judged()), !warning);
+    }
+    lab by_user(service + "service_user app\n");
+    add_further_questions(by_user.config, by_user.programs);
+    CHECK(by_user.judged().empty());
 }
