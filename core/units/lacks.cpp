@@ -31,30 +31,52 @@ bool has_condition(const settings& unit) {
     return count("Condition") > count(unit_permits);
 }
 
-// The paths of lines such as AssertPathExists=/a. With a `!` or a `|`, the word "yes" stands before the path.
-word_list demanded_paths(const word_list& tests) {
-    word_list out;
-    for (std::size_t i = 1; i < tests.size(); ++i)
+struct demand {
+    std::string path;
+    std::string kind = "PathExists";  // or another ending of Condition... and Assert...
+    bool is_negated = false;
+};
+
+// Lines such as AssertPathExists=/a. With a `|` the word "yes" follows the name, and the line is left out.
+std::vector<demand> demanded_paths(const word_list& tests) {
+    std::vector<demand> out;
+    for (std::size_t i = 1; i < tests.size(); ++i) {
+        if (!tests[i].starts_with('/')) continue;
         for (const char* kind :
              {"PathExists", "PathIsDirectory", "DirectoryNotEmpty", "FileNotEmpty", "FileIsExecutable"})
-            if (tests[i - 1].ends_with(kind) && tests[i].starts_with('/')) out.push_back(tests[i]);
+            if (tests[i - 1].ends_with(kind)) out.push_back({tests[i], kind});
+        // Elsewhere such a file may be one that the running server has made.
+        if (i > 1 && tests[i - 1] == "not" && tests[i - 2].ends_with("PathExists") && tests[i].starts_with("/etc/"))
+            out.push_back({.path = tests[i], .is_negated = true});
+    }
     return out;
 }
 
+// Says what is wrong with the file. Empty if nothing is, or if root can't see it.
+std::string fault_of(const demand& asked) {
+    struct stat info {};
+    if (::stat(asked.path.c_str(), &info) != 0) return errno == ENOENT && !asked.is_negated ? "missing" : "";
+    if (asked.is_negated) return "there";
+    if (asked.kind.find("Directory") != std::string::npos && !S_ISDIR(info.st_mode)) return "no directory";
+    if (asked.kind == "FileIsExecutable" && (info.st_mode & 0111U) == 0) return "not executable";
+    std::error_code none;
+    return asked.kind.ends_with("NotEmpty") && std::filesystem::is_empty(asked.path, none) ? "empty" : "";
+}
+
 // The files without which systemd does not start the unit.
-word_list demanded_files(const settings& unit) {
+std::vector<demand> demanded_files(const settings& unit) {
     auto out = demanded_paths(unit.all_of({"Asserts", "Conditions"}));
     if (unit.commands.contains("ExecStartPre") && !unit.commands.at("ExecStartPre").empty()) return out;
     bool is_made = !unit.all_of({"RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths", "MountImages",
                                  "TemporaryFileSystem", "PAMName", "StateDirectory", "CacheDirectory", "LogsDirectory",
                                  "ConfigurationDirectory"})
                         .empty();
-    if (auto place = unit.one("WorkingDirectory"); place.starts_with('/') && !is_made) out.push_back(place);
+    if (auto place = unit.one("WorkingDirectory"); place.starts_with('/') && !is_made) out.push_back({place});
     const auto files = unit.all("EnvironmentFiles");
     for (std::size_t i = 0; i < files.size(); ++i) {
         bool is_optional = i + 1 < files.size() && files[i + 1] == "yes";
         if (files[i].starts_with('/') && !is_optional && files[i].find_first_of("*?[") == std::string::npos)
-            out.push_back(files[i]);
+            out.push_back({files[i]});
     }
     return out;
 }
@@ -76,7 +98,8 @@ public:
             if (auto program = missing_program(unit); !program.empty())
                 return needs(name, program, "missing or not executable");
             for (const auto& file : demanded_files(unit))
-                if (is_missing_file(file)) return needs(name, file, "missing");
+                if (auto fault = lasting_fault_of(file); !fault.empty())
+                    return needs(name, (file.is_negated ? "the absence of " : "") + file.path, fault.c_str());
         }
         return {};
     }
@@ -138,11 +161,12 @@ private:
     }
 
     // Other units of the package may make files while they start, but hardly in /etc or /usr.
-    [[nodiscard]] bool is_missing_file(const std::string& file) const {
-        if (has_word(coming_, "/") || file.starts_with("/run/") || file.starts_with("/dev/")) return false;
-        if (needed_.size() > 1 && !file.starts_with("/etc/") && !file.starts_with("/usr/")) return false;
-        struct stat info {};
-        return ::stat(file.c_str(), &info) != 0 && errno == ENOENT && !may_be_mounted(file);
+    [[nodiscard]] std::string lasting_fault_of(const demand& asked) const {
+        const auto& file = asked.path;
+        if (has_word(coming_, "/") || file.starts_with("/run/") || file.starts_with("/dev/")) return {};
+        if (needed_.size() > 1 && !file.starts_with("/etc/") && !file.starts_with("/usr/")) return {};
+        auto fault = fault_of(asked);
+        return fault.empty() || may_be_mounted(file) ? "" : fault;
     }
 
     [[nodiscard]] bool may_be_mounted(const std::filesystem::path& file) const {

@@ -17,21 +17,22 @@ constexpr const char* systemd_name = "org.freedesktop.systemd1";
 constexpr std::uint64_t patience_us = 2'000'000;
 
 // Reads the next value, and adds all texts and all set flags in it. Returns false at the end of a container.
-bool read_words(sd_bus_message* from, word_list& out) {
+bool read_words(sd_bus_message* from, word_list& out, const char* word_for_flag = "yes") {
     char type = 0;
     const char* contents = nullptr;
     if (sd_bus_message_peek_type(from, &type, &contents) <= 0) return false;
     if (contents != nullptr) {
         if (sd_bus_message_enter_container(from, type, contents) <= 0) return false;
-        while (read_words(from, out)) {
-        }
+        // The third member of a condition is its `!`.
+        const bool is_condition = std::string_view(contents) == "sbbsi";
+        for (int member = 1; read_words(from, out, is_condition && member == 3 ? "not" : "yes");) ++member;
         return sd_bus_message_exit_container(from) >= 0;
     }
     const char* text = nullptr;
     int flag = 0;
     void* place = type == 's' ? static_cast<void*>(&text) : type == 'b' ? &flag : nullptr;
     if (sd_bus_message_read_basic(from, type, place) <= 0) return false;
-    if (text != nullptr || flag != 0) out.emplace_back(text != nullptr ? text : "yes");
+    if (text != nullptr || flag != 0) out.emplace_back(text != nullptr ? text : word_for_flag);
     return true;
 }
 

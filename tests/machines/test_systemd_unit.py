@@ -159,22 +159,40 @@ class SystemdUnit(MachinesCase):
     def test_an_alias_that_goes_and_an_idle_unit_above_two_packages(self):
         self.form_as_the_readme_says()
         part = "[Unit]\nPartOf=stack.service\n[Service]\nExecStart=/bin/sleep "
-        units = {"a": part + "7001\n", "b": part + "7002\n",
+        units = {"a": part + "7001\n", "b": part + "7002\n", "other": part + "7003\n",
                  "stack": "[Unit]\nRequires=a.service b.service\n[Service]\nExecStart=/bin/true\n"}
         for node in self.machines.names:
             for name, text in units.items():
                 self.machines.write(node, f"/etc/systemd/system/{name}.service", text)
-            self.on(node, "ln -s a.service /etc/systemd/system/other.service; systemctl daemon-reload")
+            self.on(node, "ln -s a.service /etc/systemd/system/new.service; systemctl daemon-reload")
         for name in ("b", "other"):
             text = DB.replace("postgresql@15-main", name).replace("package_name db", f"package_name {name}")
             self.machines.write("node1", "/root/db.conf", text)
-            said = self.on("node1", "hactl package add db.conf")
+            self.on("node1", "hactl package add db.conf")
             self.runs_on("node1", name)
+        said = self.on("node1", "sed -i s/other/new/ db.conf; ! hactl package add db.conf 2>&1")
+        self.on("node1", "hactl package halt other")
+        for node in self.machines.names:
+            self.on(node, "cd /etc/systemd/system; mv new.service other.service; systemctl daemon-reload")
+        self.on("node1", "hactl package start other --node node1")
         self.on("node1", "rm /etc/systemd/system/other.service; systemctl daemon-reload; systemctl reload mainstay")
         self.on("node1", "hactl package move other node2")
         self.assertEqual(self.on("node1", "systemctl is-active a b", check=False).split(), ["inactive", "active"])
         self.assertNotIn("service_failed", self.on("node1", "hactl history"))
         self.assertIn("is an alias of a.service", said)
+
+    def test_conditions_that_fail_on_the_standby(self):
+        self.form_as_the_readme_says()
+        unit = ("[Unit]\nConditionFileNotEmpty=/etc/a.key\nConditionPathExists=!/etc/a.off\n"
+                "ConditionPathExists=|/etc/passwd\n[Service]\nExecStart=/bin/sleep 7001\n")
+        for node in self.machines.names:
+            self.machines.write(node, "/etc/systemd/system/a.service", unit)
+            self.machines.write(node, "/etc/a.key", "key")
+        self.machines.write("node1", "/root/db.conf", DB.replace("postgresql@15-main", "a"))
+        self.assertNotIn("needs", self.on("node1", "hactl package add db.conf 2>&1"))
+        for fault, words in (("touch /etc/a.off", "there"), ("rm /etc/a.off; : >/etc/a.key", "empty")):
+            self.on("node2", fault)
+            self.until("node1", "hactl cluster check 2>&1 | tr -s ' \\n' ' '", f"which is {words} on node2")
 
     def test_two_sockets_of_one_template(self):
         self.form_as_the_readme_says()

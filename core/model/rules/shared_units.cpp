@@ -68,10 +68,10 @@ void judge_tie(const configuration& config, const named_program& item, const std
 void judge_alias(const named_program& item, const unit_names& names, problems& found) {
     const auto written = item.path.substr(unit_prefix.size());
     if (names.own.size() == 1 && !names.own.contains(written))
-        checking::add_warning(
-            found, item.where, item.keyword,
-            fmt::format("{0} is an alias of {1}, and systemctl disable may remove an alias: write {1}", written,
-                        *names.own.begin()));
+        findings::report(
+            found, item, !item.new_on.empty(),
+            fmt::format("{0} is an alias of {1}. If the alias goes or changes, the unit loses its lock: write {1}",
+                        written, *names.own.begin()));
 }
 
 // /etc/init.d/nginx and nginx.service are one server. The lock of the unit does not stop the script.
