@@ -144,8 +144,10 @@ private:
         auto files = unit_.all("DropInPaths");
         files.push_back(unit_.one("FragmentPath"));
         for (const auto& file : files) {
-            if (!guard::open_regular(file)) continue;  // it is masked, or gone
-            require_of_root(file);
+            // The owner of a file can remove it, mask it or make its open() fail, after systemd has read it.
+            const bool is_masked = guard::real_path(file) == "/dev/null";
+            require_of_root(is_masked ? std::filesystem::path(file).parent_path().string() : file);
+            if (!guard::open_regular(file)) continue;
             bool is_ours = file.ends_with(".d/zz-mainstay-lock.conf") ||
                            (file.starts_with("/run/") && file.find(".d/50-mainstay") != std::string::npos);
             is_as_shipped_ = is_as_shipped_ && (is_ours || is_shipped(file));

@@ -76,6 +76,7 @@ class RootCommands(MachinesCase):
         self.machines.write("node1", HIS, SERVER, 0o755)
         self.the_directories_of_the_machine_count()
         self.units_are_judged_as_systemd_reads_them()
+        self.a_unit_of_a_user_counts_while_it_can_not_be_opened()
         self.the_variables_of_systemd_itself_count()
         self.units_that_work_against_the_cluster()
         self.lines_are_judged_whatever_program_they_begin_with()
@@ -117,6 +118,19 @@ class RootCommands(MachinesCase):
                 said = self.machines.wait("systemd has answered the check", lambda unit=unit: self.answered(unit))
                 self.assertEqual("may change" in said, unit not in GOOD, said)
                 self.assertEqual("accepted" in said, unit not in REFUSED, said)
+
+    def a_unit_of_a_user_counts_while_it_can_not_be_opened(self):
+        his = "/lib/systemd/system/mail.service"
+        self.machines.write("node1", his, HARMLESS)
+        self.machines.write("node1", f"{UNITS}/shop.service", "[Unit]\nOnFailure=mail.service\n" + HARMLESS)
+        # The owner gives way to each open(), and then takes the lease (F_SETLEASE) again.
+        self.machines.write("node1", "/root/lease", f"open F, '{his}'; $SIG{{IO}} = sub {{ fcntl F, 1024, 2 }};"
+                                                    "fcntl F, 1024, 1 while !select undef, undef, undef, 0.001 or 1")
+        self.on("node1", f"chown postgres {his}; systemctl start shop; systemd-run -u lease perl /root/lease")
+        self.until("node1", "cat /proc/locks", "LEASE")
+        said = self.machines.wait("systemd has answered the check", lambda: self.answered("shop"))
+        self.on("node1", "systemctl stop shop lease")
+        self.assertIn("mail.service decides what root runs", said)
 
     def the_variables_of_systemd_itself_count(self):
         self.machines.write("node1", f"{UNITS}/all.service", "[Service]\nExecStart=/bin/sh ${FOR_ALL}\n")
