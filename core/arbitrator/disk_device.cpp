@@ -1,6 +1,8 @@
 #include "arbitrator/disk_device.hpp"
 
 #include <fcntl.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -51,7 +53,11 @@ result<disk_device> disk_device::open(const std::string& path) {
     bool direct = fd >= 0;
     if (fd < 0 && errno == EINVAL && file) fd = ::open(path.c_str(), flags);
     if (fd < 0) return fail(path + ": " + (errno == EINVAL ? "does not allow direct I/O" : std::strerror(errno)));
-    return disk_device(fd, direct, path);
+    disk_device opened(fd, direct, path);
+    // Linux opens such a device for writing, and would only refuse the write that breaks a tie.
+    if (int read_only = 0; !file && ::ioctl(fd, BLKROGET, &read_only) == 0 && read_only != 0)
+        return fail(path + " can only be read");
+    return opened;
 }
 
 result<std::uint64_t> disk_device::size() {

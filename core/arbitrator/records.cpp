@@ -46,6 +46,17 @@ result<kept_record> read_record(const std::string& path) {
     return std::move(*read);
 }
 
+result<void> error_at(const std::string& path) { return fail(path + ": " + std::strerror(errno)); }
+
+result<void> write_synced(const std::string& path, const bytes& data) {
+    int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    if (fd < 0) return error_at(path);
+    bool written = ::write(fd, data.data(), data.size()) == static_cast<ssize_t>(data.size()) && ::fsync(fd) == 0;
+    auto done = written ? result<void>() : error_at(path);
+    ::close(fd);
+    return done;
+}
+
 }  // namespace
 
 result<records> records::open(const std::string& directory) {
@@ -63,21 +74,23 @@ result<records> records::open(const std::string& directory) {
     return out;
 }
 
+result<void> records::try_writing() const {
+    const auto path = directory_ + "/trial";
+    auto done = write_synced(path, "Can a decision be stored here?\n");
+    ::unlink(path.c_str());
+    return done;
+}
+
 result<void> records::save(const kept_record& item) {
     auto path = file_of(directory_, item.record.cluster);
     auto fresh = path + ".new";
-    auto problem = [](const std::string& where) { return fail(where + ": " + std::strerror(errno)); };
     auto data = encode(item);
-    data += check_of(data);
-    int fd = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0) return problem(fresh);
-    bool written = ::write(fd, data.data(), data.size()) == static_cast<ssize_t>(data.size()) && ::fsync(fd) == 0;
-    ::close(fd);
-    if (!written || ::rename(fresh.c_str(), path.c_str()) != 0) return problem(fresh);
+    if (auto done = write_synced(fresh, data + check_of(data)); !done) return done;
+    if (::rename(fresh.c_str(), path.c_str()) != 0) return error_at(fresh);
     int folder = ::open(directory_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     bool synced = folder >= 0 && ::fsync(folder) == 0;
     if (folder >= 0) ::close(folder);
-    if (!synced) return problem(directory_);
+    if (!synced) return error_at(directory_);
     all_.insert_or_assign(item.record.cluster, item);
     return {};
 }

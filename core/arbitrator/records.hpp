@@ -24,6 +24,8 @@ public:
     [[nodiscard]] const std::map<cluster_id, kept_record>& all() const { return all_; }
     // The record is durable when this returns. After an error its state is unknown, and the program must end.
     [[nodiscard]] result<void> save(const kept_record& item);
+    // Writes a file and removes it again. An error does no harm to the records.
+    [[nodiscard]] result<void> try_writing() const;
 
 private:
     std::string directory_;

@@ -52,10 +52,20 @@ result<reply> service::answer(const question& asked, const key_id& key, clock::t
         report(key, now, out);
         return out;
     }
+    // Records seldom change. Without a trial, the first to meet a full disk would be a tie.
+    if (asked.what == question::kind::told) out.problem = store_trouble(now);
+    if (!out.problem.empty()) return out;
     auto done = decide(asked, key, out);
     if (!done) return tl::make_unexpected(done.error());
     if (out.problem.empty()) contacts_[asked.call.request.cluster] = {asked.call.node, now};
     return out;
+}
+
+std::string service::store_trouble(clock::time_point now) {
+    if (now < next_trial_) return store_trouble_;
+    const auto done = kept_.try_writing();
+    next_trial_ = now + std::chrono::seconds(done ? 20 : 2);
+    return store_trouble_ = done ? "" : "it could not store a decision: " + done.error().message;
 }
 
 result<void> service::decide(const question& asked, const key_id& key, reply& out) {

@@ -27,6 +27,7 @@ public:
 private:
     [[nodiscard]] result<reply> answer(const question& asked, const key_id& key, clock::time_point now);
     [[nodiscard]] result<void> decide(const question& asked, const key_id& key, reply& out);
+    [[nodiscard]] std::string store_trouble(clock::time_point now);
     void report(const key_id& key, clock::time_point now, reply& out) const;
     [[nodiscard]] bool has_key(const std::string& named) const;
     [[nodiscard]] std::size_t clusters_of(const std::string& key) const;
@@ -38,6 +39,8 @@ private:
     records kept_;
     key_ring keys_;
     counters counts_;
+    std::string store_trouble_;
+    clock::time_point next_trial_;
     std::map<cluster_id, contact> contacts_;
 };
 

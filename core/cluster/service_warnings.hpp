@@ -15,6 +15,8 @@ namespace mainstay::cluster {
 inline constexpr const char* never_passed = "has not passed its check since the package was changed";
 // Follows it when that check has failed.
 inline constexpr const char* and_has_failed = ", and is not ended for it. Mend that before its next start";
+// The same for a service that was started after the change, and is not ready.
+inline constexpr const char* never_answered = "does not answer yet, and has not since the package was changed";
 
 // The text of the warning, or empty. Without `service`: the first one of any service of the package.
 [[nodiscard]] std::string service_warning(const state& current, const std::string& instance,

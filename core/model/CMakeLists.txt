@@ -1,6 +1,7 @@
 mainstay_library(model
   access.cpp
   address.cpp
+  arbitrator_place.cpp
   config_package.cpp
   config_plugin.cpp
   events.cpp

@@ -8,6 +8,7 @@
 #include "cluster/tie_preference.hpp"
 #include "cluster/unfit_node.hpp"
 #include "consensus/voters.hpp"
+#include "model/arbitrator_place.hpp"
 #include "policy/forecaster.hpp"
 #include "policy/start_in_doubt.hpp"
 
@@ -284,6 +285,8 @@ bool forecaster::tie_works(consensus::tie_break kind) const {
     if (kind == consensus::tie_break::proof) return true;
     const auto& list = state_.config.cluster.arbitrators;
     return kind == consensus::tie_break::arbitrator && std::any_of(list.begin(), list.end(), [this](const auto& item) {
+               auto host = state_.find_node(node_of_arbitrator(state_.config.cluster, item));
+               if (host && !alive(host)) return false;
                return std::any_of(state_.ids.begin(), state_.ids.end(), [&](const auto& node) {
                    return voters_.contains(node.second) && alive(node.second) &&
                           !state_.alarms.contains(cluster::arbitrator_alarm(item.name, node.first));

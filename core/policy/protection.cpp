@@ -11,6 +11,7 @@
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
 #include "model/address.hpp"
+#include "model/arbitrator_place.hpp"
 #include "model/mount_path.hpp"
 #include "model/parts.hpp"
 #include "model/syntax/print.hpp"
@@ -248,6 +249,8 @@ private:
 
     // True if the arbitrator is not gone and, as far as we know, answers one of the remaining voters.
     [[nodiscard]] bool answers(const arbitrator_config& item, const std::set<node_id>& left) const {
+        auto host = state_.find_node(node_of_arbitrator(state_.config.cluster, item));
+        if (now_.present.contains(host) && !left.contains(host)) return false;
         // The alarms of a node end with its daemon. So after a restart no alarm does not mean that all is well.
         bool is_doubted_here =
             state_.alarms.contains(cluster::arbitrator_alarm(item.name, state_.node_name(now_.self)));
@@ -456,7 +459,8 @@ private:
             if (auto part = cluster::failed_to_add(state_, name); !part.empty())
                 return std::string(name).append(" did not take ").append(part) +=
                        " when it was added, and may not start elsewhere";
-            if (cluster::says_never_passed(cluster::service_warning(state_, name)))
+            if (cluster::says_never_passed(cluster::service_warning(state_, name)) ||
+                cluster::fails_changed_check(state_, name))
                 return name + " has a check that has never passed, and would fail at its next start";
             moving.insert(name);
         }
@@ -618,6 +622,21 @@ private:
         return links;
     }
 
+    // The arbitrator lets this node go on. But a node whose links are all down fences nobody (D5).
+    [[nodiscard]] std::string why_waits_without_carrier(node_id node) const {
+        const auto& cluster = state_.config.cluster;
+        if (without_.network_switch.empty() || now_.tie != cluster_config::tie::arbitrator ||
+            cluster.fencing == cluster_config::fencing_mode::none)
+            return {};
+        for (const auto& link : effective_links(cluster))
+            if (switch_of(cluster, link, state_.node_name(node)) != without_.network_switch) return {};
+        for (const auto& [name, item] : state_.packages)
+            if (item.active() && item.owner != node && name.find('@') == std::string::npos &&
+                state_.nodes.at(item.owner).watchdog.count() == 0)
+                return "a node without any heartbeat link fences nobody, " + name + " would wait";
+        return {};
+    }
+
     // Returns why no group of nodes could go on with only these links; empty = one group can.
     [[nodiscard]] std::string why_split(const std::vector<plugin_instance>& links) const {
         std::string why;
@@ -628,6 +647,7 @@ private:
             seen.insert(part.begin(), part.end());
             if (part == now_.present && without_.network_switch.empty()) return {};
             auto found = why_not_with(part);
+            if (found.empty() && part.size() == 1) found = why_waits_without_carrier(node);
             if (found.empty()) return {};
             bool larger_problem = why_no_quorum(part).empty();
             if (why.empty() || larger_problem) why = found;

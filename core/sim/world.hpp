@@ -114,6 +114,8 @@ public:
     void arbitrator_is_told(const std::string& name, std::uint64_t version) {
         arbitrators_.at(name).record.floor = version;
     }
+    // This node reaches arbitrators of its own under the same names.
+    void arbitrator_is_another_for(const std::string& node) { other_arbitrator_for_ = node; }
     // This node reaches no arbitrator; an empty name mends that.
     void arbitrator_out_of_reach(const std::string& of) { no_arbitrator_for_ = of; }
     // From now on every fence takes this long to answer; 0 = the weather decides.
@@ -322,6 +324,7 @@ private:
     };
     std::map<std::string, arbitrator> arbitrators_;
     std::string no_arbitrator_for_;
+    std::string other_arbitrator_for_;
     std::uint64_t next_admin_ = 1;
     std::uint64_t next_script_call_ = 0;
     std::map<std::uint64_t, std::pair<std::string, request_id>> script_calls_;  // machine and script

@@ -152,7 +152,7 @@ void interpreter::command(const words& said) {
         return world().resource_vanishes(name, said.at(2) + (said.size() > 3 ? " " + said.at(3) : ""));
     if (verb == "has-by-itself") {
         std::map<std::string, std::string> parts;
-        if (said.size() > 3) parts[said[2]] = said[3];
+        for (std::size_t i = 3; i < said.size(); ++i) parts[said[2]] += (i > 3 ? " " : "") + said[i];
         return world().has_by_itself(name, std::move(parts));
     }
     if (verb == "comes-back")
@@ -217,6 +217,7 @@ void interpreter::command(const words& said) {
     if (verb == "disk-takes") return world().disk_takes(name, time_of(said.at(2)));
     if (verb == "arbitrator") {
         if (said.at(2) == "loses-store") return world().arbitrator_loses_store(name);
+        if (said.at(2) == "is-another-for") return world().arbitrator_is_another_for(said.at(3));
         if (said.at(2) == "is-told") return world().arbitrator_is_told(name, std::stoull(said.at(3)));
         return world().arbitrator_up(name, said.at(2) == "up");
     }
@@ -282,7 +283,7 @@ void interpreter::cluster(const words& said) {
     static const std::set<std::string> of_the_text{
         "sites",    "arbitrators",   "nodes",        "capacity",         "package_limit",
         "watchdog", "stonith",       "power_source", "on_battery_after", "on_battery_action",
-        "probes",   "notifier_node", "spare"};
+        "probes",   "notifier_node", "spare",        "event_node"};
     for (const auto& [name, value] : given)
         if (!of_the_text.contains(name)) text_.append(name).append(" ").append(value).append("\n");
     for (int i = 1; i <= count; ++i) {
@@ -301,7 +302,8 @@ void interpreter::cluster(const words& said) {
     }
     if (given.contains("on_battery_after"))
         text_ += "event_name ups\nevent_plugin event-ups-nut\non_battery_after " + given.at("on_battery_after") + "\n";
-    if (given.contains("on_battery_action")) text_ += "on_battery_action " + given.at("on_battery_action") + "\n";
+    for (const char* key : {"on_battery_action", "event_node"})
+        if (given.contains(key)) text_.append(key).append(" ").append(given.at(key)) += '\n';
     if (given.contains("notifier_node"))
         text_ +=
             "notifier_name mail\nnotifier_plugin notify-exec\nnotifier_event node_lost\nnotifier_event "

@@ -31,7 +31,9 @@ std::string arbitrator_text(const cluster_event& body) {
     auto node = detail_of(body, "target");
     auto ahead = detail_of(body, "ahead");
     if (body.severity != "alarm") return head + " answers " + node + " again";
-    if (ahead.empty()) return head + " does not answer " + node;
+    auto said = detail_of(body, "said");
+    if (detail_of(body, "answers") == "yes") return head + " would refuse a tie to " + node + ": " + said;
+    if (ahead.empty()) return head + " does not answer " + node + (said.empty() ? "" : ": " + said);
     return head + " would refuse a tie to " + node + ": it was told of voter set " + ahead + ", which " + node +
            " does not know. Somebody else may have the arbitrator's key: security.md says what to do";
 }

@@ -25,6 +25,7 @@ std::string_view piece_of_warning(std::string_view warning, int number) {
 bool says_not_ready(const std::string& warning) { return piece_of_warning(warning, 1) == "service not ready"; }
 
 bool says_never_passed(const std::string& warning) {
+    if (says_not_ready(warning)) return piece_of_warning(warning, 2).ends_with(never_answered);
     return piece_of_warning(warning, 1) == "service in doubt" &&
            piece_of_warning(warning, 2).find(never_passed) != std::string_view::npos;
 }
@@ -112,6 +113,8 @@ std::vector<std::string> parts_warned_of(const state& current, const std::string
 }
 
 bool fails_changed_check(const state& current, const std::string& instance) {
+    for (const auto& part : parts_warned_of(current, instance, "service_not_ready"))
+        if (says_never_passed(current.alarms.at(part_alarm(instance) + part).text)) return true;
     auto parts = parts_warned_of(current, instance, "service_in_doubt");
     return std::any_of(parts.begin(), parts.end(), [&](const auto& part) {
         return piece_of_warning(current.alarms.at(part_alarm(instance) + part).text, 2).ends_with(and_has_failed);

@@ -5,6 +5,7 @@
 
 #include "base/limits.hpp"
 #include "model/address.hpp"
+#include "model/arbitrator_place.hpp"
 #include "model/rules/check.hpp"
 #include "model/timing.hpp"
 #include "model/value.hpp"
@@ -87,6 +88,11 @@ void check_tie_break(const cluster_config& cluster, problems& found) {
         add_warning(
             found, cluster.arbitrators.front().where, "arbitrator_name",
             "arbitrator " + cluster.arbitrators.front().name + " is never asked: that needs `tie_break arbitrator`");
+    for (const auto& item : cluster.arbitrators)
+        if (auto node = node_of_arbitrator(cluster, item); !node.empty())
+            add_warning(found, item.where, "arbitrator_name",
+                        "arbitrator " + item.name + " runs on node " + node +
+                            ", so it breaks no tie when that node is lost; use a machine outside the cluster");
     auto plain = cluster;
     plain.tie_break_delay.reset();
     plain.tie_break_timeout.reset();

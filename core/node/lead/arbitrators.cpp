@@ -39,6 +39,8 @@ void say_of_arbitrator(turn& now, const std::string& name, arbitrator_view& know
     cluster::cluster_event event{
         now.self.id, name, cluster::arbitrator_event, lost ? "alarm" : "info", {{"target", now.self.name}}};
     if (lost && known.ahead != 0) event.details.emplace_back("ahead", std::to_string(known.ahead));
+    if (lost && !known.trouble.empty()) event.details.emplace_back("said", known.trouble);
+    if (lost && known.refuses) event.details.emplace_back("answers", "yes");
     now.submit(std::move(event));
 }
 
@@ -93,6 +95,16 @@ void arbitrators::ask(turn& now) {
     }
 }
 
+bool arbitrators::misses_named_store(const view& now) const {
+    if (now.raft.leads() || !is_led(now) || now.raft.active().empty()) return false;
+    const auto named = now.raft.active().back().set.arbitrator;
+    const auto& list = now.state.config.cluster.arbitrators;
+    return named && std::all_of(list.begin(), list.end(), [&](const auto& item) {
+               auto known = arbitrators_.find(item.name);
+               return known != arbitrators_.end() && known->second.store && known->second.store != named;
+           });
+}
+
 void arbitrators::answered(turn& now, const plugin_answer& item) {
     auto asked = arbitrators_asked_.find(item.request);
     if (asked == arbitrators_asked_.end()) return;
@@ -102,6 +114,8 @@ void arbitrators::answered(turn& now, const plugin_answer& item) {
     if (known.open == item.request && item.outcome == call_outcome::ok) known.changed = false;
     if (known.open == item.request) known.open = {};
     known.ahead = 0;
+    known.trouble = item.outcome == call_outcome::ok ? "" : item.text;
+    known.refuses = item.outcome == call_outcome::failed;
     if (item.outcome != call_outcome::ok) return;
     // It knows a later voter set than this node, and so would refuse its tie. If that lasts, it counts as lost.
     auto floor = std::strtoull(field_of(item.text, "floor").c_str(), nullptr, 10);
@@ -113,9 +127,15 @@ void arbitrators::answered(turn& now, const plugin_answer& item) {
             known.since = now.at;
         return;
     }
-    known.answered = now.at;
     known.store = store_id{std::strtoull(field_of(item.text, "store").c_str(), nullptr, 16)};
     known.told = std::max(known.told, version);
+    // After a replacement the leader names the new store within seconds. If it does not, it sees another one.
+    if (misses_named_store(now)) {
+        known.trouble = "this node and the leader reach different disks or machines under that name";
+        known.refuses = true;
+        return;
+    }
+    known.answered = now.at;
     known.used_up = known.told == version && field_of(item.text, "granted") == "1";
     say_of_arbitrator(now, name, known, false);
 }

@@ -22,8 +22,11 @@ struct arbitrator_view {
     request_id open;
     std::string settings;  // its plugin and parameters, when it was asked last
     bool changed = false;  // it has not answered with these settings yet
+    std::string trouble;   // why its last answer did not count
+    bool refuses = false;  // and it was not just silent
     [[nodiscard]] bool has_just_answered(time_point at) const;
-    MAINSTAY_FIELDS(store, since, asked, answered, told, tried, ahead, used_up, lost_said, open, settings, changed)
+    MAINSTAY_FIELDS(store, since, asked, answered, told, tried, ahead, used_up, lost_said, open, settings, changed,
+                    trouble, refuses)
 };
 
 class arbitrators {
@@ -40,6 +43,8 @@ public:
     MAINSTAY_FIELDS(arbitrators_, arbitrators_asked_, look_at_arbitrators_)
 
 private:
+    [[nodiscard]] bool misses_named_store(const view& now) const;
+
     std::map<std::string, arbitrator_view> arbitrators_;
     std::map<request_id, std::pair<std::string, std::uint64_t>>
         arbitrators_asked_;  // the name, and the version that it was told

@@ -136,7 +136,9 @@ service_watch::verdict service_watch::await(const terms& now, time_point at) {
     if (tell_at_ == never) tell_at_ = at + usual_start;
     if (at >= tell_at_) {
         tell_at_ = at + growing_pause(now, at - awaited_since_, usual_start, tell_pause_max);
-        warn("service_not_ready", "does not answer yet: service_ready_cmd " + said_);
+        warn("service_not_ready",
+             std::string(unproven_ && !now.starting ? cluster::never_answered : "does not answer yet") +
+                 ": service_ready_cmd " + said_);
     }
     return !command_ && (due_ == never || at >= due_) ? verdict::run_command : verdict::nothing;
 }

@@ -202,3 +202,10 @@ TEST_CASE("a damaged record is named and not guessed") {
     CHECK(opened.error().message.find(file.string()) == 0);
     CHECK(opened.error().message.find("Remove it") != std::string::npos);
 }
+
+TEST_CASE("an arbitrator that could not store a grant says so before there is a tie") {
+    const directory dir;
+    CHECK(server(dir.path).ask(asks(question::kind::told, 1)).problem.empty());
+    std::filesystem::create_symlink("/dev/full", dir.path + "/trial");
+    CHECK_THAT(server(dir.path).ask(asks(question::kind::told, 1)).problem, Catch::Contains("No space left"));
+}

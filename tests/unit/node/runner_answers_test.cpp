@@ -321,6 +321,7 @@ TEST_CASE("a service that is added and never gets ready does not fail its packag
     lab.item.take_config(config, {}, lab.out);
     lab.pass(0);
     lab.pass(10);
+    CHECK_THAT(lab.told(), Contains("has not since the package was changed: "));
     CHECK_THAT(lab.pass(600), Catch::VectorContains<std::string>("kill service:late"));
     CHECK_THAT(lab.ends("run service:late", -15), !Catch::VectorContains<std::string>("kill service:s"));
     CHECK_THAT(lab.told(), Contains("service_not_started"));

@@ -641,3 +641,40 @@ TEST_CASE("a boot does not repair a start that has failed") {
     }
     CHECK(s.lab.state.alarms.empty());
 }
+
+TEST_CASE("an arbitrator that runs on a node is lost with that node") {
+    const std::string host = GENERATE("10.78.0.1", "n1", "n1.example.org");
+    situation s(text(two_strips, "tie_break arbitrator",
+                     "arbitrator_name tie\narbitrator_plugin arbitrator-server\narbitrator_param host " + host + '\n'));
+    s.now.tie = cluster_config::tie::arbitrator;
+    s.gone(n3);
+    s.now.voters = {n1, n2};
+    CHECK(s.told().starts_with("n1: 1 of 2 voters would be left\nn2 ok\n"));
+}
+
+TEST_CASE("when the only switch fails, the winner of the arbitrator can't fence") {
+    auto all = text(two_strips, "tie_break arbitrator", "arbitrator_name tie\narbitrator_plugin arbitrator-server\n");
+    for (auto at = all.find("/24\n"); at != std::string::npos; at = all.find("/24\n", at + 1))
+        all.insert(at + 4, "network_switch sw\n");
+    situation s(all + "package_name db\nnode_name n2\nnode_name n1\nrun_script /bin/true\nhalt_script /bin/true\n");
+    s.now.tie = cluster_config::tie::arbitrator;
+    s.gone(n3);
+    s.now.voters = {n1, n2};
+    CHECK_THAT(s.told(), Catch::Contains("sw ok"));
+    s.lab.run("db", n2);
+    CHECK_THAT(s.told(), Catch::Contains("sw: a node without any heartbeat link fences nobody"));
+}
+
+TEST_CASE("a new service that has never been ready takes the protection of its package away") {
+    situation s(text(two_strips));
+    const auto said = std::string("service s ") + cluster::never_answered + ": exit 1";
+    CHECK(s.lab
+              .say(cluster::cluster_event{n1,
+                                          "",
+                                          "service_not_ready",
+                                          "warning",
+                                          {{"package", "web"}, {"part", cluster::answers_part("s")}, {"said", said}}})
+              .accepted);
+    CHECK(s.told().starts_with("n1: web has a check that has never passed"));
+    CHECK(cluster::fails_changed_check(s.lab.state, "web"));
+}
