@@ -568,12 +568,12 @@ private:
             auto known = source == nullptr ? state_.power.end() : state_.power.find(source->name);
             auto by = source == nullptr             ? std::string("no event source moves anything any more")
                       : away                        ? source->name + " on battery"
-                      : known == state_.power.end() ? "nothing is known of " + source->name + " since it has booted"
+                      : known == state_.power.end() ? "nothing is known of " + source->name + " any more"
                       : known->second.on_battery    ? "it has booted since " + source->name + " was on battery"
                                                     : source->name + " on mains";
             add(cluster::power_action{id, away, std::move(by)});
-            bool halts = source == nullptr || source->on_battery_action == event_source::action::halt;
-            if (halts) halt_for_power(node->second, away);
+            // The action may have been changed since it halted the node.
+            if (!away || source->on_battery_action == event_source::action::halt) halt_for_power(node->second, away);
         }
     }
 

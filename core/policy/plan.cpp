@@ -44,6 +44,20 @@ std::string why_leave(const cluster::state& state, const cluster::package_state&
     return {};
 }
 
+namespace {
+
+// This holds for a node that has just booted too. The reader of its source will say so in a moment.
+bool is_read_on_battery(const cluster::state& state, const std::string& source) {
+    auto known = state.power.find(source);
+    if (known == state.power.end() || !known->second.on_battery) return false;
+    const auto& all = state.config.cluster.event_sources;
+    return !state.alarms.contains(source + " ups_unreachable") &&
+           std::any_of(all.begin(), all.end(),
+                       [&](const auto& item) { return item.name == source && state.reader_of(item); });
+}
+
+}  // namespace
+
 plan planner::look(const cluster::state& state) {
     auto now = layout_ ? layout_->read(state) : std::nullopt;
     if (now) return {state, layout_, *now};
@@ -137,7 +151,8 @@ void plan::look_at_nodes() {
     }
     for (const auto& node : state_->config.cluster.nodes) {
         auto id = state_->find_node(node.name);
-        if (state_->battery_of(id) != nullptr) hosts_[layout_->slot(id)].battery = any_battery_ = true;
+        if (state_->battery_of(id) != nullptr || is_read_on_battery(*state_, node.power_source))
+            hosts_[layout_->slot(id)].battery = any_battery_ = true;
     }
 }
 
@@ -521,7 +536,8 @@ bool plan::node_takes(const subject& item, node_id node) const {
     // A package that serves is not halted for a start that would wait.
     if (item.may_stay() && !stays && cluster::gets_no_log(*state_, node)) return false;
     // judge() is slow, so call it only if it could find an obstacle.
-    bool flags = !item.now->node_off.empty() || item.of->conditions || item.pinned != nullptr;
+    bool flags = !item.now->node_off.empty() || item.of->conditions || item.pinned != nullptr ||
+                 (!item.config->filesystems.empty() && !state_->alarms.empty());
     if (hosts_[layout_->slot(node)].open && !item.now->maintained && (stays || !flags)) return true;
     auto found = judge(*state_, *item.config, *item.now, node);
     return found.eligible || (found.flag_only && stays);  // a flag says where it may start, not where it may stay

@@ -168,12 +168,14 @@ void apply(fold& at, const node_admin& body) {
     bool by_stop = has_left(at.state, id) && is_shutting_down(at.state, id) && at.entry.actor != decided_by &&
                    !is_shutdown(at.entry.actor);
     bool takes_over = !body.run && (by_policy || by_stop);
-    if (node.halted == !body.run && !takes_over)
+    // With on_battery_action drain, a low battery keeps packages away from a node that is not halted.
+    bool is_drained = body.run && !node.halted && at.state.lacks_power(id) && at.entry.actor != decided_by;
+    if (node.halted == !body.run && !takes_over && !is_drained)
         return at.refuse("node " + body.node +
                          (!body.run         ? " is halted already"
                           : at.state.halted ? " is not halted by itself, the cluster is: hactl cluster run"
                                             : " is not halted"));
-    if (body.run && by_policy && at.state.lacks_power(id) && !forget_unread_battery(at, id))
+    if (body.run && (by_policy || is_drained) && at.state.lacks_power(id) && !forget_unread_battery(at, id))
         return at.refuse(
             "node " + body.node +
             " is on battery: it takes part again when mains is back. Where that is not so, take on_battery_after "
@@ -256,7 +258,8 @@ verdict done(const waiting& now, const node_admin& asked) {
 std::string already_so(const state& current, const node_admin& asked) {
     auto id = current.find_node(asked.node);
     if (!id || current.is_detached(id) || current.nodes.at(id).halted == asked.run) return {};
-    if (asked.run) return takes_part(current, id) ? "node " + asked.node + " runs already" : "";
+    if (asked.run)
+        return takes_part(current, id) && !current.lacks_power(id) ? "node " + asked.node + " runs already" : "";
     return runs_nothing(current, id) ? "node " + asked.node + " is halted already" : "";
 }
 

@@ -7,6 +7,37 @@
 
 namespace mainstay::node {
 
+namespace {
+
+log_index newest_boot_on(const cluster::state& state, const std::string& source) {
+    log_index newest;
+    for (const auto& node : state.config.cluster.nodes)
+        if (node.power_source == source) newest = std::max(newest, state.boot_of(state.find_node(node.name)));
+    return newest;
+}
+
+}  // namespace
+
+void conditions::seen(const view& now, const plugin_event& item) {
+    if (item.event == "ups_on_battery" || item.event == "ups_low_battery")
+        batteries_[item.instance] = {item, newest_boot_on(now.state, item.instance)};
+    else if (item.event.starts_with("ups_"))
+        batteries_.erase(item.instance);
+}
+
+// The log takes a boot for the return of mains, because nobody may be left to say so. But a machine also boots on
+// battery, and a source tells only of changes.
+void conditions::repeat_batteries(turn& now) {
+    std::erase_if(batteries_, [this](const auto& item) {
+        return std::count(event_sources_.begin(), event_sources_.end(), item.first) == 0;
+    });
+    for (auto& [source, known] : batteries_)
+        if (auto boot = newest_boot_on(now.state, source); std::exchange(known.told_at, boot) < boot) {
+            now.ask.post(known.last, now.at);
+            now.ask.write_events(now);
+        }
+}
+
 bool conditions::seen(const subnets_seen& item, time_point at) {
     auto former = std::exchange(subnets_, {});
     bool changed = false;
@@ -19,6 +50,7 @@ bool conditions::seen(const subnets_seen& item, time_point at) {
 
 void conditions::report(turn& now, const std::map<std::string, runner>& runners) {
     keep_event_sources(now);
+    repeat_batteries(now);
     report_subnets(now);
     report_strays(now, runners);
 }

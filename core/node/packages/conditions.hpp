@@ -16,6 +16,7 @@ public:
     // True if a subnet has gone down or come up.
     bool seen(const subnets_seen& item, time_point at);
     void seen(const strays_seen& item) { strays_ = item; }
+    void seen(const view& now, const plugin_event& item);
     void report(turn& now, const std::map<std::string, runner>& runners);
     // What the package lacks on this node.
     [[nodiscard]] std::vector<cluster::lacking> lacking(const view& now, const package_config& config) const;
@@ -27,18 +28,25 @@ public:
     [[nodiscard]] bool went_with_subnet(const view& now, const package_config& config,
                                         const std::string& failure) const;
 
-    MAINSTAY_FIELDS(subnets_, strays_, event_sources_, lacks_said_)
+    MAINSTAY_FIELDS(subnets_, strays_, event_sources_, lacks_said_, batteries_)
 
 private:
     void report_subnets(turn& now);
     void report_strays(turn& now, const std::map<std::string, runner>& runners);
     void report_of_package(turn& now, const std::string& package, const char* event, const std::string& said);
     void keep_event_sources(turn& now);
+    void repeat_batteries(turn& now);
 
     std::map<std::string, own_subnet> subnets_;
     strays_seen strays_{.complete = false};
     std::map<std::string, std::string> lacks_said_;  // by package: our last words for the alarm program_missing
     std::vector<std::string> event_sources_;
+    struct battery {
+        plugin_event last;
+        log_index told_at;  // the newest boot of the nodes that it feeds, when we last told of it
+        MAINSTAY_FIELDS(last, told_at)
+    };
+    std::map<std::string, battery> batteries_;  // the sources that this node reads, and that are on battery
 };
 
 }  // namespace mainstay::node

@@ -119,6 +119,7 @@ void packages::cleared(turn& now, const package_cleared& answer) {
 }
 
 bool packages::takes_event(const view& now, const plugin_event& event) {
+    conditions_.seen(now, event);
     auto slash = event.instance.find('/');  // the instance of a resource is PACKAGE/NAME
     if (slash == std::string::npos) return false;
     auto found = runners_.find(event.instance.substr(0, slash));
