@@ -85,7 +85,8 @@ void apply(fold& at, const package_maintenance& body) {
     if (item->switching) return at.refuse("switching of package " + name + " is on: hactl package disable " + name);
     for (const auto& other : item->active() ? at.state.active_dependents(name) : std::vector<std::string>{})
         if (!at.state.packages[other].maintained)
-            return at.refuse("package " + other + " needs it and runs: hactl package halt " + package_of(other));
+            return at.refuse("package " + other + " needs it and runs: hactl package halt " + package_of(other) +
+                             ", or put that into maintenance first");
     auto node = maintenance_node(at, name, *item, body.node);
     if (!node) return;
     item->maintained = maintenance{node, at.by(body.reason), body.until, {}};
