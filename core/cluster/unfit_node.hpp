@@ -1,9 +1,11 @@
 // What the nodes have reported that would make the start of a package fail.
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 
+#include "base/disk_words.hpp"
 #include "cluster/state.hpp"
 #include "model/parts.hpp"
 
@@ -12,8 +14,34 @@ namespace mainstay::cluster {
 // The alarm about an address or a disk that a machine has by itself ends so. The alarm about a server does not.
 inline constexpr std::string_view stray_blocks_start = "and the package can't start";
 
+// Says which node has a disk of the package mounted by itself; or empty. A second mount would destroy the data, so no
+// start is tried. A refused start shows it some seconds before the alarm does.
+[[nodiscard]] inline std::string disk_held_outside(const state& current, const package_config& config,
+                                                   const package_state& item) {
+    if (config.filesystems.empty() || config.everywhere()) return {};
+    // Only the beginning counts, because the rest of a reason may have names that a user has chosen.
+    auto is_refusal = [&config](const std::string& reason) {
+        return std::any_of(config.filesystems.begin(), config.filesystems.end(), [&reason](const auto& mount) {
+            return reason.starts_with("start_exit_2: filesystem " + mount.directory + ": " +
+                                      std::string(mounted_outside));
+        });
+    };
+    for (const auto& [id, node] : current.nodes) {
+        if (node.status != node_status::up || !config.may_run_on(node.name)) continue;
+        auto head = "its disk is mounted on " + node.name + " outside of Mainstay";
+        if (auto off = item.node_off.find(id); off != item.node_off.end() && is_refusal(off->second.reason))
+            return head + " (when that is mended: hactl package enable " + config.name + ' ' + node.name + ')';
+        auto alarm = current.alarms.find(stray_alarm(config.name, node.name));
+        if (alarm != current.alarms.end() && alarm->second.text.ends_with(stray_blocks_start) &&
+            alarm->second.text.find(stray_mount) != std::string::npos)
+            return head;
+    }
+    return {};
+}
+
 // The words of the alarm, or empty. The node lacks a program, or any node has an address or a disk of the package by
-// itself. A start is still tried, because the report may be a minute old. But nobody should count on it.
+// itself. Except for a disk, a start is still tried, because the report may be a minute old. But nobody should count on
+// it.
 [[nodiscard]] inline std::string why_unfit(const state& current, const std::string& instance, node_id node) {
     if (current.alarms.empty()) return {};
     auto alarm_of = [&](const char* event, node_id id) {

@@ -57,6 +57,8 @@ verdict judge(const cluster::state& state, const package_config& config, const c
         return {false, "switching disabled by " + flag_text(off->second), obstacle::switching, true};
     const auto* pin = config.everywhere() ? nullptr : state.find_pin(config.name);
     if (pin != nullptr && pin->node != node) return {false, pin_text(state, *pin), obstacle::pinned, true};
+    if (auto disk = cluster::disk_held_outside(state, config, item); !disk.empty())
+        return {false, std::move(disk), obstacle::lacks, true};
     if (item.maintained) {
         if (item.maintained->node == node) return {true, "in the cluster, in maintenance", obstacle::none};
         return {false, "in maintenance on " + state.node_name(item.maintained->node), obstacle::maintenance};

@@ -23,6 +23,7 @@
 #include "runtime/host_addresses.hpp"
 #include "runtime/options.hpp"
 #include "runtime/plugin_catalog.hpp"
+#include "runtime/stray_parts.hpp"
 #include "runtime/subnet_watch.hpp"
 #include "runtime/unit_files.hpp"
 #include "units/lacks.hpp"
@@ -194,6 +195,8 @@ std::string lack_asked_for(const std::string& question, units::timely_systemd& s
 program_seen look_at_program(const std::string& path) {
     if (path.starts_with(place_prefix))
         return {program_seen::kind::good, 0, false, own_directory_at(path.substr(place_prefix.size()))};
+    if (path.starts_with(mounted_prefix))
+        return as_answer({.doubt = mount_point_of(path.substr(mounted_prefix.size()))});
     if (path == machine_question) return look_at_machine();
     if (path.starts_with(named_prefix))
         return as_answer({.doubt = guard::against_trusting(path.substr(named_prefix.size()))});

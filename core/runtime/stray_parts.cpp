@@ -14,8 +14,10 @@
 #include <sstream>
 #include <vector>
 
+#include "base/disk_words.hpp"
 #include "guard/writers.hpp"
 #include "model/mount_path.hpp"
+#include "model/rules/check.hpp"
 #include "model/rules/programs.hpp"
 #include "model/rules/unit_lacks.hpp"
 #include "model/serviceguard/translate.hpp"
@@ -73,6 +75,11 @@ mounted_devices read_mounted_devices(const std::string& mountinfo) {
     return out;
 }
 
+std::string mount_point_of(const std::string& device) {
+    const auto number = number_of(device);
+    return number.empty() ? "" : read_mounted_devices()[number];
+}
+
 std::map<std::string, std::string> stray_parts(const configuration& config, const std::set<std::string>& begun,
                                                const std::vector<host_address>& addresses,
                                                const mounted_devices& mounted) {
@@ -87,8 +94,8 @@ std::map<std::string, std::string> stray_parts(const configuration& config, cons
             if (here != addresses.end()) found[package.name] = item.address + ", on " + here->label;
         }
         for (const auto& item : package.filesystems)
-            if (auto where = mounted.find(number_of(item.name)); where != mounted.end())
-                found[package.name] = item.name + ", mounted on " + where->second;
+            if (auto where = mounted.find(number_of(item.name)); where != mounted.end() && checking::is_local(item))
+                found[package.name] = item.name + std::string(stray_mount) + where->second;
     }
     return found;
 }

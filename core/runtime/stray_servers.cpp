@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/disk_words.hpp"
 #include "base/unit_name.hpp"
 
 namespace mainstay::runtime {
@@ -30,8 +31,13 @@ std::string server_of(const plugin_instance& resource, const std::string& node) 
     return name.substr(name.rfind('/') + 1) + (arguments.empty() ? "" : ' ' + arguments);
 }
 
-bool may_run_on(const package_config& package, const std::string& node) {
-    return package.nodes.empty() || std::find(package.nodes.begin(), package.nodes.end(), node) != package.nodes.end();
+// The plugin instances of the volume groups that a standby has to see. A script or a needed package may bring the
+// disks.
+std::vector<std::string> groups_to_see(const package_config& package) {
+    std::vector<std::string> out;
+    if (package.external_pre_scripts.empty() && package.dependencies.empty())
+        for (const auto& item : package.volume_groups) out.push_back(package.name + "/vg " + item.name);
+    return out;
 }
 
 }  // namespace
@@ -46,9 +52,15 @@ std::vector<node::call_plugin> stray_servers::look(const configuration& config, 
         for (const auto& resource : package.resources)
             if (begun.contains(package.name)) wanted.insert(server_of(resource, own_node));
     std::vector<node::call_plugin> calls;
+    auto ask_if_due = [&](const std::string& instance) {
+        auto& item = servers_.at(instance);
+        if (item.call || --item.looks_left > 0) return;
+        item.call = new_request();
+        calls.push_back({item.call, instance, "status", {}, stray_patience});
+    };
     auto former = std::exchange(servers_, {});
     for (const auto& package : config.packages) {
-        if (package.everywhere() || !may_run_on(package, own_node)) continue;
+        if (package.everywhere() || !package.may_run_on(own_node)) continue;
         for (const auto& resource : package.resources) {
             auto name = server_of(resource, own_node);
             auto instance = package.name + "/" + resource.name;
@@ -65,9 +77,14 @@ std::vector<node::call_plugin> stray_servers::look(const configuration& config, 
             auto without_arguments = name.substr(0, name.find(' '));  // users may not see them
             item.words =
                 "resource " + resource.name + " (" + resource.plugin + " " + without_arguments + ") is running";
-            if (item.call || --item.looks_left > 0) continue;
-            item.call = new_request();
-            calls.push_back({item.call, instance, "status", {}, stray_patience});
+            ask_if_due(instance);
+        }
+        for (const auto& instance :
+             begun.contains(package.name) ? std::vector<std::string>() : groups_to_see(package)) {
+            auto& item = servers_[instance] = former[instance];
+            item.package = package.name;
+            item.is_group = true;
+            ask_if_due(instance);
         }
     }
     return calls;
@@ -77,6 +94,13 @@ bool stray_servers::answered(const node::plugin_answer& item) {
     for (auto& [instance, each] : servers_) {
         if (each.call != item.request) continue;
         each.call = {};
+        if (each.is_group) {
+            if (item.outcome != node::call_outcome::unknown)
+                each.load_error =
+                    item.text.starts_with(no_volume_group) ? item.text + " there: the node does not see its disks" : "";
+            each.looks_left = each.load_error.empty() ? looks_between : 1;
+            return true;
+        }
         // "failed" means that it runs and does not work.
         bool runs = item.outcome == node::call_outcome::ok || item.outcome == node::call_outcome::failed;
         // A status that can't tell raises no alarm, and ends none.

@@ -30,7 +30,8 @@ public:
     void forget(const std::string& package);
     // Returns a description for each package. A server counts only after it was seen twice in a row.
     [[nodiscard]] std::map<std::string, std::string> found() const;
-    // The same answers show which packages have a unit that systemd can't load here.
+    // The same answers show which packages have a unit that systemd can't load here, or a volume group that this node
+    // does not see.
     [[nodiscard]] std::map<std::string, std::string> unloadable() const;
 
 private:
@@ -40,7 +41,8 @@ private:
         std::string said;  // by the plugin
         std::string load_error;
         bool of_systemd = false;
-        request_id call;  // 0 = none is under way
+        bool is_group = false;  // a volume group, of which we only ask whether it is there
+        request_id call;        // 0 = none is under way
         int looks_left = 0;
         int seen = 0;  // times in a row
     };

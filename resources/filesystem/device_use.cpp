@@ -2,13 +2,17 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <stdexcept>
 
 #include "common/processes.hpp"
+#include "common/text.hpp"
+#include "common/unique_fd.hpp"
 #include "mounts.hpp"
 
 namespace mainstay::filesystem {
@@ -25,8 +29,10 @@ bool same_device(const std::string& one, const std::string& other) {
 std::string places_in(const std::string& mountinfo, const std::string& device) {
     std::string names;
     try {
+        // A user may call the source of a FUSE mount anything.
         for (const auto& item : mounts_in(mountinfo))
-            if (item.source.starts_with('/') && same_device(item.source, device))
+            if (item.source.starts_with('/') && item.type != "fuse" && !item.type.starts_with("fuse.") &&
+                same_device(item.source, device))
                 names += (names.empty() ? "" : " ") + item.directory;
     } catch (const std::exception&) {
         // That process has ended.
@@ -57,6 +63,28 @@ bool is_in_use(const std::string& device) {
     int fd = ::open(device.c_str(), O_RDONLY | O_EXCL | O_CLOEXEC | O_NONBLOCK);
     if (fd >= 0) ::close(fd);
     return fd < 0 && errno == EBUSY;
+}
+
+std::string places_of(const std::string& device) {
+    return device.empty() ? "" : places_in("/proc/self/mountinfo", device);
+}
+
+bool has_given_up(const std::string& directory) {
+    // This attribute does not exist, so nothing changes. But the file system begins a write.
+    return ::removexattr(directory.c_str(), "trusted.mainstay-trial") != 0 && (errno == EIO || errno == EROFS);
+}
+
+std::string fault_of_disk(const std::string& device) {
+    // Programs may work from the cache for a long time. So the disk itself is read.
+    constexpr std::size_t block_bytes = 4096;
+    alignas(block_bytes) std::array<char, block_bytes> block{};
+    if (struct stat info{}; ::stat(device.c_str(), &info) != 0 || !S_ISBLK(info.st_mode)) return {};
+    const kit::unique_fd disk(::open(device.c_str(), O_RDONLY | O_DIRECT | O_CLOEXEC));
+    const auto got = disk ? ::read(disk.get(), block.data(), block.size()) : -1;
+    if (got == 0) return device + " has no blocks any more";
+    const bool is_dead =
+        got < 0 && (errno == EIO || errno == ENXIO || errno == ENODEV || errno == ENOLINK || errno == EREMOTEIO);
+    return is_dead ? device + " can't be read: " + kit::error_text(errno) : "";
 }
 
 std::string users_of(const std::string& device) {

@@ -25,4 +25,12 @@ namespace mainstay::filesystem {
 // Subvolumes of one btrfs are mounted side by side, and each may be unmounted alone.
 [[nodiscard]] bool has_other_subvolumes(const std::string& device);
 
+// The directories on which this machine has the device mounted.
+[[nodiscard]] std::string places_of(const std::string& device);
+
+// After an error of its disk, ext4 or XFS may refuse all writes while the kernel still lists it as `rw`.
+[[nodiscard]] bool has_given_up(const std::string& directory);
+// Says why the disk can't be read; or empty.
+[[nodiscard]] std::string fault_of_disk(const std::string& device);
+
 }  // namespace mainstay::filesystem

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/disk_words.hpp"
 #include "common/run_command.hpp"
 #include "common/text.hpp"
 #include "device_use.hpp"
@@ -88,7 +89,10 @@ public:
         std::error_code wrong;
         auto now = mounted();
         if (now && !started_ && is_ours(*now) == fs::same_source::yes && !fs::block_device_of(source_).empty())
-            return {sdk::outcome::failed, mounted_by_others()};
+            return {sdk::outcome::failed, mounted_by_others(directory_)};
+        if (auto places = now || !is_local() || type_ == "btrfs" ? "" : fs::places_of(fs::block_device_of(source_));
+            !places.empty())
+            return {sdk::outcome::failed, mounted_by_others(places)};
         // Every tmpfs looks like ours. The halt would destroy what somebody else keeps in it.
         if (now && !started_ && type_ == "tmpfs")
             return {sdk::outcome::failed,
@@ -173,10 +177,22 @@ public:
         if (now->read_only && !may_be_read_only())
             return {sdk::outcome::not_running,
                     directory_ + " can only be read any more: the kernel does that when the disk fails (dmesg)"};
-        return {sdk::outcome::ok, {}};
+        return status_of_disk(*now);
     }
 
 private:
+    [[nodiscard]] static sdk::answer status_of_disk(const fs::mount_entry& mount) {
+        if (!mount.type.starts_with("ext") && mount.type != "xfs") return {sdk::outcome::ok, {}};
+        // A user who may move the directory must not lead us elsewhere by a link.
+        if (auto point = fs::find_mount_point(mount.directory);
+            point && !mount.read_only && fs::has_given_up("/proc/self/fd/" + std::to_string(point->held.get())))
+            return {sdk::outcome::not_running,
+                    mount.directory + " takes no writes any more: the kernel does that when the disk fails (dmesg)"};
+        // This is only a warning, because the disk may be back before the file system needs it.
+        auto wrong = fs::fault_of_disk(mount.source);
+        return {wrong.empty() ? sdk::outcome::ok : sdk::outcome::failed, wrong};
+    }
+
     sdk::answer mount_on(const fs::mount_point& point) {
         auto retries = params_.integer("mount_retries");
         auto mount = [this](const std::string& place) {
@@ -273,8 +289,8 @@ private:
     }
 
     // This machine's cache does not know what another node has written since, and would overwrite it.
-    [[nodiscard]] std::string mounted_by_others() const {
-        return source_ + " is mounted on " + directory_ +
+    [[nodiscard]] std::string mounted_by_others(const std::string& place) const {
+        return std::string(mainstay::mounted_outside) + source_ + " is mounted on " + place +
                " already, and not by this package. If it ran elsewhere since, this node has old data, and an unmount "
                "would write them to the disk: take it out of /etc/fstab, then switch the node off with hactl node "
                "fence";

@@ -8,6 +8,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/disk_words.hpp"
 #include "common/processes.hpp"
 #include "mapped.hpp"
 #include "owner.hpp"
@@ -113,15 +114,19 @@ public:
         if (!lvm::mapped_known()) return {sdk::outcome::unknown, "/sys/block can't be read"};
         auto here = lvm::mapped_volumes(group_);
         if (!now.value.found)
-            return here.empty() ? sdk::answer{sdk::outcome::not_running, "there is no volume group " + group_}
-                                : failed(group_ + " is gone, and still active: " + lvm::usage_of(here));
+            return here.empty()
+                       ? sdk::answer{sdk::outcome::not_running, std::string(mainstay::no_volume_group) + group_}
+                       : failed(group_ + " is gone, and still active: " + lvm::usage_of(here));
         auto owners = lvm::owners_of(now.value.tags);
         bool ours = owners == std::vector{self_};
         auto rest = inactive();
         if (!rest.trouble.empty()) return {sdk::outcome::unknown, rest.trouble};
         if (!ours && here.empty()) return {sdk::outcome::not_running, group_ + " is not active here"};
         if (!ours) return failed(group_ + " is active, and " + belongs_to(owners));
-        if (!rest.value.empty()) return {sdk::outcome::not_running, rest.value + " of " + group_ + " is not active"};
+        // LVM deactivates no volume that is in use. So the package may well do without this one.
+        if (!rest.value.empty())
+            return {here.empty() ? sdk::outcome::not_running : sdk::outcome::failed,
+                    rest.value + " of " + group_ + " is not active"};
         if (auto gone = lacks(now.value); !gone.empty()) return failed(group_ + " is active" + gone);
         return {sdk::outcome::ok, {}};
     }

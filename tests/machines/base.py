@@ -8,7 +8,8 @@ RELEASE = "bookworm"
 # The machines reach no mirror, so the libraries that the package depends on are here too.
 PACKAGES = ["systemd", "systemd-sysv", "dbus", "iproute2", "iputils-ping", "iputils-arping", "procps", "nginx-light",
             "ipmitool", "curl", "postgresql", "nano", "libboost-program-options1.74.0", "libfmt9", "libnl-3-200",
-            "libnl-route-3-200", "libsodium23", "libsqlite3-0", "logrotate", "libpam-systemd", "libnss-systemd"]
+            "libnl-route-3-200", "libsodium23", "libsqlite3-0", "logrotate", "libpam-systemd", "libnss-systemd",
+            "e2fsprogs"]
 # nginx starts at boot, as in Debian. PostgreSQL does not, because it would make every boot slow.
 RECIPE = ["--variant=apt", "--include=" + ",".join(PACKAGES), "--dpkgopt=force-unsafe-io",
           '--customize-hook=chroot "$1" systemctl disable postgresql ipmievd apt-daily.timer apt-daily-upgrade.timer']

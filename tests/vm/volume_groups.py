@@ -5,7 +5,8 @@ import re
 import guest
 
 # Of the machine that runs the tests: the tools that the plugin calls, those that make the group, and the file system.
-PROGRAMS = ("/sbin/lvm", "/sbin/mke2fs", "/sbin/fsck", "/sbin/e2fsck", "/bin/mount", "/bin/umount", "/usr/bin/env")
+PROGRAMS = ("/sbin/lvm", "/sbin/mke2fs", "/sbin/fsck", "/sbin/e2fsck", "/bin/mount", "/bin/umount", "/usr/bin/env",
+            "/sbin/dmsetup")
 TOOLS = ("vgchange", "vgs", "lvs", "pvcreate", "vgcreate", "lvcreate", "vgremove", "vgreduce")
 MODULES = ("virtio_blk", "virtio_pci", "dm-mod", "ext4", "crc32c_generic")
 BEGIN = """#!/bin/busybox sh
@@ -143,6 +144,28 @@ SECOND_SAYS = [
     "missing",
     "start: failed: /sbin/vgs of vg-1: can't be started: No such file or directory",
 ]
+# A volume that nobody uses is deactivated. Then the disk fails under the file system, and comes back.
+FAILING = """
+vgcreate -q -q vg-1 /dev/vda
+lvcreate -q -q -Wn -Zn -L 8M -n data vg-1
+lvcreate -q -q -Wn -Zn -L 4M -n old vg-1
+lvm start
+/sbin/mke2fs -q -t ext4 /dev/vg-1/data
+fs start
+/sbin/lvm lvchange -a n vg-1/old
+lvm status
+fs status
+sync
+table=$(dmsetup table vg--1-data)
+dmsetup wipe_table --noudevsync vg--1-data
+echo 1 > /srv/one; sync; echo 2 > /srv/two
+dmsetup reload vg--1-data --table "$table"
+dmsetup resume --noudevsync --nolockfs vg--1-data
+fs status | cut -d' ' -f1-4
+fs stop
+"""
+FAILING_SAYS = ["start: ok", "start: ok", "status: failed: old of vg-1 is not active", "status: ok",
+                "status: not_running: /srv", "stop: ok"]
 
 
 def node(name, script, disks):
@@ -181,4 +204,11 @@ def moves():
     return True, "moves with its tag, is let go when nobody uses it, says what is wrong", ended
 
 
-TESTS = {"volume groups": moves}
+def fails():
+    with open(f"{guest.PLACE}/failing.raw", "wb") as disk:
+        disk.truncate(32 << 20)
+    lines, ended = node("node1", FAILING, [disk.name])
+    return lines == FAILING_SAYS, "; ".join(lines), ended
+
+
+TESTS = {"volume groups": moves, "a failing disk": fails}

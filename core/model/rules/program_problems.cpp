@@ -42,6 +42,7 @@ std::string remedy(const program_seen& seen, const named_program& program, const
         case program_seen::kind::missing:
             if (program.goes) return ", and this change has to call it with stop; put it back until then";
             if (program.keyword == "fs_name") return ": the package could not start there";
+            if (program.keyword == "fs_type") return "; install the tools of that file system there";
             if (program.keyword == "fs_directory") return "; mkdir -p " + program.path + " there";
             if (program.data && program.path.starts_with("/dev/")) return "";
             if (program.of_system)
@@ -84,6 +85,14 @@ void judge_place(const named_program& item, const program_looks& looks, problems
         report(found, item, item.required,
                item.path.substr(place_prefix.size()) + " leads to " + directory + " on " + listed(nodes) +
                    ", which has the node's own files: choose another place (namei shows the links)");
+}
+
+void judge_new_disk(const named_program& item, const program_looks& looks, problems& found) {
+    for (const auto& node : item.nodes)
+        if (const auto* seen = seen_on(looks, node, item); seen != nullptr && !seen->digest.empty())
+            report(found, item, true,
+                   item.path.substr(mounted_prefix.size()) + " is mounted on " + seen->digest + " on " + node +
+                       ", and a second mount would destroy its data; unmount it there, and take it out of /etc/fstab");
 }
 
 void judge_subnet(const named_program& item, const program_looks& looks, problems& found) {
@@ -204,6 +213,7 @@ void judge(const named_program& program, const program_looks& looks, problems& f
     if (program.path.starts_with(lacks_prefix)) return judge_lacks(program, looks, found);
     if (is_about_root_commands(program.path)) return judge_root_commands(program, looks, found);
     if (program.path.starts_with(place_prefix)) return judge_place(program, looks, found);
+    if (program.path.starts_with(mounted_prefix)) return judge_new_disk(program, looks, found);
     if (program.path.starts_with(subnet_prefix)) return judge_subnet(program, looks, found);
     if (program.path.starts_with(user_prefix)) return judge_user(program, looks, found);
     if (program.keyword == heartbeat_address) return judge_address(program, looks, found);

@@ -57,6 +57,7 @@ public:
         for (const auto& item : package.filesystems) {
             device(package, item);
             mount_point(item);
+            helper(item);
         }
         for (const auto& item : package.resources) {
             if (item.plugin == "systemd-unit") unit(item);
@@ -147,6 +148,16 @@ private:
         if (!is_new) return;
         out_.push_back({item.directory, package_->name, "fs_directory", where, nodes_, false, false, true});
         out_.back().needed = package_->external_pre_scripts.empty() && package_->dependencies.empty();
+    }
+
+    // These programs come in packages of their own, which are easily forgotten on a standby.
+    void helper(const filesystem_config& item) {
+        bool is_checked = item.type.starts_with("ext") || item.type == "vfat";
+        bool is_nfs = item.type.starts_with("nfs") && item.mount_options.find("addr=") == std::string::npos;
+        auto before = out_.size();
+        if (is_checked || is_nfs)
+            add((is_nfs ? "/sbin/mount." : "/sbin/fsck.") + item.type, "fs_type", item.where, false);
+        if (out_.size() > before) out_.back().of_system = out_.back().needed = true;
     }
 
     void unit(const plugin_instance& item) {
@@ -339,6 +350,29 @@ void spare_unchanged(std::vector<named_program>& programs, const configuration& 
         bool in_use = program.keyword == heartbeat_address && addresses.contains({program.nodes.front(), program.path});
         if (in_use || unchanged.contains(program.package)) program.required = program.alone = false;
     }
+}
+
+std::vector<named_program> new_disks_of(const configuration& in_force, const configuration& wanted) {
+    // A disk may get another name, or go to another package, while Mainstay has it mounted.
+    auto is_known = [&in_force](const package_config& package, const filesystem_config& item, const std::string& node) {
+        for (const auto& former : in_force.packages)
+            for (const auto& other : former.filesystems)
+                if (former.may_run_on(node) &&
+                    (other.name == item.name || (former.name == package.name && other.directory == item.directory)))
+                    return true;
+        return false;
+    };
+    std::vector<named_program> out;
+    for (const auto& package : wanted.packages)
+        for (const auto& item : package.filesystems) {
+            if (package.everywhere() || !checking::is_local(item)) continue;
+            named_program asked{std::string(mounted_prefix) + item.name, package.name, "fs_name", item.where, {}};
+            for (const auto& node : wanted.cluster.nodes)
+                if (package.may_run_on(node.name) && !is_known(package, item, node.name))
+                    asked.nodes.push_back(node.name);
+            out.push_back(std::move(asked));
+        }
+    return out;
 }
 
 std::map<std::string, std::vector<std::string>> where_to_look(const std::vector<named_program>& programs) {

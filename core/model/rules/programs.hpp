@@ -65,6 +65,8 @@ inline constexpr std::string_view unit_has_other_writer = "OtherWriter=yes";
 inline constexpr std::string_view subnet_prefix = "subnet:";
 // For a log or a mount point. `digest` is the directory of Mainstay that it would touch once all links are followed.
 inline constexpr std::string_view place_prefix = "place:";
+// For an fs_name. `digest` is the directory on which that device is mounted.
+inline constexpr std::string_view mounted_prefix = "mounted:";
 // Three questions. The prefix alone: does the node know service_user? With NAME: does it have that user? With
 // NAME/PATH: may that user run the program? Yes is `good`, for NAME with "UID:GID" in `digest`. No is `no_file` with
 // the reason. A former build answers `missing`.
@@ -116,6 +118,9 @@ struct named_program {
 // Marks the programs of unchanged packages and the addresses of unchanged nodes, so that their problems do not block a
 // change of something else.
 void spare_unchanged(std::vector<named_program>& programs, const configuration& in_force, const configuration& wanted);
+
+// Asks whether a node has mounted a disk that it is to get with this change.
+[[nodiscard]] std::vector<named_program> new_disks_of(const configuration& in_force, const configuration& wanted);
 
 // By node: the paths to look at, each once.
 [[nodiscard]] std::map<std::string, std::vector<std::string>> where_to_look(const std::vector<named_program>& programs);

@@ -111,7 +111,8 @@ TEST_CASE("what lies on a file system of a package is there only while that runs
         "service_name db\n  service_cmd /data/db/bin/server\n"
         "package_name near\nnode_name n1\nrun_script /data/dbx/run\nexternal_script /data/db/near\n"
         "dependency_name d\n  dependency_condition db = UP\n");
-    CHECK(all.where == std::map<std::string, texts>{{"n1", {"/data/db", "/data/dbx/run", "/dev/vg/db"}}});
+    CHECK(all.where ==
+          std::map<std::string, texts>{{"n1", {"/data/db", "/data/dbx/run", "/dev/vg/db", "/sbin/fsck.ext4"}}});
 }
 
 TEST_CASE("a mount over the program of an unrelated package is a warning, and that program is still looked at") {
@@ -130,7 +131,7 @@ TEST_CASE("a disk that a package mounts has to be there, unless something else m
         "fs_name UUID=12ab\n  fs_directory /data/db\n  fs_type ext4\n"
         "fs_name server:/export\n  fs_directory /data/far\n  fs_type nfs\n  fs_server server\n");
     texts disk{"/dev/disk/by-uuid/12ab"};
-    texts paths{"/data/db", "/data/far", disk.front()};
+    texts paths{"/data/db", "/data/far", disk.front(), "/sbin/fsck.ext4", "/sbin/mount.nfs"};
     CHECK(all.where == std::map<std::string, texts>{{"n1", paths}, {"n2", paths}});
     CHECK(all.judged().empty());
     all.looks["n2"].seen[disk.front()] = wrong(kind::missing);
@@ -143,7 +144,7 @@ TEST_CASE("a disk that a package mounts has to be there, unless something else m
     lab group(
         "package_name db\nnode_name n1\nvg vg01\n"
         "fs_name /dev/vg01/data\n  fs_directory /data/db\n  fs_type ext4\n");
-    CHECK(group.where.at("n1").at(1) == "/sbin/lvs");
+    CHECK(group.where.at("n1").at(2) == "/sbin/lvs");
 }
 
 TEST_CASE("a mount point has to be there, unless it comes with another file system") {

@@ -73,3 +73,16 @@ TEST_CASE("one script with other arguments is another server") {
     CHECK(lab.look({"web"}) == 1);
     CHECK(lab.look({"web", "shop"}) == 0);
 }
+
+TEST_CASE("a standby says that it does not see a volume group") {
+    stray_lab lab;
+    lab.config.packages[0].resources.clear();
+    lab.config.packages[0].volume_groups.push_back({.name = "vg1"});
+    REQUIRE(lab.look() == 1);
+    lab.servers.answered({request_id{lab.last}, node::call_outcome::not_running, "there is no volume group vg1"});
+    CHECK(lab.servers.unloadable().contains("web"));
+    for (int i = 0; i < 2; ++i) CHECK_FALSE(lab.says(node::call_outcome::failed));
+    CHECK(lab.servers.unloadable().empty());
+    lab.config.packages[0].external_pre_scripts.emplace_back("/log-in");
+    for (int i = 0; i < 10; ++i) CHECK(lab.look() == 0);
+}

@@ -1,0 +1,38 @@
+"""A shared disk that somebody has mounted by hand. Each node has a loop device of its own on one image."""
+import subprocess
+import tempfile
+
+from case import MachinesCase
+
+DATA = ("package_name data\nnode_name node1\nnode_name node2\nauto_run no\n"
+        "fs_name /dev/shared\nfs_directory /srv\nfs_type ext4\n")
+
+
+class Disks(MachinesCase):
+    def give_each_node_the_disk(self):
+        image = self.enterContext(tempfile.NamedTemporaryFile())
+        image.truncate(16 << 20)
+        subprocess.run(["mkfs.ext4", "-q", image.name], check=True)
+        for node in self.machines.names:
+            made = subprocess.run(["losetup", "--find", "--show", image.name], capture_output=True, text=True)
+            if made.returncode:
+                self.skipTest("no loop devices here")
+            self.addCleanup(subprocess.run, ["losetup", "--detach", made.stdout.strip()], check=False)
+            numbers = subprocess.check_output(["stat", "-c", "%Hr %Lr", made.stdout.strip()], text=True)
+            self.on(node, f"mknod /dev/shared b {numbers}")
+
+    def test_a_disk_that_is_mounted_by_hand_is_not_mounted_again(self):
+        self.form_as_the_readme_says()
+        self.give_each_node_the_disk()
+        self.machines.write("node1", "/root/data.conf", DATA)
+        self.on("node2", "mount /dev/shared /mnt")
+        self.assertIn("is mounted on /mnt on node2", self.on("node1", "! hactl package add data.conf 2>&1"))
+        self.on("node2", "umount /mnt")
+        self.on("node1", "hactl package add data.conf && mount /dev/shared /mnt")
+        self.on("node1", "hactl package enable data", check=False)
+        self.until("node1", "hactl explain data | tr -s ' \\n' ' '", "its disk is mounted on node1 outside")
+        self.on("node2", "! mountpoint /srv")
+        self.on("node1", "umount /mnt; hactl package enable data node1", check=False)
+        self.runs_on("node1", "data")
+        self.on("node2", "rm /sbin/fsck.ext4; hactl cluster check")
+        self.until("node1", "hactl status | tr -s ' \\n' ' '", "/sbin/fsck.ext4 is missing on node2")
