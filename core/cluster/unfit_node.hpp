@@ -14,6 +14,10 @@ namespace mainstay::cluster {
 // The alarm about an address or a disk that a machine has by itself ends so. The alarm about a server does not.
 inline constexpr std::string_view stray_blocks_start = "and the package can't start";
 
+[[nodiscard]] inline bool tells_of_stray_disk(const std::string& alarm) {
+    return alarm.ends_with(stray_blocks_start) && alarm.find(stray_mount) != std::string::npos;
+}
+
 // Says which node has a disk of the package mounted by itself; or empty. A second mount would destroy the data, so no
 // start is tried. A refused start shows it some seconds before the alarm does.
 [[nodiscard]] inline std::string disk_held_outside(const state& current, const package_config& config,
@@ -32,9 +36,7 @@ inline constexpr std::string_view stray_blocks_start = "and the package can't st
         if (auto off = item.node_off.find(id); off != item.node_off.end() && is_refusal(off->second.reason))
             return head + " (when that is mended: hactl package enable " + config.name + ' ' + node.name + ')';
         auto alarm = current.alarms.find(stray_alarm(config.name, node.name));
-        if (alarm != current.alarms.end() && alarm->second.text.ends_with(stray_blocks_start) &&
-            alarm->second.text.find(stray_mount) != std::string::npos)
-            return head;
+        if (alarm != current.alarms.end() && tells_of_stray_disk(alarm->second.text)) return head;
     }
     return {};
 }

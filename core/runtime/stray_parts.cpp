@@ -71,7 +71,13 @@ mounted_devices read_mounted_devices(const std::string& mountinfo) {
         std::istringstream words(line.data());
         std::string id, parent, device, root, directory;
         if (words >> id >> parent >> device >> root >> directory) out[device] = directory;
+        // btrfs has a number of its own there. Its disk stands behind the type.
+        std::string word, type, source;
+        while (words >> word && word != "-") {
+        }
+        if (words >> type >> source && type == "btrfs") out[number_of(source)] = directory;
     }
+    out.erase("");
     return out;
 }
 
@@ -94,7 +100,8 @@ std::map<std::string, std::string> stray_parts(const configuration& config, cons
             if (here != addresses.end()) found[package.name] = item.address + ", on " + here->label;
         }
         for (const auto& item : package.filesystems)
-            if (auto where = mounted.find(number_of(item.name)); where != mounted.end() && checking::is_local(item))
+            if (auto where = mounted.find(number_of(item.name));
+                where != mounted.end() && checking::has_whole_disk(item))
                 found[package.name] = item.name + std::string(stray_mount) + where->second;
     }
     return found;

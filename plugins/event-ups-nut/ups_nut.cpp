@@ -154,7 +154,7 @@ private:
         std::set<std::string> set;
         for (std::string word; words >> word;) set.insert(word);
         // For a calibration the UPS empties its battery on purpose, and then goes back to mains.
-        if (set.contains("CAL") && !set.contains("FSD") && !set.contains("OL")) return power::none;
+        if (set.contains("CAL") && !set.contains("FSD")) return set.contains("OL") ? power::on_mains : power::none;
         if (set.contains("FSD") || (set.contains("OB") && set.contains("LB"))) return power::low_battery;
         if (set.contains("OB")) return power::on_battery;
         if (set.contains("OL")) return power::on_mains;

@@ -181,11 +181,11 @@ public:
     }
 
 private:
-    [[nodiscard]] static sdk::answer status_of_disk(const fs::mount_entry& mount) {
+    [[nodiscard]] sdk::answer status_of_disk(const fs::mount_entry& mount) const {
         if (!mount.type.starts_with("ext") && mount.type != "xfs") return {sdk::outcome::ok, {}};
         // A user who may move the directory must not lead us elsewhere by a link.
         if (auto point = fs::find_mount_point(mount.directory);
-            point && !mount.read_only && fs::has_given_up("/proc/self/fd/" + std::to_string(point->held.get())))
+            point && !may_be_read_only() && fs::has_given_up("/proc/self/fd/" + std::to_string(point->held.get())))
             return {sdk::outcome::not_running,
                     mount.directory + " takes no writes any more: the kernel does that when the disk fails (dmesg)"};
         // This is only a warning, because the disk may be back before the file system needs it.

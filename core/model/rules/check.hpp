@@ -31,6 +31,8 @@ void check_sites(const configuration& config, problems& found);
 void check_together(const configuration& config, problems& found);
 // True for a file system on a device that only one machine may have mounted.
 [[nodiscard]] bool is_local(const filesystem_config& item);
+// A local one that has its disk to itself. Another subvolume of a btrfs may rightly be mounted.
+[[nodiscard]] bool has_whole_disk(const filesystem_config& item);
 void check_storage(const configuration& config, problems& found);
 void check_filesystems(const configuration& config, problems& found);
 void check_access(const configuration& config, problems& found);

@@ -320,4 +320,8 @@ bool is_local(const filesystem_config& item) {
     return !item.type.empty() && !is_shared(item.type) && !has_no_device(item.type);
 }
 
+bool has_whole_disk(const filesystem_config& item) {
+    return is_local(item) && item.mount_options.find("subvol") == std::string::npos;
+}
+
 }  // namespace mainstay::checking

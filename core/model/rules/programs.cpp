@@ -365,7 +365,7 @@ std::vector<named_program> new_disks_of(const configuration& in_force, const con
     std::vector<named_program> out;
     for (const auto& package : wanted.packages)
         for (const auto& item : package.filesystems) {
-            if (package.everywhere() || !checking::is_local(item)) continue;
+            if (package.everywhere() || !checking::has_whole_disk(item)) continue;
             named_program asked{std::string(mounted_prefix) + item.name, package.name, "fs_name", item.where, {}};
             for (const auto& node : wanted.cluster.nodes)
                 if (package.may_run_on(node.name) && !is_known(package, item, node.name))

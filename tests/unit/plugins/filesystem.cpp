@@ -402,6 +402,7 @@ TEST_CASE("filesystem: a mount is found after a user has renamed a directory abo
     auto config = mounting(dir / "source", dir / "his/x/data", "none", {{"mount_options", "-o bind,ro,nosuid"}});
     test::host_process host(config, nullptr, own_mounts);
     REQUIRE(host.call(verb::start).text.empty());
+    CHECK(host.call(verb::status).outcome == outcome::ok);
     test::shell("cd " + dir.path() + "; mv his/x 'his/y\ry'; ln -s x his/x");
     auto mounts = "/proc/" + std::to_string(host.process().pid()) + "/ns/mnt";
     test::host_process next(config, nullptr, [&mounts] { ::setns(::open(mounts.c_str(), O_RDONLY | O_CLOEXEC), 0); });
