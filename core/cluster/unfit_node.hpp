@@ -31,8 +31,10 @@ inline constexpr std::string_view stray_blocks_start = "and the package can't st
         });
     };
     for (const auto& [id, node] : current.nodes) {
-        if (node.status != node_status::up || !config.may_run_on(node.name)) continue;
+        if (node.status == node_status::fenced) continue;
         auto head = "its disk is mounted on " + node.name + " outside of Mainstay";
+        if (node.status != node_status::up)
+            head += ", as far as was last heard (hactl node fence " + node.name + " ends that)";
         if (auto off = item.node_off.find(id); off != item.node_off.end() && is_refusal(off->second.reason))
             return head + " (when that is mended: hactl package enable " + config.name + ' ' + node.name + ')';
         auto alarm = current.alarms.find(stray_alarm(config.name, node.name));

@@ -456,6 +456,8 @@ private:
             const auto* config = state_.find_package(name);
             if (config != nullptr && cluster::state::has_spent_failovers(*config, item, now_.at))
                 return name + " has used up its failover_limit and would stay down";
+            if (auto disk = config == nullptr ? "" : cluster::disk_held_outside(state_, *config, item); !disk.empty())
+                return std::string(name).append(" would stay down: ") += disk;
             if (auto part = cluster::failed_to_add(state_, name); !part.empty())
                 return std::string(name).append(" did not take ").append(part) +=
                        " when it was added, and may not start elsewhere";

@@ -88,15 +88,15 @@ public:
         checked_ = false;
         std::error_code wrong;
         auto now = mounted();
-        if (now && !started_ && is_ours(*now) == fs::same_source::yes && !fs::block_device_of(source_).empty())
+        if (now && !started_ && is_ours(*now) == fs::same_source::yes &&
+            !fs::places_of(fs::block_device_of(source_)).empty())
             return {sdk::outcome::failed, mounted_by_others(directory_)};
         if (auto places = now || !is_local() || type_ == "btrfs" ? "" : fs::places_of(fs::block_device_of(source_));
             !places.empty())
             return {sdk::outcome::failed, mounted_by_others(places)};
         // Every tmpfs looks like ours. The halt would destroy what somebody else keeps in it.
         if (now && !started_ && type_ == "tmpfs")
-            return {sdk::outcome::failed,
-                    now->source + " is mounted on " + directory_ + " already, and not by this package"};
+            return {sdk::outcome::failed, in_the_way(*now) + " already, and not by this package"};
         if (now || (source_.front() == '/' && !std::filesystem::exists(source_, wrong))) return {sdk::outcome::ok, {}};
         if (auto text = check(); !text.empty()) return {sdk::outcome::failed, text};
         checked_ = true;
@@ -110,7 +110,7 @@ public:
                 take(now->directory);
                 return {sdk::outcome::ok, source_ + " was mounted already"};
             }
-            return {sdk::outcome::failed, now->source + " is mounted on " + directory_ + " already"};
+            return {sdk::outcome::failed, in_the_way(*now) + " already"};
         }
         struct stat info {};
         if (::stat(directory_.c_str(), &info) != 0 || !S_ISDIR(info.st_mode))
@@ -144,9 +144,7 @@ public:
                 return {sdk::outcome::failed, source_ + " is still in use on this node: it is mounted on " +
                                                   directory_ + ", and " + now->source +
                                                   " covers it. Unmount that, then halt the package again"};
-            if (is_foreign)
-                return released(sdk::outcome::not_running,
-                                now->source + " is mounted on " + directory_ + ", and stays");
+            if (is_foreign) return released(sdk::outcome::not_running, in_the_way(*now) + ", and stays");
             auto wrong = unmount(now->directory);
             if (wrong.empty()) {
                 fs::mark_as_of_a_package(now->directory, false);
@@ -171,7 +169,7 @@ public:
                     "it is mounted on " + made->directory + " now: a link was changed, or a directory renamed"};
         if (!now) return {sdk::outcome::not_running, directory_ + " is no mount point"};
         if (is_ours(*now) != fs::same_source::yes && now->type != type_)
-            return {sdk::outcome::not_running, now->source + " is mounted on " + directory_};
+            return {sdk::outcome::not_running, in_the_way(*now)};
         if (auto own = fs::moved_from(directory_); own && own->directory != now->directory)
             return {sdk::outcome::not_running, "it is mounted on " + own->directory + " now: a directory was renamed"};
         if (now->read_only && !may_be_read_only())
@@ -217,6 +215,11 @@ private:
                 return {sdk::outcome::failed,
                         "mount of " + source_ + ": " + wrong + kept_busy_by(busy) + about_space(wrong)};
         }
+    }
+
+    // A user may have chosen that source. It must not come first, because the cluster acts on how an answer begins.
+    [[nodiscard]] std::string in_the_way(const fs::mount_entry& other) const {
+        return "the file system " + other.source + " is mounted on " + directory_;
     }
 
     // Packages that exclude each other may mount different disks on one directory.

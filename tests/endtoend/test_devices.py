@@ -200,6 +200,17 @@ class Ups(MainstayCase):
             self.lab.wait("mains is seen", lambda: self.lab.status("node2")["alarms"] == [])
         self.check_safety()
 
+    def test_the_only_node_that_reaches_it_reads_on_after_a_gap(self):
+        self.lab.wait("the UPS is known", lambda: "ups_on_mains" in self.kinds("node2"))
+        to_upsd = ("to", "10.77.0.200", "ipproto", "tcp", "dport", "3493", "prohibit")
+        for node in self.lab.names:
+            self.lab.run(node, "ip", "rule", "add", *to_upsd)
+        for count in (1, 2, 3):
+            self.lab.wait("a node gives up", lambda: self.kinds("node2").count("ups_unreachable") >= count)
+        self.lab.wait("the first has given up again", lambda: self.kinds("node2").count("ups_unreachable") > 3)
+        self.lab.run("node2", "ip", "rule", "del", *to_upsd)
+        self.lab.wait("it is read again", lambda: self.kinds("node2").count("ups_on_mains") > 1)
+
     def test_a_low_battery_acts_at_once(self):
         self.ups("OB LB")
         self.lab.wait_running("web", ["node2", "node3"])

@@ -7,6 +7,7 @@
 #include "cluster/failed_starts.hpp"
 #include "cluster/leaving_parts.hpp"
 #include "cluster/log/fold.hpp"
+#include "model/node_changes.hpp"
 #include "model/syntax/change_summary.hpp"
 
 namespace mainstay::cluster {
@@ -162,7 +163,9 @@ void forget_devices(fold& at) {
     for (const char* event : package_findings)
         std::erase_if(at.state.alarms, [&](const auto& entry) {
             auto end = entry.first.find(std::string(" ") + event + ' ');
-            return end != std::string::npos && at.state.find_package(entry.first.substr(0, end)) == nullptr;
+            if (end == std::string::npos) return false;
+            return at.state.find_package(entry.first.substr(0, end)) == nullptr ||
+                   node_named(cluster, entry.first.substr(entry.first.rfind(' ') + 1)) == nullptr;
         });
     auto links = effective_links(cluster);
     std::erase_if(at.state.alarms, [&](const auto& entry) {

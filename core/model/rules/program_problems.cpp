@@ -92,7 +92,8 @@ void judge_new_disk(const named_program& item, const program_looks& looks, probl
         if (const auto* seen = seen_on(looks, node, item); seen != nullptr && !seen->digest.empty())
             report(found, item, true,
                    item.path.substr(mounted_prefix.size()) + " is mounted on " + seen->digest + " on " + node +
-                       ", and a second mount would destroy its data; unmount it there, and take it out of /etc/fstab");
+                       ", and a second mount would destroy its data; unmount it there, and take it out of /etc/fstab. "
+                       "If that is another disk, write UUID=...");
 }
 
 void judge_subnet(const named_program& item, const program_looks& looks, problems& found) {

@@ -357,7 +357,7 @@ std::vector<named_program> new_disks_of(const configuration& in_force, const con
     auto is_known = [&in_force](const package_config& package, const filesystem_config& item, const std::string& node) {
         for (const auto& former : in_force.packages)
             for (const auto& other : former.filesystems)
-                if (former.may_run_on(node) &&
+                if ((former.may_run_on(node) || !package.may_run_on(node)) &&
                     (other.name == item.name || (former.name == package.name && other.directory == item.directory)))
                     return true;
         return false;
@@ -368,8 +368,7 @@ std::vector<named_program> new_disks_of(const configuration& in_force, const con
             if (package.everywhere() || !checking::has_whole_disk(item)) continue;
             named_program asked{std::string(mounted_prefix) + item.name, package.name, "fs_name", item.where, {}};
             for (const auto& node : wanted.cluster.nodes)
-                if (package.may_run_on(node.name) && !is_known(package, item, node.name))
-                    asked.nodes.push_back(node.name);
+                if (!is_known(package, item, node.name)) asked.nodes.push_back(node.name);
             out.push_back(std::move(asked));
         }
     return out;

@@ -18,6 +18,14 @@ log_index newest_boot_on(const cluster::state& state, const std::string& source)
     return newest;
 }
 
+// When no node reaches the source, they all keep trying. Nobody knows which of them will reach it again.
+bool has_to_read(const cluster::state& state, const event_source& source, node_id self) {
+    const auto reader = state.reader_of(source);
+    const auto blind = state.blind.find(source.name);
+    return reader == self ||
+           (blind != state.blind.end() && blind->second.contains(reader) && blind->second.contains(self));
+}
+
 }  // namespace
 
 void conditions::seen(const view& now, const plugin_event& item) {
@@ -151,7 +159,7 @@ void conditions::report_of_package(turn& now, const std::string& package, const 
 void conditions::keep_event_sources(turn& now) {
     std::vector<std::string> mine;
     for (const auto& source : now.state.config.cluster.event_sources)
-        if (now.state.reader_of(source) == now.self.id) mine.push_back(source.name);
+        if (has_to_read(now.state, source, now.self.id)) mine.push_back(source.name);
     if (!now.settled()) mine.clear();
     if (mine == event_sources_) return;
     event_sources_ = mine;

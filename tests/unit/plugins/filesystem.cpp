@@ -161,7 +161,7 @@ TEST_CASE("filesystem: what somebody else mounted there stays, and so does whoev
     test::child other(beside(host, "mount -t tmpfs theirs " + where + " && echo > " + where + "/there"));
     const auto files = "/proc/" + std::to_string(host.process().pid()) + "/root" + where;
     REQUIRE(test::eventually([&] { return test::read_file(files + "/there") == "\n"; }));
-    CHECK_THAT(host.call(verb::start).text, Contains("theirs is mounted on"));
+    CHECK_THAT(host.call(verb::start).text, Catch::StartsWith("the file system theirs is mounted on"));
     auto stopped = host.call(verb::stop);
     CHECK(stopped.outcome == outcome::not_running);
     CHECK_THAT(stopped.text, Contains("and stays"));
