@@ -43,7 +43,8 @@ bool notices::misses_leader(const view& now) {
 void tell_no_leader(turn& now, const std::string& waits_for) {
     const std::string event = "no_leader";
     const auto& config = now.state.config.cluster;
-    auto text = "no leader is heard by " + now.self.name + ", which runs no packages without one: " + waits_for;
+    auto text = "no leader is heard by " + now.self.name +
+                ", which starts no packages without one, but may still run some: " + waits_for;
     for (const auto& item : config.notifiers)
         if (item.events.empty() || std::count(item.events.begin(), item.events.end(), event) > 0)
             now.out.call(asker::notices, item.name, "notify",
