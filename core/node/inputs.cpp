@@ -98,7 +98,8 @@ void node::on(turn& now, const datagram& item) {
     const auto& around = message->item.message;
     if (message->from_member) replica_.note_lineage(now, around.lineage);
     on_message(now, message->item);
-    if (std::holds_alternative<beat>(around.body) && message->link != relay_link) pass_on(now, around.from, item.data);
+    if (std::holds_alternative<beat>(around.body) && message->link != relay_link)
+        transport_.pass_on(now, around.from, item.data);
 }
 
 void node::on_message(turn& now, const opened& item) {

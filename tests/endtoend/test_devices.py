@@ -53,6 +53,29 @@ class SerialCable(MainstayCase):
         self.assertEqual(self.prober.answered_by(), before)
         self.check_safety()
 
+    def test_the_leader_is_heard_through_the_other_end_of_the_cable(self):
+        self.survive_while_the_third_leads(["node1"], ["node2", "node3"])
+
+    def test_a_new_leader_is_elected_at_one_end_of_the_cable(self):
+        self.survive_while_the_third_leads(["node1"], ["node2"], ["node3"])
+
+    def survive_while_the_third_leads(self, *groups):
+        for verb in ("halt", "run"):
+            for node in ("node2", "node1"):
+                self.lab.hactl("node3", "node", verb, node)
+        self.lab.hactl("node3", "package", "move", "web", "node1")
+        self.prober.wait_answer("node1")
+        self.lab.wait_cable_free("node1", "node2")
+        self.assertEqual(self.lab.leader(), "node3")
+        before = self.prober.answered_by()
+        self.lab.split(*groups)
+        self.lab.wait("the network is missed", lambda: self.lab.status("node2")["alarms"])
+        self.lab.hactl("node1", "package", "pin", "web", "node1", "--wait", "1m", limit_s=90)
+        self.prober.wait_served(1500)
+        self.assertNotIn("node_lost", self.kinds("node2", node="node1"))
+        self.assertEqual(self.prober.answered_by(), before)
+        self.check_safety()
+
     def test_a_bad_cable_loses_beats_and_nothing_else(self):
         self.lab.cable("node1", "node2", "flip 0.01")
         self.lab.cable("node1", "node2", "loss 0.01")
@@ -132,7 +155,7 @@ class Ups(MainstayCase):
 
     def make(self):
         extra = ("event_name ups\n  event_plugin event-ups-nut\n  event_param ups ups1\n"
-                 "  event_param host 10.77.0.200\n  event_param poll 100ms\n"
+                 "  event_param host 10.77.0.200\n  event_param poll 100ms\n  event_param unreachable_after 3s\n"
                  "  on_battery_after 2s\n  on_battery_action drain\n")
         text = cluster_text(3, extra=extra).replace("node_name node2\n", "  power_source ups\nnode_name node2\n")
         return Cluster(text=text, packages={"web": lambda lab: echo_package(shared=lab.shared)})

@@ -18,6 +18,34 @@ cluster::stay own_stay(const view& now) {
     return now.self.leaves && own == cluster::stay::halted ? cluster::stay::stopping : own;
 }
 
+// A node has only its serial cable left, and this leader is not at the other end. The node that is there should lead:
+// its own beats go first on the cable, while ours wait behind the log. It hears everybody, so it will not hand on
+// again.
+std::vector<node_id> leaders_at_a_cable(const view& now) {
+    const auto limit = now.times.member_timeout;
+    // The last beat of a node that has died may have been relayed a little later than we heard it.
+    auto is_heard_lately = [&](node_id id) {
+        return !now.is_silent(id) && now.heard.find(id) != nullptr && now.heard.find(id)->has_told(now.at, limit / 2);
+    };
+    auto hears_all = [&](node_id middle) {
+        return std::all_of(now.state.nodes.begin(), now.state.nodes.end(), [&](const auto& item) {
+            return item.first == middle || (item.first != now.self.id && now.is_silent(item.first)) ||
+                   now.heard.direct_to(middle, item.first, limit);
+        });
+    };
+    for (const auto& link : now.state.config.cluster.heartbeats) {
+        if (link.plugin != "heartbeat-serial" || link.nodes.size() != 2) continue;
+        auto far = now.state.find_node(link.nodes[0]);
+        auto middle = now.state.find_node(link.nodes[1]);
+        if (far == now.self.id || middle == now.self.id) continue;
+        if (now.heard.direct(far, now.at, limit)) std::swap(far, middle);
+        if (!now.heard.direct(far, now.at, limit) && is_heard_lately(far) && now.raft.is_voter(middle) &&
+            cluster::stay_of(now.state, middle) == cluster::stay::in_cluster && hears_all(middle))
+            return {middle};
+    }
+    return {};
+}
+
 // The voters that stay longer, and so should lead instead of this node. There are none until its own packages are over:
 // those move first, and a change of leaders would only hold them up.
 std::vector<node_id> successors(const view& now) {
@@ -26,7 +54,7 @@ std::vector<node_id> successors(const view& now) {
     // A package that has failed to halt will not be over before this node goes.
     bool goes_now =
         now.self.leaves && own == cluster::stay::halting && cluster::has_only_failed_halts(now.state, now.self.id);
-    if (configured && own <= cluster::stay::halting && !goes_now) return {};
+    if (configured && own <= cluster::stay::halting && !goes_now) return leaders_at_a_cable(now);
     if (own == cluster::stay::detached && !now.state.detached.at(now.self.id).let_go) return {};
     std::vector<node_id> list;
     for (const auto& [id, item] : now.state.nodes)

@@ -150,6 +150,18 @@ duration frame_of_serial(const view& now) {
     return frame;
 }
 
+bool is_narrow_within(const view& now, node_id to, duration limit) {
+    const auto* known = now.heard.find(to);
+    if (known == nullptr) return false;
+    bool any = false;
+    for (const auto& [link, heard] : known->links) {
+        if (now.at - heard > limit) continue;
+        if (!is_serial(now, link)) return false;
+        any = true;
+    }
+    return any;
+}
+
 void note_cluster_of(const view& now, peers& heard, const std::string& name, const envelope& said) {
     if (said.cluster == now.state.cluster || std::holds_alternative<form_hello>(said.body))
         return heard.note_not_elsewhere(name);
@@ -261,17 +273,7 @@ std::optional<received> transport::follow_relay(turn& now, peers& heard, const r
     return admit(now, heard, std::move(*inner), {relay_link, came.at});
 }
 
-bool is_narrow(const view& now, node_id to) {
-    const auto* known = now.heard.find(to);
-    if (known == nullptr) return false;
-    bool any = false;
-    for (const auto& [link, heard] : known->links) {
-        if (now.at - heard > now.times.member_timeout) continue;
-        if (!is_serial(now, link)) return false;
-        any = true;
-    }
-    return any;
-}
+bool is_narrow(const view& now, node_id to) { return is_narrow_within(now, to, now.times.member_timeout); }
 
 std::vector<node_id> narrow_peers(const view& now) {
     std::vector<node_id> found;
@@ -309,7 +311,7 @@ bool asks_in_vain(const view& now, node_id from, const consensus::message& said)
 
 // A node that a majority hears gets its messages relayed, and is not fenced (D5). A relay is one hop. It carries only
 // beats, and messages to a node that their sender can't reach.
-void pass_on(turn& now, node_id from, const bytes& data) {
+void transport::pass_on(turn& now, node_id from, const bytes& data) {
     if (mutated(mutation::fence_what_majority_hears)) return;
     auto limit = now.times.member_timeout / 2;
     // In a large cluster the voters are relays enough.
@@ -318,6 +320,13 @@ void pass_on(turn& now, node_id from, const bytes& data) {
         if (!is_worth_relaying(now, from, other)) continue;
         if (other == from || !now.heard.direct(other, now.at, limit) || now.heard.direct_to(other, from, limit))
             continue;
+        // All beats would be more than a slow cable takes. They would wait in its queue until leases end.
+        if (is_narrow_within(now, other, limit)) {
+            constexpr int frames_between = 4;
+            auto& last = passed_on_.try_emplace({from, other}, time_point::min()).first->second;
+            if (last > now.at - frames_between * frame_of_serial(now)) continue;
+            last = now.at;
+        }
         now.out.add(send{now.state.node_name(other), datagram_of(wrap(now, relay{other, data}))});
     }
 }

@@ -27,6 +27,8 @@ public:
     // reach.
     void transmit(turn& now, const std::string& to, wire_body body);
     void transmit(turn& now, node_id to, wire_body body);
+    // Relays a beat to the nodes that do not hear its sender.
+    void pass_on(turn& now, node_id from, const bytes& data);
     // In each turn, after the last transmit(): sends the pieces of large messages that are due.
     void ship(turn& now);
     [[nodiscard]] time_point deadline() const { return shipments_.deadline(); }
@@ -34,7 +36,7 @@ public:
     bool publish(turn& now);
 
     MAINSTAY_FIELDS(fragments_, shipments_, shipped_under_, callers_, large_sent_, slow_sent_, told_leader_,
-                    told_acknowledges_)
+                    told_acknowledges_, passed_on_)
 
 private:
     struct arrival {
@@ -56,6 +58,7 @@ private:
     std::map<std::string, slow_message> slow_sent_;    // to whom, by a serial cable alone
     bool told_leader_ = false;                         // as in the last beat
     bool told_acknowledges_ = false;
+    std::map<std::pair<node_id, node_id>, time_point> passed_on_;  // the last beat over a cable: from whom, to whom
 };
 
 // That node is heard over a serial cable alone.
@@ -64,6 +67,5 @@ private:
 // A warning for an entry of that size; empty if none is needed.
 [[nodiscard]] std::string slow_over_serial(const view& now, std::size_t size);
 [[nodiscard]] bool asks_in_vain(const view& now, node_id from, const consensus::message& said);
-void pass_on(turn& now, node_id from, const bytes& data);
 
 }  // namespace mainstay::node
