@@ -10,6 +10,8 @@
 #include <iterator>
 #include <sstream>
 
+#include "machine/mount_line.hpp"
+
 namespace mainstay::guard {
 
 namespace {
@@ -27,12 +29,9 @@ std::string own_group(const std::string& cgroup, const std::string& mounts) {
     for (std::string line; std::getline(groups, line);)
         if (line.starts_with("0::/")) place = line.substr(3);
     std::istringstream lines(mounts);
-    std::string device;
-    std::string directory;
-    std::string type;
     for (std::string line; !place.empty() && std::getline(lines, line);) {
-        std::istringstream words(line);
-        if (words >> device >> directory >> type && type == "cgroup2") return directory + (place == "/" ? "" : place);
+        const auto fields = machine::fields_of_mount(line);  // device, directory, type
+        if (fields.size() > 2 && fields[2] == "cgroup2") return fields[1] + (place == "/" ? "" : place);
     }
     return {};
 }

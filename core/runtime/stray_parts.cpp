@@ -11,11 +11,11 @@
 #include <filesystem>
 #include <fstream>
 #include <limits>
-#include <sstream>
 #include <vector>
 
 #include "base/disk_words.hpp"
 #include "guard/writers.hpp"
+#include "machine/mount_line.hpp"
 #include "model/mount_path.hpp"
 #include "model/rules/check.hpp"
 #include "model/rules/programs.hpp"
@@ -68,14 +68,11 @@ mounted_devices read_mounted_devices(const std::string& mountinfo) {
     std::array<char, 8192> line{};
     while (in.get(line.data(), line.size())) {
         in.ignore(std::numeric_limits<std::streamsize>::max(), '\n');
-        std::istringstream words(line.data());
-        std::string id, parent, device, root, directory;
-        if (words >> id >> parent >> device >> root >> directory) out[device] = directory;
-        // btrfs has a number of its own there. Its disk stands behind the type.
-        std::string word, type, source;
-        while (words >> word && word != "-") {
-        }
-        if (words >> type >> source && type == "btrfs") out[number_of(source)] = directory;
+        const auto item = machine::read_mountinfo_line(line.data());
+        // btrfs has a number of its own, which is not that of its disk. In a line that was cut, /dev/sda1 may be the
+        // rest of /dev/sda12.
+        const bool by_source = item.type == "btrfs" && !item.options.empty();
+        out[by_source ? number_of(item.source) : item.device] = item.directory;
     }
     out.erase("");
     return out;

@@ -31,7 +31,7 @@ std::string places_in(const std::string& mountinfo, const std::string& device) {
     try {
         // A user may call the source of a FUSE mount anything.
         for (const auto& item : mounts_in(mountinfo))
-            if (item.source.starts_with('/') && item.type != "fuse" && !item.type.starts_with("fuse.") &&
+            if (item.source.starts_with("/dev/") && item.type != "fuse" && !item.type.starts_with("fuse.") &&
                 same_device(item.source, device))
                 names += (names.empty() ? "" : " ") + item.directory;
     } catch (const std::exception&) {

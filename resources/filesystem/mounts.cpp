@@ -13,6 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include "machine/mount_line.hpp"
+
 namespace mainstay::filesystem {
 
 namespace {
@@ -116,26 +118,21 @@ same_source mounted_from(const std::string& source, const std::string& type, con
     return image ? as(same_file(*wanted, *image)) : same_source::unknown;
 }
 
-// 36 35 98:0 /root /mount/point rw,noatime master:1 - ext3 /dev/root rw
 std::vector<mount_entry> mounts_in(const std::string& mountinfo) {
     std::vector<mount_entry> found;
     std::ifstream in(mountinfo);
     // If the mount table can't be read, answer "unknown", not "not mounted". An exception does that.
     if (!in) throw std::runtime_error(mountinfo + " can't be read: " + std::strerror(errno));
     for (std::string line; std::getline(in, line);) {
-        std::istringstream words(line);
-        std::vector<std::string> list;
-        for (std::string word; std::getline(words, word, ' ');) list.push_back(word);
-        std::size_t dash = 6;
-        while (dash < list.size() && list[dash] != "-") ++dash;
-        if (dash + 2 >= list.size()) continue;
-        auto options = dash + 3 < list.size() ? ',' + list[dash + 3] + ',' : std::string();
+        const auto item = machine::read_mountinfo_line(line);
+        if (item.type.empty()) continue;
+        const auto options = ',' + item.options + ',';
         bool read_only =
             options.find(",ro,") != std::string::npos || options.find(",emergency_ro,") != std::string::npos;
         bool of_a_user =
             options.find(",user_id=") != std::string::npos && options.find(",user_id=0,") == std::string::npos;
-        found.push_back({plain(list[dash + 2]), list[dash + 1], plain(list[4]), plain(list[3]), read_only, list[0],
-                         list[2], of_a_user});
+        found.push_back({plain(item.source), item.type, plain(item.directory), plain(item.root), read_only, item.id,
+                         item.device, of_a_user});
     }
     return found;
 }

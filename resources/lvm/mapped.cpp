@@ -7,6 +7,8 @@
 #include <fstream>
 #include <sstream>
 
+#include "machine/mount_line.hpp"
+
 namespace mainstay::lvm {
 
 namespace {
@@ -55,15 +57,12 @@ std::string mount_point(const std::string& text) {
     return out;
 }
 
-// 36 35 98:0 /root /mount/point ...
 std::vector<std::string> mounts_of(const std::string& number) {
     std::vector<std::string> list;
     std::ifstream in("/proc/self/mountinfo");
     for (std::string line; std::getline(in, line);) {
-        std::istringstream words(line);
-        std::string id, parent, device, root, where;
-        words >> id >> parent >> device >> root >> where;
-        if (device == number) list.push_back(mount_point(where));
+        const auto item = machine::read_mountinfo_line(line);
+        if (item.device == number) list.push_back(mount_point(item.directory));
     }
     return list;
 }

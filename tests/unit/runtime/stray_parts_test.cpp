@@ -58,3 +58,10 @@ TEST_CASE("a program of the system is missed although the package needs another 
     service.command = "/usr/local/bin/no-such-server";
     CHECK_THAT(runtime::missing_programs(config, "n1")["web"], Catch::Contains("no-such-server is missing on n1"));
 }
+
+TEST_CASE("the name of a mount point adds no fields to its line") {
+    temp_dir dir;
+    const std::string name = "/home/m\v-\vbtrfs\v/dev/sda\vrw";
+    std::ofstream(dir.path + "/mounts") << "1 0 0:9 / " << name << " rw - fuse x rw\n";
+    CHECK(read_mounted_devices(dir.path + "/mounts") == mounted_devices{{"0:9", name}});
+}

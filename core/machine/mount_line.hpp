@@ -1,0 +1,35 @@
+// One line of the kernel's table of mounts. A user can choose the paths in it.
+#pragma once
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace mainstay::machine {
+
+// Only a blank separates the fields. The kernel does not escape \v, \f and \r, at which `>>` would cut too.
+[[nodiscard]] inline std::vector<std::string> fields_of_mount(std::string_view line) {
+    std::vector<std::string> fields;
+    for (std::size_t at = 0, end = 0; at < line.size(); at = end + 1) {
+        end = std::min(line.find(' ', at), line.size());
+        fields.emplace_back(line.substr(at, end - at));
+    }
+    return fields;
+}
+
+// The paths still have their escapes, such as \040. What a short line lacks is empty.
+struct mount_line {
+    std::string id, device, root, directory, type, source, options;
+};
+
+// 36 35 98:0 /root /mount/point rw,noatime master:1 - ext3 /dev/root rw
+[[nodiscard]] inline mount_line read_mountinfo_line(std::string_view line) {
+    auto fields = fields_of_mount(line);
+    std::size_t dash = 6;
+    while (dash < fields.size() && fields[dash] != "-") ++dash;
+    fields.resize(dash + 4);
+    return {fields[0], fields[2], fields[3], fields[4], fields[dash + 1], fields[dash + 2], fields[dash + 3]};
+}
+
+}  // namespace mainstay::machine
