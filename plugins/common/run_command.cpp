@@ -175,6 +175,18 @@ private:
     unique_fd life_;
 };
 
+// A server that still has the pipe would die of SIGPIPE with its next line. The reader ends when the server does, and
+// outlives this process like the server.
+void leave_a_reader(const unique_fd& pipe) {
+    pollfd state{pipe.get(), 0, 0};
+    if (!pipe || ::poll(&state, 1, 0) > 0) return;  // it has no writer
+    ::fcntl(pipe.get(), F_SETFL, 0);
+    (void)run_command({.argv = shell_command("/bin/cat <&3 >/dev/null 2>&1 &"),
+                       .timeout = std::chrono::seconds(30),
+                       .dies_with_us = false,
+                       .given_file = pipe.get()});
+}
+
 }  // namespace
 
 command_end run_command(const command& what) {
@@ -199,6 +211,7 @@ command_end run_command(const command& what) {
     if (!in_time) child.kill_group();
     const int status = child.reap();
     if (failed) return {command_end::how::not_started, problem, {}};
+    if (what.starts_a_server) leave_a_reader(fds.output[0]);
     auto output = child.output.size() > what.keep ? child.output.substr(child.output.size() - what.keep)
                                                   : std::move(child.output);
     if (!in_time) return {command_end::how::timed_out, 0, std::move(output)};

@@ -14,10 +14,11 @@ struct command {
     std::vector<std::pair<std::string, std::string>> environment{};  // added to our own
     std::string input{};                                             // written to its standard input
     std::chrono::milliseconds timeout{};                             // then it and its process group are killed
-    bool dies_with_us = true;  // killed by the kernel when the calling thread ends
-    std::size_t keep = 4096;   // bytes of its output, the last ones
-    bool as_nobody = false;    // under a user id that no account has, without any right
-    int given_file = -1;       // it gets this open file as descriptor 3
+    bool dies_with_us = true;      // killed by the kernel when the calling thread ends
+    std::size_t keep = 4096;       // bytes of its output, the last ones
+    bool as_nobody = false;        // under a user id that no account has, without any right
+    int given_file = -1;           // it gets this open file as descriptor 3
+    bool starts_a_server = false;  // what that prints later is read and dropped
 };
 
 struct command_end {

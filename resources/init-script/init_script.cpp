@@ -156,7 +156,8 @@ private:
                              {"HOME", "/"},
                              {"LC_ALL", "C"}},
              .timeout = timeout,
-             .dies_with_us = false});
+             .dies_with_us = false,
+             .starts_a_server = std::string_view(action) == "start"});
     }
 
     // Asks until the state is the wanted one, or cannot be known, or the time is over.
