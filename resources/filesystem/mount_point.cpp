@@ -59,8 +59,10 @@ std::string mount_exactly(const std::string& directory, const mount_point& point
         return own + ": " + kit::error_text(errno);
     auto wrong = mount(first);
     if (auto made = wrong.empty() ? mounted_at(first) : std::nullopt) {
-        std::ofstream(own + "/identity") << identity_of(*made);
-        if (::mount(first.c_str(), fixed_name(point.held).c_str(), nullptr, MS_MOVE, nullptr) != 0)
+        // Without this note the halt would not find a mount that the user has moved.
+        if (!(std::ofstream(own + "/identity") << identity_of(*made) << std::flush))
+            wrong = own + "/identity can't be written: is /run full?";
+        else if (::mount(first.c_str(), fixed_name(point.held).c_str(), nullptr, MS_MOVE, nullptr) != 0)
             wrong = kit::error_text(errno);
     }
     (void)::umount2(own.c_str(), MNT_DETACH);

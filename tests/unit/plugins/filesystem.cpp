@@ -615,3 +615,13 @@ TEST_CASE("filesystem: a disk may belong to a group, but the way to it is root's
     if (is_his) in_sight_of(host, "chown 4711 /dev/pts/d");
     CHECK(host.call(verb::prepare).outcome == (is_his ? outcome::failed : outcome::ok));
 }
+
+TEST_CASE("filesystem: nothing is mounted below a user's directory while /run is full") {
+    const test::scratch dir;
+    test::shell("cd " + dir.path() + "; install -d -o 4711 his his/data");
+    test::host_process host(mounting("tmpfs", dir / "his/data", "tmpfs"), nullptr, own_mounts);
+    CHECK(host.call(verb::status).outcome == outcome::not_running);
+    in_sight_of(host, "mount -t tmpfs -o size=4k full /run && echo >/run/all");
+    CHECK_THAT(host.call(verb::start).text, Contains("is /run full?"));
+    CHECK(host.call(verb::status).outcome == outcome::not_running);
+}
