@@ -139,8 +139,17 @@ private:
                 continue;
             }
             // -I/opt/lib, @/opt/arguments
-            path(piece.find_first_of("-@+![{") == 0 ? piece.substr(slash) : piece);
+            piece.find_first_of("-@+![{") == 0 ? path_behind_option(piece, slash) : path(piece);
         }
+    }
+
+    // In -wIopt/app nobody knows where the options end and a relative path begins.
+    void path_behind_option(const std::string& piece, std::size_t slash) {
+        constexpr std::size_t options_max = 6;
+        path(piece.substr(slash));
+        if (piece.starts_with("--")) return;
+        for (std::size_t begin = piece.starts_with('-') ? 2 : 1; begin < std::min(slash, options_max); ++begin)
+            path(piece.substr(begin));
     }
 
     void note_name(const std::string& text, const std::string& piece) {

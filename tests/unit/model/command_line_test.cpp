@@ -272,3 +272,10 @@ TEST_CASE("a line is plain if it is one program with its arguments") {
         CHECK_FALSE(mainstay::is_plain_command(line));
     }
 }
+
+TEST_CASE("a relative path may stand right behind its option") {
+    for (const char* line : {"perl -Iopt/app", "perl -wIopt/app", "java @opt/app"}) {
+        CAPTURE(line);
+        CHECK(mainstay::paths_named_by(line).contains("/opt/app"));
+    }
+}
