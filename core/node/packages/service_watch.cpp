@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/broken_script.hpp"
 #include "cluster/service_warnings.hpp"
 #include "model/value.hpp"
 #include "node/packages/exit_text.hpp"
@@ -26,7 +27,9 @@ using cluster::never_passed;
 
 bool ended_with(const process_exited& item, std::int32_t code) { return !item.timed_out && item.code == code; }
 
-bool could_not_run(const process_exited& item) { return ended_with(item, 126) || ended_with(item, 127); }
+bool could_not_run(const process_exited& item) {
+    return ended_with(item, 126) || ended_with(item, 127) || (ended_with(item, 2) && is_broken_script(item.tail));
+}
 
 // Pauses grow with the time waited. In maintenance that time is not counted.
 duration growing_pause(const service_watch::terms& now, duration wanted, duration least, duration most) {

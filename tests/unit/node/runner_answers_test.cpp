@@ -408,3 +408,13 @@ TEST_CASE("a restart of a service is given back if what it needs turns out to ha
     lab.pass(2);
     CHECK(lab.item.has_failed() != restarts);
 }
+
+TEST_CASE("a syntax error in a check ends no server") {
+    answers_lab lab;
+    lab.serve();
+    for (int i = 0; i < 5; ++i) {
+        REQUIRE(lab.pass(10) == words{"run check:s"});
+        CHECK(lab.ends("run check:s", 2, false, "/ask: 7: Syntax error: \"fi\" unexpected").empty());
+    }
+    CHECK_THAT(lab.told(), Contains("can't be checked"));
+}
