@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <fstream>
 #include <limits>
+#include <sstream>
 #include <vector>
 
 #include "base/disk_words.hpp"
@@ -80,7 +81,17 @@ mounted_devices read_mounted_devices(const std::string& mountinfo) {
 
 std::string mount_point_of(const std::string& device) {
     const auto number = number_of(device);
-    return number.empty() ? "" : read_mounted_devices()[number];
+    if (number.empty()) return {};
+    if (auto now = read_mounted_devices()[number]; !now.empty()) return now;
+    std::ifstream table("/etc/fstab");
+    for (std::string line; std::getline(table, line);) {
+        std::erase(line, '"');
+        std::string source, directory, type, options;
+        std::istringstream(line) >> source >> directory >> type >> options;
+        if (number_of(source) == number && (',' + options + ',').find(",noauto,") == std::string::npos)
+            return directory + " at each boot";
+    }
+    return {};
 }
 
 std::map<std::string, std::string> stray_parts(const configuration& config, const std::set<std::string>& begun,
