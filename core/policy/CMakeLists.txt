@@ -6,6 +6,7 @@ mainstay_library(policy
   forecast_nodes.cpp
   layout.cpp
   next_nodes.cpp
+  own_monitor.cpp
   placement.cpp
   plan.cpp
   plan_text.cpp

@@ -11,6 +11,7 @@
 #include "cluster/fence_test.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
+#include "policy/own_monitor.hpp"
 #include "policy/replaced_links.hpp"
 
 namespace mainstay::policy {
@@ -35,6 +36,7 @@ public:
         for (const auto& [id, node] : state_.nodes) fence(id, node);
         tell_of_fence_limit();
         for (const auto& [name, pin] : state_.pins) end_pin(name, pin);
+        for (auto& value : values_to_take_back(state_)) add(std::move(value));
         if (brake()) return std::move(out_);
         place();  // in the order of the configuration, so that the start order is the administrator's
         return std::move(out_);

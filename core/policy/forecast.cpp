@@ -11,6 +11,7 @@
 #include "policy/explain.hpp"
 #include "policy/forecaster.hpp"
 #include "policy/next_nodes.hpp"
+#include "policy/own_monitor.hpp"
 
 namespace mainstay::policy {
 
@@ -144,6 +145,8 @@ forecaster::forecaster(const cluster::state& now, const outset& from)
         gaps_[name].interrupted = item.phase == cluster::package_phase::halting;  // its outage counts from now
         if (auto part = cluster::failed_to_add(state_, name); !part.empty())
             doubtful_[name] = "did not take " + part + " when it was added";
+        for (const auto& resource : state_.find_package(name)->generic_resources)
+            if (auto value = value_by_own_monitor(state_, name, resource)) own_values_[name][resource.name] = *value;
         if (cluster::fails_changed_check(state_, name)) doubtful_[name] = "fails a check that was changed while it ran";
     }
 }

@@ -96,6 +96,10 @@ void forecaster::work(const std::string& name, const cluster::package_state& ite
     const auto& config = *state_.find_package(name);
     pending next{pending::kind::start_done, {}, item.owner, name, item.generation, 0};
     if (item.phase == package_phase::starting) {
+        for (const auto& [resource, value] : own_values_[name])
+            if (auto& known = state_.resources[resource];
+                !known.contains(item.owner) || known[item.owner].by.actor == decided_by)
+                known[item.owner] = {value, {}};
         auto missing = state_.lacks(config, item.owner);
         bool awaits = !item.maintained && std::any_of(missing.begin(), missing.end(), [](const auto& lack) {
             return lack.what == report::during_resource_down;

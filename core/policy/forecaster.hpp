@@ -107,7 +107,9 @@ private:
     planner planner_;
     timings times_;
     consensus::voter_set voters_;
-    std::set<node_id> dead_;     // even if the log does not say so yet
+    std::set<node_id> dead_;  // even if the log does not say so yet
+    // By package: the generic resources that it has set itself, and is likely to set at its next start.
+    std::map<std::string, std::map<std::string, std::int32_t>> own_values_;
     std::set<node_id> cut_off_;  // nodes in dead_ that keep running until they are fenced or their lease ends
     std::map<node_id, std::set<std::string>> links_gone_;
     std::set<std::pair<node_id, std::string>> subnets_lost_;

@@ -463,7 +463,9 @@ private:
                        " when it was added, and may not start elsewhere";
             if (cluster::says_never_passed(cluster::service_warning(state_, name)) ||
                 cluster::fails_changed_check(state_, name))
-                return name + " has a check that has never passed, and would fail at its next start";
+                return name + " has a check that has never passed, and may fail at its next start";
+            if (!cluster::parts_warned_of(state_, name, "service_busy").empty())
+                return name + " does not serve according to its check, and its next start may wait for that";
             moving.insert(name);
         }
         cut_subnets(after, left, moving);
@@ -702,6 +704,11 @@ std::vector<std::string> protection_lost(const cluster::state& state, const stan
     // The nodes will report the subnets that are new.
     for (const auto& subnet : after.monitored_subnets())
         for (node_id node : now.present) after.subnets[node].try_emplace(subnet, cluster::subnet_status{true, {}});
+    // So will the monitors of new generic resources.
+    for (auto& package : after.config.packages)
+        std::erase_if(package.generic_resources, [&state](const auto& each) {
+            return !each.before_start && state.find_resource(each.name) == nullptr;
+        });
     auto then = now;
     then.tie = after.times().tie_break;
     then.apart.clear();

@@ -678,3 +678,12 @@ TEST_CASE("a new service that has never been ready takes the protection of its p
     CHECK(s.told().starts_with("n1: web has a check that has never passed"));
     CHECK(cluster::fails_changed_check(s.lab.state, "web"));
 }
+
+TEST_CASE("a service that is busy may not get ready on the next node") {
+    situation s(text(two_strips));
+    CHECK(s.lab
+              .say(cluster::cluster_event{
+                  n1, "", "service_busy", "warning", {{"package", "web"}, {"part", cluster::answers_part("s")}}})
+              .accepted);
+    CHECK(s.told().starts_with("n1: web does not serve"));
+}
