@@ -279,9 +279,9 @@ void check_contents(const package_config& package, problems& found) {
                     "a run_script, external_script, vg, fs_name, ip_address, resource_name or service_name");
     }
     if (!package.run_script.empty() && package.halt_script.empty()) {
-        add_warning(
-            found, position(package.lines, "run_script", package.where), "run_script",
-            "there is no halt_script: what the script starts is not halted, but killed, when the package moves");
+        add_warning(found, position(package.lines, "run_script", package.where), "run_script",
+                    "there is no halt_script: what the script starts is not halted, but killed, when the package "
+                    "moves. What it hands to systemd is not even killed, and would run twice");
         found.back().for_want = true;
     }
     check_script(package, package.run_script, "run_script", found);
