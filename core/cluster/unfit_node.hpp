@@ -7,6 +7,7 @@
 
 #include "base/disk_words.hpp"
 #include "cluster/state.hpp"
+#include "model/mount_path.hpp"
 #include "model/parts.hpp"
 
 namespace mainstay::cluster {
@@ -16,6 +17,18 @@ inline constexpr std::string_view stray_blocks_start = "and the package can't st
 
 [[nodiscard]] inline bool tells_of_stray_disk(const std::string& alarm) {
     return alarm.ends_with(stray_blocks_start) && alarm.find(stray_mount) != std::string::npos;
+}
+
+// On a node that never runs the package, a name like /dev/sdb is most likely another disk.
+[[nodiscard]] inline bool names_disk_of(const package_config& config, const std::string& node,
+                                        const std::string& alarm) {
+    return tells_of_stray_disk(alarm) &&
+           std::any_of(config.filesystems.begin(), config.filesystems.end(), [&](const auto& mount) {
+               const auto path = device_path(mount.name);
+               const bool is_unique = path.starts_with("/dev/disk/by-") && path.find("id/") != std::string::npos;
+               return (is_unique || config.may_run_on(node)) &&
+                      alarm.find(": " + mount.name + std::string(stray_mount)) != std::string::npos;
+           });
 }
 
 // Says which node has a disk of the package mounted by itself; or empty. A second mount would destroy the data, so no
@@ -34,11 +47,12 @@ inline constexpr std::string_view stray_blocks_start = "and the package can't st
         if (node.status == node_status::fenced) continue;
         auto head = "its disk is mounted on " + node.name + " outside of Mainstay";
         if (node.status != node_status::up)
-            head += ", as far as was last heard (hactl node fence " + node.name + " ends that)";
-        if (auto off = item.node_off.find(id); off != item.node_off.end() && is_refusal(off->second.reason))
+            head += ", as far as was last heard (that ends when " + node.name + " is back, fenced or certified down)";
+        if (auto off = item.node_off.find(id);
+            off != item.node_off.end() && config.may_run_on(node.name) && is_refusal(off->second.reason))
             return head + " (when that is mended: hactl package enable " + config.name + ' ' + node.name + ')';
         auto alarm = current.alarms.find(stray_alarm(config.name, node.name));
-        if (alarm != current.alarms.end() && tells_of_stray_disk(alarm->second.text)) return head;
+        if (alarm != current.alarms.end() && names_disk_of(config, node.name, alarm->second.text)) return head;
     }
     return {};
 }

@@ -27,8 +27,11 @@ using cluster::never_passed;
 
 bool ended_with(const process_exited& item, std::int32_t code) { return !item.timed_out && item.code == code; }
 
-bool could_not_run(const process_exited& item) {
-    return ended_with(item, 126) || ended_with(item, 127) || (ended_with(item, 2) && is_broken_script(item.tail));
+bool could_not_run(const process_exited& item) { return ended_with(item, 126) || ended_with(item, 127); }
+
+// Other complaints of the shell may come from the empty answer of a dead server.
+bool could_not_check(const process_exited& item) {
+    return could_not_run(item) || (ended_with(item, 2) && has_syntax_error(item.tail));
 }
 
 // Pauses grow with the time waited. In maintenance that time is not counted.
@@ -39,7 +42,7 @@ duration growing_pause(const service_watch::terms& now, duration wanted, duratio
 }  // namespace
 
 bool is_failed_check(const process_exited& item) {
-    return !could_not_run(item) && !ended_with(item, exit_busy) && !ended_with(item, 0);
+    return !could_not_check(item) && !ended_with(item, exit_busy) && !ended_with(item, 0);
 }
 
 void service_watch::begin(const terms& now) {
@@ -200,7 +203,7 @@ service_watch::verdict service_watch::check(const terms& now, time_point at, eff
 service_watch::verdict service_watch::check_ended(const process_exited& item, const terms& now, time_point at) {
     due_ = at + now.probes.interval;
     auto how = how_it_ended(item);
-    auto found = could_not_run(item)                       ? finding::unknown
+    auto found = could_not_check(item)                     ? finding::unknown
                  : ended_with(item, exit_busy)             ? finding::busy
                  : is_failed_check(item)                   ? finding::failed
                  : at - asked_at_ > now.probes.timeout / 2 ? finding::slow

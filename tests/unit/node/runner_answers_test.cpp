@@ -417,4 +417,7 @@ TEST_CASE("a syntax error in a check ends no server") {
         CHECK(lab.ends("run check:s", 2, false, "/ask: 7: Syntax error: \"fi\" unexpected").empty());
     }
     CHECK_THAT(lab.told(), Contains("can't be checked"));
+    lab.pass(10);
+    lab.ends("run check:s", 2, false, "/ask: 7: arithmetic expression: expecting primary");
+    CHECK_THAT(lab.told(), Contains("failed check 1"));
 }
