@@ -1,6 +1,9 @@
 #include "holders.hpp"
 
+#include <linux/kcmp.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include <fstream>
 
@@ -34,18 +37,37 @@ bool lives_elsewhere(const std::string& process) {
     return theirs.st_dev != ours.st_dev || theirs.st_ino != ours.st_ino;
 }
 
-bool holds(const std::string& process, const std::string& directory) {
-    if (lives_elsewhere(process)) return false;
-    for (const char* link : {"/cwd", "/root", "/exe"})
-        if (below(kit::link_target(process + link), directory)) return true;
-    // A thread may have a working directory of its own.
-    const auto threads = process + "/task/";
-    for (const auto& id : kit::entries_of(threads))
-        if (below(kit::link_target(std::string(threads).append(id).append("/cwd")), directory)) return true;
-    const auto folder = process + "/fd/";
+bool has_open_below(const std::string& thread, const std::string& directory) {
+    const auto folder = thread + "/fd/";
     for (const auto& fd : kit::entries_of(folder))
         if (below(kit::link_target(std::string(folder).append(fd)), directory)) return true;
-    return maps_below(process, directory, clock::now() + maps_patience);
+    return false;
+}
+
+// False also if the kernel can't compare them.
+bool have_other_files(long one, long other) { return ::syscall(SYS_kcmp, one, other, KCMP_FILES, 0, 0) > 0; }
+
+// The first thread may have ended, and then shows nothing. Each thread may have directories and files of its own.
+bool holds(const std::string& process, const std::string& directory) {
+    const auto threads = process + "/task/";
+    const auto until = clock::now() + 2 * maps_patience;
+    long first = 0;
+    for (const auto& id : kit::entries_of(threads)) {
+        const auto thread = threads + id;
+        if (id.starts_with('.') || (first == 0 && kit::link_target(thread + "/ns/mnt").empty())) continue;
+        if (first == 0 && lives_elsewhere(thread)) return false;
+        for (const char* link : {"/cwd", "/root", "/exe"})
+            if (below(kit::link_target(thread + link), directory)) return true;
+        if (first == 0) {
+            first = std::stol(id);
+            if (has_open_below(thread, directory) || maps_below(thread, directory, clock::now() + maps_patience))
+                return true;
+        } else if (clock::now() < until && have_other_files(first, std::stol(id)) &&
+                   has_open_below(thread, directory)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 }  // namespace

@@ -625,3 +625,17 @@ TEST_CASE("filesystem: nothing is mounted below a user's directory while /run is
     CHECK_THAT(host.call(verb::start).text, Contains("is /run full?"));
     CHECK(host.call(verb::status).outcome == outcome::not_running);
 }
+
+TEST_CASE("filesystem: a holder is found after its first thread has ended") {
+    const test::scratch dir;
+    test::shell("mkdir " + dir / "data");
+    test::host_process host(mounting("tmpfs", dir / "data", "tmpfs"), nullptr, own_mounts);
+    REQUIRE(host.call(verb::start).outcome == outcome::ok);
+    test::write_file(dir / "holder.py",
+                     "import ctypes, threading, time\nthreading.Thread(target=time.sleep, args=[1000]).start()\n"
+                     "ctypes.CDLL(None).pthread_exit(0)\n");
+    test::child holder(beside(host, "exec /usr/bin/python3 " + dir / "holder.py" + " 3<" + dir / "data"));
+    const auto status = "/proc/" + std::to_string(holder.pid()) + "/status";
+    REQUIRE(test::eventually([&] { return test::read_file(status).find("zombie") != std::string::npos; }));
+    CHECK(host.call(verb::stop).text.empty());
+}
