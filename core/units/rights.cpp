@@ -79,6 +79,13 @@ std::string without_specifiers(std::string line, const std::string& unit) {
     return line;
 }
 
+// Only a direct link counts, because a user may own a later link of a chain.
+bool is_mask(const std::filesystem::path& file) {
+    std::error_code none;
+    return file == "/dev/null" ||
+           (file.parent_path() / std::filesystem::read_symlink(file, none)).lexically_normal() == "/dev/null";
+}
+
 bool has_own_user(const settings& unit) {
     auto user = unit.one("User");
     return user.empty() ? !unit.one("DynamicUser").empty() : user != "root" && user != "0";
@@ -145,8 +152,7 @@ private:
         files.push_back(unit_.one("FragmentPath"));
         for (const auto& file : files) {
             // The owner of a file can remove it, mask it or make its open() fail, after systemd has read it.
-            const bool is_masked = guard::real_path(file) == "/dev/null";
-            require_of_root(is_masked ? std::filesystem::path(file).parent_path().string() : file);
+            require_of_root(is_mask(file) ? std::filesystem::path(file).parent_path().string() : file);
             if (!guard::open_regular(file)) continue;
             bool is_ours = file.ends_with(".d/zz-mainstay-lock.conf") ||
                            (file.starts_with("/run/") && file.find(".d/50-mainstay") != std::string::npos);

@@ -77,6 +77,7 @@ class RootCommands(MachinesCase):
         self.the_directories_of_the_machine_count()
         self.units_are_judged_as_systemd_reads_them()
         self.a_unit_of_a_user_counts_while_it_can_not_be_opened()
+        self.a_link_of_a_user_to_dev_null_masks_nothing()
         self.the_variables_of_systemd_itself_count()
         self.units_that_work_against_the_cluster()
         self.lines_are_judged_whatever_program_they_begin_with()
@@ -131,6 +132,16 @@ class RootCommands(MachinesCase):
         said = self.machines.wait("systemd has answered the check", lambda: self.answered("shop"))
         self.on("node1", "systemctl stop shop lease")
         self.assertIn("mail.service decides what root runs", said)
+
+    def a_link_of_a_user_to_dev_null_masks_nothing(self):
+        his, folder = "/var/lib/app/more.conf", f"{UNITS}/linked.service.d"
+        self.machines.write("node1", f"{UNITS}/linked.service", HARMLESS)
+        self.machines.write("node1", his, "[Service]\nExecStop=/bin/true\n")
+        self.on("node1", f"mkdir {folder}; ln -s {his} {folder}; ln -s /dev/null {folder}/a.conf; "
+                         f"systemctl daemon-reload; systemctl start linked; ln -sf /dev/null {his}")
+        said = self.machines.wait("systemd has answered the check", lambda: self.answered("linked"))
+        self.on("node1", f"systemctl stop linked; rm -r {folder} {his}")
+        self.assertIn("more.conf decides what root runs", said)
 
     def the_variables_of_systemd_itself_count(self):
         self.machines.write("node1", f"{UNITS}/all.service", "[Service]\nExecStart=/bin/sh ${FOR_ALL}\n")
