@@ -52,7 +52,7 @@ result<reply> service::answer(const question& asked, const key_id& key, clock::t
         report(key, now, out);
         return out;
     }
-    // Records seldom change. Without a trial, the first to meet a full disk would be a tie.
+    // Records seldom change. Without a trial write, a full disk would be noticed only during a tie.
     if (asked.what == question::kind::told) out.problem = store_trouble(now);
     if (!out.problem.empty()) return out;
     auto done = decide(asked, key, out);

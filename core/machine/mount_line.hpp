@@ -18,7 +18,7 @@ namespace mainstay::machine {
     return fields;
 }
 
-// The paths still have their escapes, such as \040. What a short line lacks is empty.
+// The paths still have their escapes, such as \040. A field is empty if the line ends before it.
 struct mount_line {
     std::string id, device, root, directory, type, source, options;
 };

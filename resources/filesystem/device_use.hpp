@@ -1,6 +1,7 @@
 // Checks whether a disk is free after its unmount. It is not enough that the directory is no mount point any more. The
 // file system stays in use while a container has it as a volume, while it is bound to another directory, or after
 // `umount -l`. If another node mounts it then, the data is destroyed.
+// Also checks whether a mounted disk still works.
 #pragma once
 
 #include <string>

@@ -23,7 +23,7 @@ struct arbitrator_view {
     std::string settings;  // its plugin and parameters, when it was asked last
     bool changed = false;  // it has not answered with these settings yet
     std::string trouble;   // why its last answer did not count
-    bool refuses = false;  // and it was not just silent
+    bool refuses = false;  // it has answered, but would refuse a tie
     [[nodiscard]] bool has_just_answered(time_point at) const;
     MAINSTAY_FIELDS(store, since, asked, answered, told, tried, ahead, used_up, lost_said, open, settings, changed,
                     trouble, refuses)

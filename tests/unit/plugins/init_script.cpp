@@ -190,12 +190,12 @@ TEST_CASE("init-script: a typo in the script does not say that the server has st
 TEST_CASE("init-script: a server may print after the script has ended") {
     const test::scratch dir;
     test::host_process host(service(make_script(dir, R"(case $1 in
-start) touch $state
-  timeout 60 sh -c "until [ -e $state.go ]; do sleep 0.05; done; seq 100000 && echo >$state.done" & ;;
+start) touch $state; mkfifo $state.go; exec 4<>$state.go
+  timeout 60 sh -c "read go <&4; seq 100000 && echo >$state.done" & ;;
 status) [ -e $state ] || exit 3 ;;
 esac
 )")));
     REQUIRE(host.call(verb::start).outcome == outcome::ok);
-    test::write_file(dir / "state.go", "");
+    test::shell("echo 1<>" + dir / "state.go");
     CHECK(test::eventually([&] { return test::read_file(dir / "state.done") == "\n"; }));
 }
