@@ -129,8 +129,9 @@ class FailoverFull(MainstayCase):
 
     def stop_service(self, node):
         """As the service manager does: SIGTERM to the guard."""
-        self.assertEqual(self.lab.kill(node, "mainstay-guard", signal.SIGTERM), 1)
-        self.lab.wait(f"the guard of {node} has ended", lambda: not self.lab.processes(node, "mainstay-guard"))
+        guard = min(pid for pid, _ in self.lab.processes(node, "mainstay-guard"))
+        os.kill(guard, signal.SIGTERM)
+        self.lab.wait_ended(f"the guard of {node}", guard)
 
     def addresses(self, node):
         return self.lab.run(node, "ip", "-brief", "address").stdout

@@ -35,8 +35,7 @@ class Services(MainstayCase):
         self.lab.wait_nodes({"node1": "running", "node2": "running"})
 
     def stop(self, node):
-        self.tell_to_end(node)
-        self.lab.wait(f"{node} has ended", lambda: not self.lab.processes(node, "mainstay"))
+        self.lab.wait_ended(f"the guard of {node}", self.tell_to_end(node))
 
     def start(self, node):
         with open(self.lab.path(node, "/var/log/mainstay/second.log"), "ab") as log:
@@ -127,7 +126,7 @@ class ToldTwice(Services):
         self.lab.wait("the guard has heard it", lambda: self.has_heard(guard))
         with open(goes_on, "w") as gate:
             gate.write("on\n")
-        self.lab.wait("node1 has ended", lambda: not self.lab.processes("node1", "mainstay"))
+        self.lab.wait_ended("the guard of node1", guard)
         self.assertTrue(os.path.exists(ended))
         self.lab.wait_running("slow", "node2")
         self.lab.wait("its log is there again", lambda: os.path.exists(f"{logs}/slow.log"))
@@ -319,7 +318,7 @@ class Orderly(Services):
         self.assertIn("node node3 runs: stop the service there first", refused.stderr + refused.stdout)
         [(guard, _)] = self.lab.processes("node3", "mainstay-guard")
         os.kill(guard, signal.SIGTERM)
-        self.lab.wait("node3 has ended", lambda: not self.lab.processes("node3", "mainstay"))
+        self.lab.wait_ended("the guard of node3", guard)
         self.lab.hactl("node1", *without_it)
         self.lab.wait("node3's vote has gone", lambda: set(self.lab.status("node1")["quorum"]["members"]) == voters)
         self.assertNotIn("node3", {n["name"] for n in self.lab.status("node1")["nodes"]})

@@ -330,6 +330,18 @@ class Lab:
         return wait(f"{program} {argument} runs on {node}",
                     lambda: [pid for pid, argv in self.processes(node, program) if argument in argv])[0]
 
+    @staticmethod
+    def wait_ended(what, pid):
+        """A process loses its command line before it closes its files. So processes() can't tell that a lock is free."""
+        try:
+            handle = os.pidfd_open(pid)
+        except ProcessLookupError:
+            return
+        try:
+            wait(f"{what} has ended", lambda: select.select([handle], [], [], 0)[0])
+        finally:
+            os.close(handle)
+
     def kill(self, node, program, number=signal.SIGKILL):
         """Sends a signal to the processes of `node` called `program`; how many there were."""
         found = self.processes(node, program)
