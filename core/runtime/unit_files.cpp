@@ -247,8 +247,15 @@ std::set<std::string> names_with_settings(const std::set<std::string>& units) {
 
 bool may_user_change(const std::filesystem::path& file) {
     std::error_code none;
-    bool is_masked = std::filesystem::canonical(file, none) == "/dev/null";  // which anybody may write
-    return !is_masked && !guard::other_writer(file).empty();
+    if (std::filesystem::canonical(file, none) != "/dev/null") return !guard::other_writer(file).empty();
+    // Anybody may write /dev/null. So for a masked unit only the directories of the links count.
+    constexpr int links_max = 40;
+    auto link = file;
+    for (int count = 0; std::filesystem::is_symlink(link, none); ++count) {
+        if (count == links_max || !guard::other_writer(link.parent_path()).empty()) return true;
+        link = link.parent_path() / std::filesystem::read_symlink(link, none);
+    }
+    return false;
 }
 
 // Whoever may change a unit, or one that starts with it, can make it run anything as root.

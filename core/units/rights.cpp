@@ -122,6 +122,11 @@ public:
         : unit_(unit), coming_(coming), doubts_(doubts), wants_doubts_(wants_doubts) {}
 
     objections judge() && {
+        // The owner of a unit's file can cause this error.
+        if (!unit_.error.empty())
+            return {.refusal = "systemd does not tell its settings (" + unit_.error +
+                               "), so nobody knows who may change what it runs. Try systemctl show. The usual "
+                               "cause is a wrong name, or a byte such as \\xe9 that is not UTF-8"};
         look_at_unit_files();
         if (wants_doubts_) look_at_other_paths();
         read_environment();
@@ -353,16 +358,34 @@ void mark_as_starting(std::vector<related_unit>& all, related_unit& unit) {
             mark_as_starting(all, each);
 }
 
+void add_if_new(std::vector<related_unit>& all, const std::string& name, const settings_source& settings_of) {
+    if (all.size() < units_max && std::none_of(all.begin(), all.end(), [&](auto& known) { return known.name == name; }))
+        all.push_back({name, settings_of(name)});
+}
+
 std::vector<related_unit> units_around(const std::string& unit, const settings_source& settings_of) {
-    std::vector<related_unit> out{{unit}};
-    for (std::size_t i = 0; i < out.size(); ++i) {
-        out[i].told = settings_of(out[i].name);
-        for (auto& other : started_because_of(out[i].name, out[i].told))
-            if (out.size() < units_max &&
-                std::none_of(out.begin(), out.end(), [&other](auto& known) { return known.name == other; }))
-                out.push_back({std::move(other)});
-    }
+    std::vector<related_unit> out{{unit, settings_of(unit)}};
+    for (std::size_t i = 0; i < out.size(); ++i)
+        for (const auto& other : started_because_of(out[i].name, out[i].told)) add_if_new(out, other, settings_of);
     mark_as_starting(out, out.front());
+    return out;
+}
+
+// The start or the halt stops these units. So it runs their ExecStop=, and the units that follow their end.
+word_list stopped_because_of(const std::vector<related_unit>& started, const settings_source& settings_of) {
+    word_list out{started.front().name};
+    auto add = [&out](const word_list& names) {
+        for (const auto& name : names)
+            if (out.size() < units_max && !has_word(out, name) && !is_of_the_machine(name) &&
+                !has_word({"shutdown.target", "umount.target"}, name))
+                out.push_back(name);
+    };
+    for (const auto& each : started)
+        if (each.starts_now) add(each.told.all_of({"Conflicts", "ConflictedBy"}));
+    for (std::size_t done = 0; done < out.size();)
+        add(settings_of(out[done++])
+                .all_of({"RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo", "OnSuccess",
+                         "OnFailure"}));
     return out;
 }
 
@@ -382,8 +405,9 @@ objections judge_all(const std::vector<related_unit>& all, bool wants_doubts) {
         // For another unit a refusal would protect nothing. It would only prevent a failover.
         if (each.starts_now && !found.refusal.empty()) return {.refusal = each.name + ": " + found.refusal};
         // A user's file that was really seen is the more urgent news.
-        if (!found.doubt.empty() && (out.doubt.empty() || out.doubt.ends_with(not_plain_text)))
-            out.doubt = each.name + ": " + found.doubt;
+        const auto& doubt = found.refusal.empty() ? found.doubt : found.refusal;
+        if (!doubt.empty() && (out.doubt.empty() || out.doubt.ends_with(not_plain_text)))
+            out.doubt = each.name + ": " + doubt;
     }
     return out;
 }
@@ -392,13 +416,11 @@ objections judge_all(const std::vector<related_unit>& all, bool wants_doubts) {
 
 objections objections_to(const std::string& unit, const settings_source& settings_of) {
     auto all = units_around(unit, settings_of);
-    // The start or the halt stops these units, and so runs their ExecStop=.
-    for (const auto& name :
-         settings_of(unit).all_of({"Conflicts", "ConflictedBy", "RequiredBy", "BoundBy", "ConsistsOf"})) {
-        bool is_known = std::any_of(all.begin(), all.end(), [&name](const auto& each) { return each.name == name; });
-        if (!is_known && name.ends_with(".service") && all.size() < units_max) all.push_back({name, settings_of(name)});
-    }
-    return judge_all(all, true);
+    for (const auto& name : stopped_because_of(all, settings_of)) add_if_new(all, name, settings_of);
+    auto out = judge_all(all, true);
+    if (out.doubt.empty() && all.size() == units_max)
+        out.doubt = unit + ": it is tied to so many units that nobody has looked who may change the last of them";
+    return out;
 }
 
 std::string against_starting(const std::string& unit, const settings_source& settings_of) {

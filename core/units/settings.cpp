@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstdint>
 #include <cstdlib>
+#include <cstring>
 #include <string_view>
 
 namespace mainstay::units {
@@ -125,15 +126,15 @@ std::optional<settings> ask_for_settings(sd_bus* bus, const std::string& unit) {
     char* path = nullptr;
     if (sd_bus_path_encode("/org/freedesktop/systemd1/unit", unit.c_str(), &path) < 0) return {};
     const std::unique_ptr<char, void (*)(void*)> path_owner(path, std::free);
-    auto is_lost = [bus](int code) { return code == -ETIMEDOUT || sd_bus_is_open(bus) <= 0; };
+    auto is_lost = [bus](int code) { return code == -ETIMEDOUT || code == -EINTR || sd_bus_is_open(bus) <= 0; };
     sd_bus_message* answer = nullptr;
     int code = sd_bus_call_method(bus, systemd_name, path, "org.freedesktop.DBus.Properties", "GetAll", nullptr,
                                   &answer, "s", "");
     const std::unique_ptr<sd_bus_message, sd_bus_message* (*)(sd_bus_message*)> answer_owner(answer,
                                                                                              sd_bus_message_unref);
-    if (code < 0) return is_lost(code) ? std::nullopt : std::optional(settings());
+    if (code < 0) return is_lost(code) ? std::nullopt : std::optional(settings{{}, {}, std::strerror(-code)});
     auto out = read_settings(answer);
-    if (!out || is_lost(ask_for_default_environment(bus, out->values["DefaultEnvironment"]))) return {};
+    if (!out || ask_for_default_environment(bus, out->values["DefaultEnvironment"]) < 0) return {};
     // The next question is left out where it can't matter, because systemd loads an idle unit again for it.
     auto is_unaffected = [](const auto& item) { return item.first == "ExecStart" || item.second.empty(); };
     if (!unit.ends_with(".service") || std::all_of(out->commands.begin(), out->commands.end(), is_unaffected))
@@ -143,7 +144,7 @@ std::optional<settings> ask_for_settings(sd_bus* bus, const std::string& unit) {
     code = sd_bus_get_property_trivial(bus, systemd_name, path, "org.freedesktop.systemd1.Service",
                                        "PermissionsStartOnly", nullptr, 'b', &is_set);
     if (is_set != 0) out->values["PermissionsStartOnly"] = {"yes"};
-    return is_lost(code) ? std::nullopt : out;
+    return code < 0 && code != -EBADR ? std::nullopt : out;  // EBADR: this systemd has no such setting
 }
 
 timely_systemd::timely_systemd() : bus_(nullptr, sd_bus_close_unref) {}

@@ -24,6 +24,7 @@ struct command {
 struct settings {
     std::map<std::string, word_list> values;  // a flag that is set has the word "yes"
     std::map<std::string, std::vector<command>> commands;
+    std::string error;  // systemd has answered with an error, so nothing is known of the unit
 
     [[nodiscard]] word_list all(const std::string& name) const;
     [[nodiscard]] word_list all_of(std::initializer_list<const char*> names) const;

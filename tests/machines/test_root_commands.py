@@ -36,11 +36,18 @@ REFUSED = {
               "timers.target.d/a.conf": "[Unit]\nWants=forgot.service\n"},
     "sliced": {"sliced.service": HARMLESS + "Slice=his.slice\n", "his.slice": "[Unit]\nWants=forgot.service\n"},
     "fails": {"fails.service": "[Unit]\nOnFailure=forgot.service\n" + HARMLESS},
+    # systemd can't put this byte into its answer, so it tells none of the settings.
+    "latin": {"latin.service": f"[Service]\nExecStart={HIS} caf\\xe9\n"},
+    "near": {"near.service": "[Unit]\nOnFailure=latin.service\n" + HARMLESS},
     "each.socket": {"each.socket": "[Socket]\nListenStream=9000\nAccept=yes\n",
                     "each@.service": f"[Service]\nExecStart={HIS}\n"},
 }
 WARNED_OF = {
     "rival": {"rival.service": "[Unit]\nConflicts=plus.service\n" + HARMLESS},
+    "stops": {"stops.service": "[Unit]\nPropagatesStopTo=between.target\n" + HARMLESS,
+              "between.target": "[Unit]\nPropagatesStopTo=plus.service\n"},
+    "friend": {"friend.service": "[Unit]\nWants=rival.service\n" + HARMLESS},
+    "foe": {"foe.service": "[Unit]\nConflicts=latin.service\n" + HARMLESS},
     "bare": {"bare.service": "[Service]\nExecStart=/usr/bin/xargs his-tool\n"},
     "unknown": {"unknown.service": f"[Service]\nExecStart=/usr/bin/xargs {HIS}\n"},
     "a-mainstay": {"a-mainstay.service": AS_USER + "StandardOutput=append:/var/lib/app/log\n"},
@@ -251,5 +258,8 @@ class RootCommands(MachinesCase):
         self.on("node1", "hactl package halt app", check=False)
         self.on("node1", f"sed -i /User=/d {UNITS}/slash.service; systemctl daemon-reload")
         self.assertIn("is not run as root", self.refused("node1", "hactl package start app"))
+        self.on("node1", "hactl package enable app --node node1; hactl package halt app", check=False)
+        self.on("node1", rf"printf '%s\n' 'ExecReload=/bin/true \xff' >>{UNITS}/slash.service; systemctl daemon-reload")
+        self.assertIn("does not tell its settings", self.refused("node1", "hactl package start app"))
         self.on("node1", "test ! -e /etc/made; systemctl reload mainstay")  # a new daemon looks at once
         self.until("node1", "hactl status --json", "could not run package app")
