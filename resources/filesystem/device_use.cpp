@@ -110,6 +110,18 @@ std::vector<kit::process> users_with_copies(const std::string& device) {
     return list;
 }
 
+std::vector<kit::process> units_with_copies(const std::string& device, const std::string& directory) {
+    if (!places_in("/proc/self/mountinfo", device).empty()) return {};
+    return kit::processes_that([&](const std::string& process) {
+        if (kit::link_target(process + "/ns/mnt") == kit::link_target("/proc/self/ns/mnt") ||
+            kit::link_target(process + "/ns/pid") != kit::link_target("/proc/self/ns/pid"))
+            return false;
+        const auto places = ' ' + places_in(process + "/mountinfo", device) + ' ';
+        return places.find(' ' + directory + ' ') != std::string::npos &&
+               places.find(' ' + directory + '/') != std::string::npos;
+    });
+}
+
 bool has_other_subvolumes(const std::string& device) {
     auto list = mounts_in("/proc/self/mountinfo");
     return std::any_of(list.begin(), list.end(), [&device](const auto& item) {

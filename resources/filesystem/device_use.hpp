@@ -23,6 +23,10 @@ namespace mainstay::filesystem {
 // Any user can keep a copy of all mounts (unshare -Urm). Returns such processes; call it after the unmount.
 [[nodiscard]] std::vector<kit::process> users_with_copies(const std::string& device);
 
+// ReadWritePaths= and the like bind a directory of the file system onto itself, so the unmount does not reach that
+// unit. Returns its processes; call it after the unmount of `directory`.
+[[nodiscard]] std::vector<kit::process> units_with_copies(const std::string& device, const std::string& directory);
+
 // Subvolumes of one btrfs are mounted side by side, and each may be unmounted alone.
 [[nodiscard]] bool has_other_subvolumes(const std::string& device);
 

@@ -318,6 +318,7 @@ private:
                 return {sdk::outcome::failed, source_ + " is not mounted on " + directory_ +
                                                   " any more, and still in use on this node: " + fs::users_of(device)};
             end_holders([&device] { return fs::users_with_copies(device); });
+            end_holders([&] { return fs::units_with_copies(device, directory_); });
             std::this_thread::sleep_for(50ms);
         }
         started_ = false;

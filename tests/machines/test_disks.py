@@ -36,5 +36,8 @@ class Disks(MachinesCase):
         self.on("node2", "! mountpoint /srv")
         self.on("node1", "umount /mnt; hactl package enable data node1", check=False)
         self.runs_on("node1", "data")
+        self.on("node1", "mkdir /srv/a; systemd-run -u backup -p Type=exec -p ReadOnlyPaths=/srv/a sleep 9000; "
+                         "systemd-run -u other -p Type=exec -p ProtectSystem=strict sleep 9000")
+        self.on("node1", "hactl package halt data && hactl package start data && systemctl is-active other")
         self.on("node2", "rm /sbin/fsck.ext4; hactl cluster check")
         self.until("node1", "hactl status | tr -s ' \\n' ' '", "/sbin/fsck.ext4 is missing on node2")
