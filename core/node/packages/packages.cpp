@@ -292,7 +292,7 @@ bool packages::reconcile(turn& now) {
         runner.halt(now.out);
     }
     look_back_at_pause(now);
-    tell_repairs(runners_, now.self.name, now.at);
+    tell_repairs(runners_, now.state.config, now.self.name, now.at);
     tell_parts_gone(now);
     tell_conditions(now);
     forget_ended(now);

@@ -44,8 +44,9 @@ struct held_part : recorded_part {
     bool check_first = false;  // before its start: fsck, or a probe whether another machine has the address
     bool restarting = false;   // a resource that is stopped and started again in place, or an address that is put back
     bool in_call = false;      // an address that a script adds or removes just now
+    bool gave_up = false;      // a script whose start has exited with an error; its stop may fail too
     MAINSTAY_FIELDS(what, confirmed, leaving, halt_timeout, command, restart_max, restarts, stage, wanted, check_first,
-                    restarting, in_call)
+                    restarting, in_call, gave_up)
 
     [[nodiscard]] run_as how() const { return about(what.kind).how; }
     [[nodiscard]] while_running changes() const { return about(what.kind).changes; }

@@ -28,12 +28,14 @@ std::set<runner*> reached_from(std::vector<runner*> left, const runner_links& li
 
 }  // namespace
 
-void tell_repairs(std::map<std::string, runner>& runners, const std::string& own_node, time_point at) {
+void tell_repairs(std::map<std::string, runner>& runners, const configuration& config, const std::string& own_node,
+                  time_point at) {
     runner_links needs;
     runner_links needed_by;
     std::vector<runner*> suspicious;
     std::map<repair, std::vector<runner*>> by_repair;
     std::vector<runner*> restartable;
+    std::set<runner*> may_wait;
     for (auto& [name, item] : runners) {
         if (item.take_suspicion()) suspicious.push_back(&item);
         by_repair[item.seen_repair()].push_back(&item);
@@ -41,7 +43,12 @@ void tell_repairs(std::map<std::string, runner>& runners, const std::string& own
         for (const auto& link : item.config().dependencies) {
             auto needed = runners.find(link.package);
             if (needed == runners.end()) needed = runners.find(link.package + '@' + own_node);
-            if (!link.up || needed == runners.end()) continue;
+            if (!link.up) continue;
+            if (needed == runners.end()) {
+                const auto* elsewhere = find_package(config, link.package);
+                if (elsewhere != nullptr && restarts_in_place(*elsewhere)) may_wait.insert(&item);
+                continue;
+            }
             needs.emplace(&item, &needed->second);
             needed_by.emplace(&needed->second, &item);
         }
@@ -50,7 +57,7 @@ void tell_repairs(std::map<std::string, runner>& runners, const std::string& own
     to_look_at.insert(suspicious.begin(), suspicious.end());
     const auto under_way = reached_from(by_repair[repair::under_way], needed_by);
     const auto likely = reached_from(by_repair[repair::likely], needed_by);
-    const auto may_wait = reached_from(restartable, needed_by);
+    may_wait.merge(reached_from(restartable, needed_by));
     for (auto& [name, item] : runners) {
         if (to_look_at.contains(&item)) item.look_at_resources(at);
         item.rests_on_restarts(may_wait.contains(&item));

@@ -9,6 +9,8 @@
 namespace mainstay::node {
 
 // Tells each runner whether a package that it needs on this node, directly or not, restarts a part or may do so.
-void tell_repairs(std::map<std::string, runner>& runners, const std::string& own_node, time_point at);
+// Of a restart on another node it learns from the log.
+void tell_repairs(std::map<std::string, runner>& runners, const configuration& config, const std::string& own_node,
+                  time_point at);
 
 }  // namespace mainstay::node

@@ -132,6 +132,7 @@ private:
 
     // runner_answers.cpp
     void step_ended(request_id request, const outcome& end, effects& out);
+    void note_end_of_start(const step& done, const process_exited& exit);
     void checked(held_part& held, const outcome& end, effects& out);
     void started(held_part& held, const outcome& end, effects& out);
     void seen_after_start(held_part& held, const outcome& end, effects& out);

@@ -70,6 +70,7 @@ bool runner::process_ended(const process_exited& exit, time_point at, effects& o
     } else if (done != nullptr) {
         auto verdict = done->to == verb::start ? start_verdict(now_, exit) : halt_verdict(now_, exit);
         auto how = how_it_ended(exit);
+        if (done->to == verb::start) note_end_of_start(*done, exit);
         step_ended(exit.request,
                    {.ok = exit.code == 0 && !exit.timed_out,
                     .verdict = verdict,
@@ -157,6 +158,15 @@ void runner::step_ended(request_id request, const outcome& end, effects& out) {
     if (end.ok && !is_replaced) services_.doubt_all(now_, out);
 }
 
+// A script that has failed may have started a unit or a container, which only its stop can end.
+void runner::note_end_of_start(const step& done, const process_exited& exit) {
+    auto& held = *now_.parts.find(done.what.kind, done.what.name);
+    const bool was_killed = exit.timed_out || exit.code < 0;
+    held.gave_up = exit.code > 0 && !was_killed && !now_.halt_asked && !(done.online && held.confirmed);
+    // SG 4.9: a run script that exits with 1 or 2 has undone its own work.
+    if (held.gave_up && held.what.kind == part_kind::control_script && exit.code <= 2) held.stage = part_stage::idle;
+}
+
 // True the first time: then the cluster is told.
 bool runner::gets_stuck(const part& item) { return stuck_.insert_or_assign(name_of(item), true).second; }
 
@@ -181,11 +191,10 @@ void runner::started(held_part& held, const outcome& end, effects& out) {
         held.stage = held.what.kind == part_kind::resource ? part_stage::started : part_stage::up;
         return;
     }
-    // SG 4.9: a script that has failed is not told to stop, unless a halt broke it off. A plugin's part is, unless the
-    // plugin says that nothing of it is here.
+    // The part is told to stop, unless its plugin says that nothing of it is here.
     bool script = held.how() == run_as::script;
     bool storage = held.changes() == while_running::may_come;
-    if (script ? !now_.halt_asked : end.down && !storage) held.stage = part_stage::idle;
+    if (end.down && !storage) held.stage = part_stage::idle;
     start_failed(end.verdict, script ? end.said : words_of(name_of(held.what), end.said), script, out);
 }
 
@@ -221,7 +230,6 @@ void runner::added(held_part& held, const outcome& end, effects& out) {
         if (is_news)
             now_.tell("script_not_started",
                       name + ' ' + end.how + "; the package runs on without it, and its next start would fail", name);
-        if (!held.confirmed) now_.parts.forget(held.what);
     } else if (!address) {
         if (is_news)
             now_.tell("storage_not_added",
@@ -278,6 +286,10 @@ void runner::halted(held_part& held, const outcome& end, effects& out) {
         if (!end.ok)
             halt_failed(end.verdict, held.what.name + " has stopped, says its plugin, but its status is " + end.how,
                         out);
+    } else if (!end.ok && held.gave_up) {
+        // Most likely the script fails at everything on this node. That must not keep the package from the others.
+        now_.log_frame("the stop after its failed start has failed too: " + end.said, out);
+        if (start_failure_) append_failure(failure_detail_, "its stop failed too");
     } else if (!end.ok) {
         halt_failed(end.verdict, end.said, out);  // the rest is halted all the same
         halt_stopped_ = end.verdict == report::halt_exit_3;

@@ -60,6 +60,10 @@ bool loses_a_part(const situation& now) {
     });
 }
 
+bool is_replaced(const situation& now, const held_part& held) {
+    return held.leaving && now.has_service(held.what.name);
+}
+
 service_watch::terms terms_of(const situation& now, const held_part& held) {
     return {.probes = settings_of(now, held).probes,
             .ready_within = now.config.run_script_timeout,
@@ -180,6 +184,8 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
             out.add(admin_done{admin, admin_result::done, "service " + name + " is halted"});
         return;
     }
+    if (is_replaced(now, held))
+        for (auto& [other, its] : all_) its.excused_until = at + restart_grace;
     if (now.is_ending() || now.phase == runner_phase::over || held.leaving) return;
     // The rest of the log may say that this generation is over, or that the service was taken out.
     own.unjudged = now.behind;
@@ -215,7 +221,9 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
 // systemd may restart a worker twice a minute for ever. That must not keep a broken service from failing.
 bool services::may_end_for_free(const situation& now, const service& own, time_point at) {
     constexpr std::uint32_t graced_max = 60;
-    if (now.awaits_repair()) return true;
+    if (now.awaits_repair() || at < own.excused_until) return true;
+    if (std::any_of(now.parts.begin(), now.parts.end(), [&now](const auto& held) { return is_replaced(now, held); }))
+        return true;
     if (own.graced >= graced_max && at < own.started + steady_after) return false;
     // A check that has failed often enough after the restart of its own resource says that the restart has not helped.
     return at < now.unsteady_until || (at < now.own_repair_grace && own.watch.failure().empty());

@@ -95,16 +95,17 @@ private:
         bool on_trial = false;
         bool trial_failed = false;  // an alarm stands for it
         time_point trial_ends = never;
-        std::string last_end;             // how it has ended with no restart left
-        time_point fails_at = never;      // unless a restart of what it rests on is seen until then
-        time_point recount_at = never;    // the newest restarts may then turn out not to count
-        std::uint32_t sure_restarts = 0;  // the count before them
-        bool was_unsteady = false;        // a former daemon has warned of that
+        std::string last_end;                          // how it has ended with no restart left
+        time_point fails_at = never;                   // unless a restart of what it rests on is seen until then
+        time_point recount_at = never;                 // the newest restarts may then turn out not to count
+        std::uint32_t sure_restarts = 0;               // the count before them
+        bool was_unsteady = false;                     // a former daemon has warned of that
+        time_point excused_until = time_point::min();  // it may be a client of a service that a change has replaced
         maintenance_check before_leaving;
         service_watch watch;
         MAINSTAY_FIELDS(process, restarts, free_restarts, graced, tried_until, started, restart_at, back_off,
                         ended_early, halters, unjudged, steady_at, on_trial, trial_failed, trial_ends, last_end,
-                        fails_at, recount_at, sure_restarts, was_unsteady, before_leaving, watch)
+                        fails_at, recount_at, sure_restarts, was_unsteady, excused_until, before_leaving, watch)
     };
 
     void ended(situation& now, held_part& held, const process_exited& exit, time_point at, effects& out);

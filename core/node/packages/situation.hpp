@@ -71,7 +71,7 @@ struct situation {
     repair own_repair = repair::none;
     repair needed_repair = repair::none;              // in a package that it needs on this node
     time_point own_repair_grace = time_point::min();  // until then the end of a service may still follow from it
-    bool rests_on_restarts = false;  // a package that it needs on this node may restart a part in place
+    bool rests_on_restarts = false;                   // a package that it needs may restart a part in place
     std::vector<runner_news> news;
 
     [[nodiscard]] bool runs() const { return phase == runner_phase::running && !halt_asked; }

@@ -68,7 +68,7 @@ TEST_CASE("the order of the configuration is that of the halt, whenever a script
     CHECK(lab.scripts() == words{"/p/a", "/p/b"});
 }
 
-TEST_CASE("an added script that fails leaves the package as it is, is not told to stop, and is tried again") {
+TEST_CASE("an added script that fails leaves the package as it is, is tried again, and is told to stop when it goes") {
     scripts_lab lab;
     lab.takes(with_scripts({}, {"/p/a", "/p/b"}));
     lab.recorded();
@@ -80,11 +80,11 @@ TEST_CASE("an added script that fails leaves the package as it is, is not told t
     CHECK(lab.recorded() == words{"run external_script /p/b"});
     CHECK(lab.ends("run external_script /p/b", 0).empty());
     CHECK(lab.told() == "package_changed: external_script /p/b started");
-    CHECK(lab.scripts() == words{"/p/b"});
+    CHECK(lab.scripts() == words{"/p/a not up", "/p/b"});
     lab.item.tick(lab.now, lab.out);
     lab.now = lab.item.deadline();
     lab.item.tick(lab.now, lab.out);
-    CHECK(lab.recorded() == words{"run external_script /p/a"});
+    CHECK(lab.asked() == words{"run external_script /p/a"});
     SECTION("and may start then") {
         CHECK(lab.ends("run external_script /p/a", 0).empty());
         CHECK(lab.told() == "step_over: external_script /p/a has startedpackage_changed: external_script /p/a started");
@@ -92,7 +92,7 @@ TEST_CASE("an added script that fails leaves the package as it is, is not told t
     SECTION("or is taken out") {
         CHECK(lab.ends("run external_script /p/a", 1).empty());
         CHECK(lab.told().empty());
-        CHECK(lab.takes(with_scripts({}, {"/p/b"})).empty());
+        CHECK(lab.go_on(lab.takes(with_scripts({}, {"/p/b"}))) == words{"run external_script /p/a stop"});
         CHECK(lab.scripts() == words{"/p/b"});
     }
 }

@@ -53,6 +53,23 @@ TEST_CASE("another command is another service: the old one is halted in its time
     CHECK(lab.services() == words{"probe /bin/other", "feed /bin/feed"});
 }
 
+TEST_CASE("a client in the same package may end with the service that is replaced, but not long afterwards") {
+    change_lab lab;
+    lab.run();
+    lab.takes(with_command("/bin/other"));
+    lab.recorded();
+    const bool client_first = GENERATE(true, false);
+    if (client_first) CHECK(lab.ends("run service:feed", 1).empty());
+    CHECK(lab.ends("run service:probe", -15) == words{"run service:probe"});
+    if (!client_first) CHECK(lab.ends("run service:feed", 1).empty());
+    CHECK_FALSE(lab.item.has_failed());
+    lab.item.tick(lab.now += 1'000 * ms, lab.out);
+    CHECK(lab.asked() == words{"run service:feed"});
+    lab.now += restart_grace;
+    lab.ends("run service:feed", 1);
+    CHECK(lab.item.has_failed());
+}
+
 TEST_CASE("a service that is taken out is no failure, one that is added fails like any other") {
     change_lab lab;
     lab.run();

@@ -110,13 +110,16 @@ TEST_CASE("a script that ends before its cmhaltserv is answered loses nothing") 
     CHECK(lab.news() == words{"halted"});
 }
 
-TEST_CASE("a run script that fails has what it started ended; its halt script does not run") {
+TEST_CASE("a run script that fails has what it started ended; its halt script runs if it was killed") {
     script_lab lab;
     lab.item.start(lab.out);
     lab.asked();
     lab.runs("one");
     SECTION("by its exit code") { CHECK(lab.ends("run run_script", 1) == words{"kill service:one"}); }
-    SECTION("by its time limit") { CHECK(lab.ends("run run_script", -15, true) == words{"kill service:one"}); }
+    SECTION("by its time limit") {
+        CHECK(lab.ends("run run_script", -15, true) == words{"run halt_script"});
+        CHECK(lab.ends("run halt_script", 0) == words{"kill service:one"});
+    }
     CHECK(lab.news().empty());
     CHECK(lab.ends("run service:one", -15).empty());
     CHECK(lab.news().size() == 1);

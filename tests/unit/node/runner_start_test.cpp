@@ -73,12 +73,24 @@ TEST_CASE("how a run script ends is what is reported, after everything was undon
         auto next = lab.ends("run run_script", item.code, item.timed_out, "first line\nno such disk\n\n");
         CHECK(lab.news().empty());  // not before it is undone
         CHECK(lab.item.phase() == runner_phase::undoing);
-        CHECK(lab.go_on(next) == words{"stop disk", "stop nginx", "stop address"});  // and no halt script
+        if (item.timed_out || (item.code != 1 && item.code != 2)) next = lab.ends("run halt_script", 0);
+        CHECK(lab.go_on(next) == words{"stop disk", "stop nginx", "stop address"});
         CHECK(lab.news() == words{item.report});
         CHECK(lab.details.back().find("no such disk") != std::string::npos);
         CHECK(lab.details.back().find("first line") == std::string::npos);
         CHECK(lab.item.phase() == runner_phase::over);
     }
+}
+
+TEST_CASE("a stop that fails after a failed start holds the package back only if the start was killed") {
+    runner_lab lab;
+    lab.item.start(lab.out);
+    lab.go_on(lab.asked(), "run run_script");
+    const bool killed = GENERATE(true, false);
+    lab.ends("run run_script", killed ? -15 : 127, killed);
+    lab.go_on(lab.ends("run halt_script", 1));
+    CHECK(lab.news() == words{killed ? "halt_exit_1" : "start_exit_2"});
+    CHECK(lab.details.back().ends_with(killed ? "then halt_script exit 1" : "then its stop failed too"));
 }
 
 TEST_CASE("a resource that does not start: another node may try; what it began is undone, it included") {
