@@ -11,6 +11,9 @@ mainstay_library(policy
   plan.cpp
   plan_text.cpp
   protection.cpp
+  protection_links.cpp
+  protection_packages.cpp
+  protection_proof.cpp
   replaced_links.cpp
   start_in_doubt.cpp
   LINK mainstay_cluster)

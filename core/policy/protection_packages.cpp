@@ -1,0 +1,196 @@
+// After a fault, would each package go on, or find a node on which it serves?
+#include <algorithm>
+
+#include "cluster/failed_starts.hpp"
+#include "cluster/service_warnings.hpp"
+#include "cluster/silent_subnet.hpp"
+#include "cluster/unfit_node.hpp"
+#include "model/mount_path.hpp"
+#include "model/parts.hpp"
+#include "policy/examiner.hpp"
+#include "policy/start_in_doubt.hpp"
+
+namespace mainstay::policy {
+
+// Names an active package that no node could serve without this whole subnet.
+std::string examiner::why_unserved(const std::string& text) const {
+    auto subnet = parse_subnet(text);
+    for (const auto& [name, item] : state_.packages) {
+        const auto* config = item.active() && subnet ? state_.find_package(name) : nullptr;
+        if (config == nullptr) continue;
+        std::vector<std::string> addresses;
+        for (const auto& one : config->addresses) addresses.push_back(one.address);
+        for (const auto& one : config->resources) addresses.push_back(address_of(one));
+        for (const auto& one : addresses)
+            if (auto address = parse_address(one); address && mainstay::contains(*subnet, *address))
+                return std::string("clients could not reach ").append(name).append(" at ") += one;
+        for (const auto& one : config->monitored_subnets)
+            if (one.subnet == text)
+                return std::string(name).append(" monitors ").append(text) += " and would be halted";
+    }
+    return {};
+}
+
+// The loss of a detached node would go unnoticed, because Mainstay may be stopped there. Names its packages.
+std::string examiner::unmissed(node_id node) const {
+    if (!state_.is_detached(node)) return {};
+    std::string names;
+    for (const auto& [name, item] : state_.packages)
+        if (item.active() && item.owner == node) names += (names.empty() ? "" : ", ") + name;
+    return names.empty() ? names : state_.node_name(node) + " is detached, " + names + " would not fail over";
+}
+
+// The package leaves a halted node, and has a node to go to. The fault may take that node away.
+bool examiner::is_on_its_way(const std::string& name, const cluster::package_state& item,
+                             const std::set<node_id>& left) const {
+    if (item.phase != cluster::package_phase::halting || !left.contains(item.owner) ||
+        !state_.nodes.at(item.owner).halted)
+        return false;
+    auto planned = node_without_fault(name);
+    return planned && planned != item.owner;
+}
+
+node_id examiner::node_without_fault(const std::string& package) const {
+    if (!as_it_is_) as_it_is_.emplace(state_);
+    const auto* planned = as_it_is_->find(package);
+    return planned == nullptr ? node_id{} : planned->where;
+}
+
+// A fault changes only the nodes, the packages and the subnets. The configuration is large, and is copied once.
+cluster::state& examiner::state_to_change() const {
+    if (!changed_) return changed_.emplace(state_);
+    changed_->nodes = state_.nodes;
+    changed_->packages = state_.packages;
+    changed_->subnets = state_.subnets;
+    return *changed_;
+}
+
+// Says which package that now runs on another node could not go on with only the nodes in `left`.
+std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
+    auto& after = state_to_change();
+    std::set<std::string> moving;
+    for (auto& [id, node] : after.nodes)
+        if (!left.contains(id)) node.status = cluster::node_status::fenced;
+    for (auto& [name, item] : after.packages) {
+        if (is_on_its_way(name, item, left)) {
+            item.phase = cluster::package_phase::down;
+            moving.insert(name);
+        }
+        if (!item.active() || left.contains(item.owner)) continue;
+        item.phase = cluster::package_phase::down;
+        for (node_id id : left)
+            if (cluster::is_unfit(after, name, id)) item.node_off[id].reason = "it is unfit";
+        // An instance of a multi-node package belongs to its node. A package that waits already is not this fault's
+        // doing.
+        if (name.find('@') != std::string::npos || !now_.present.contains(item.owner)) continue;
+        auto owner = state_.node_name(item.owner);
+        if (auto runs = unmissed(item.owner); !runs.empty()) return runs;
+        if (!provable(owner) && is_doubted_for_another(owner))
+            return "its fencing device has just failed for another node, " + name + " may wait";
+        if (!provable(owner))
+            return std::string("nothing could prove that ").append(owner).append(" is dead, ").append(name) +
+                   " would wait";
+        if (waits_for_fence_limit(item.owner, left)) return "fence_limit is used up, " + name + " would wait";
+        const auto* config = state_.find_package(name);
+        if (config != nullptr && cluster::state::has_spent_failovers(*config, item, now_.at))
+            return name + " has used up its failover_limit and would stay down";
+        if (auto disk = config == nullptr ? "" : cluster::disk_held_outside(state_, *config, item); !disk.empty())
+            return std::string(name).append(" would stay down: ") += disk;
+        if (auto part = cluster::failed_to_add(state_, name); !part.empty())
+            return std::string(name).append(" did not take ").append(part) +=
+                   " when it was added, and may not start elsewhere";
+        if (cluster::says_never_passed(cluster::service_warning(state_, name)) ||
+            cluster::fails_changed_check(state_, name))
+            return name + " has a check that has never passed, and may fail at its next start";
+        if (!cluster::parts_warned_of(state_, name, "service_busy").empty())
+            return name + " does not serve according to its check, and its next start may wait for that";
+        moving.insert(name);
+    }
+    cut_subnets(after, left, moving);
+    if (without_.network_switch.empty() && moving.empty()) return {};
+    const plan made(after);
+    for (const auto& name : moving) {
+        const auto* item = made.find(name);
+        if (item != nullptr && !item->where) return name + " has nowhere to go";
+        if (auto why = item == nullptr ? "" : why_not_there(made, *item); !why.empty()) return why;
+    }
+    for (const auto& item : made.all())
+        // This includes a package whose switching is off: it runs now, and would start nowhere else.
+        if (item.may_stay() && !item.where && !moving.contains(item.name()) && node_without_fault(item.name()))
+            return item.name() + " would have to make room, and has nowhere to go";
+    return why_unreachable(made);
+}
+
+// If its start fails, the package goes on to the next node.
+bool examiner::has_another_node(const plan& made, const subject& item) const {
+    auto next = made.without(item.where).find(item.name())->where;
+    return next && !cluster::has_failed_start(state_, item.name(), next) &&
+           !may_find_mount_point_busy(state_, item.name(), next);
+}
+
+// The plan gives the package a node. This says why it might not serve there all the same.
+std::string examiner::why_not_there(const plan& made, const subject& item) const {
+    auto head = item.name() + " would go to " + state_.node_name(item.where);
+    if (auto link = cluster::silent_link_of(state_, *item.config, item.where); !link.empty())
+        return head + ", where link " + link + " in the network of its clients is down";
+    if (cluster::has_failed_start(state_, item.name(), item.where) && !has_another_node(made, item))
+        return head + ", where its last start has failed";
+    if (may_find_mount_point_busy(state_, item.name(), item.where) && !has_another_node(made, item))
+        return head + ", where its stray server may keep a mount point busy";
+    if (auto lack = awaited_resource(state_, item.name(), item.where); !lack.empty())
+        return head + ", and its start would wait: " + lack;
+    if (item.config->filesystems.empty()) return {};
+    for (const auto& other : made.all()) {
+        if (&other == &item || !other.now->active() || other.now->owner != item.where) continue;
+        for (const auto& outer : item.config->filesystems)
+            for (const auto& inner : other.config->filesystems)
+                if (lies_in(plain_path(inner.directory), plain_path(outer.directory)))
+                    return head + ", and could not mount " + outer.directory + " over a mount of " + other.name();
+    }
+    return {};
+}
+
+// True if the node reaches this subnet over the failed switch.
+bool examiner::cut(node_id node, const std::string& subnet) const {
+    if (without_.network_switch.empty()) return false;
+    for (const auto& config : state_.config.cluster.nodes) {
+        const auto* found = state_.find_node(config.name) == node ? interface_on(config, subnet) : nullptr;
+        if (found != nullptr) return found->network_switch == without_.network_switch;
+    }
+    return false;
+}
+
+// The nodes will see their subnets down, and the packages that watch them leave.
+void examiner::cut_subnets(cluster::state& after, const std::set<node_id>& left, std::set<std::string>& moving) const {
+    for (node_id node : left)
+        for (auto& [subnet, seen] : after.subnets[node])
+            if (cut(node, subnet)) seen.up = false;
+    for (auto& [name, item] : after.packages) {
+        const auto* config = after.find_package(name);
+        if (!item.active() || config == nullptr || name.find('@') != std::string::npos) continue;
+        const auto& watched = config->monitored_subnets;
+        node_id owner = item.owner;
+        bool leaves =
+            std::any_of(watched.begin(), watched.end(), [&](const auto& one) { return cut(owner, one.subnet); });
+        if (!leaves) continue;
+        item.phase = cluster::package_phase::down;
+        moving.insert(name);
+    }
+}
+
+// A package whose address is on a subnet that nobody watches stays where it can't be reached.
+std::string examiner::why_unreachable(const plan& made) const {
+    for (const auto& item : made.all()) {
+        if (!item.where || item.config == nullptr) continue;
+        for (const auto& address : item.config->addresses) {
+            if (!cut(item.where, address.subnet)) continue;
+            auto text = std::string(item.name()).append(" could not be reached at ").append(address.address);
+            bool watched = std::any_of(item.config->monitored_subnets.begin(), item.config->monitored_subnets.end(),
+                                       [&](const auto& one) { return one.subnet == address.subnet; });
+            return watched ? text : text + ": subnet " + address.subnet + " is not monitored";
+        }
+    }
+    return {};
+}
+
+}  // namespace mainstay::policy
