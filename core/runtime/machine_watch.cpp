@@ -165,9 +165,10 @@ void machine_watch::look_for_missing_programs() {
     auto config = std::make_shared<configuration>(around_.core().state().config);
     auto missing = std::make_shared<std::map<std::string, std::string>>(missing_);
     reads_programs_ = program_reader_.run(
-        [config, missing, places = places_] {
+        [config, missing, places = places_, begun = packages_begun()] {
             *missing = missing_programs(*config, places.node, *missing);
             missing->merge(missing_plugins(*config, places.node, places.plugin_dir));
+            missing->merge(taken_mount_points(*config, places.node, begun));
         },
         [this, missing] {
             reads_programs_ = false;

@@ -166,6 +166,29 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
     return found;
 }
 
+std::map<std::string, std::string> taken_mount_points(const configuration& config, const std::string& node,
+                                                      const std::set<std::string>& begun) {
+    // Packages that exclude each other may share a directory.
+    std::multiset<std::string> directories;
+    for (const auto& package : config.packages)
+        for (const auto& item : package.filesystems) directories.insert(plain_path(item.directory));
+    if (directories.empty()) return {};
+    std::map<std::string, std::string> device_at;
+    for (const auto& [device, directory] : read_mounted_devices()) device_at[directory] = device;
+    std::map<std::string, std::string> found;
+    for (const auto& package : config.packages) {
+        if (begun.contains(package.name) || !package.may_run_on(node) || !package.external_pre_scripts.empty())
+            continue;
+        for (const auto& item : package.filesystems) {
+            const auto directory = plain_path(item.directory);
+            if (!device_at.contains(directory) || directories.count(directory) > 1) continue;
+            if (auto own = number_of(item.name); !own.empty() && own != device_at.at(directory))
+                (found[package.name] = "another file system is mounted on ").append(directory).append(" on ") += node;
+        }
+    }
+    return found;
+}
+
 std::map<std::string, std::string> missing_plugins(const configuration& config, const std::string& node,
                                                    const std::string& plugin_dir) {
     std::map<std::string, std::string> found;

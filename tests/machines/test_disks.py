@@ -39,5 +39,7 @@ class Disks(MachinesCase):
         self.on("node1", "mkdir /srv/a; systemd-run -u backup -p Type=exec -p ReadOnlyPaths=/srv/a sleep 9000; "
                          "systemd-run -u other -p Type=exec -p ProtectSystem=strict sleep 9000")
         self.on("node1", "hactl package halt data && hactl package start data && systemctl is-active other")
-        self.on("node2", "rm /sbin/fsck.ext4; hactl cluster check")
+        self.on("node2", "mount -t tmpfs other /srv; hactl cluster check")
+        self.until("node1", "hactl status | tr -s ' \\n' ' '", "another file system is mounted on /srv on node2")
+        self.on("node2", "umount /srv; rm /sbin/fsck.ext4; hactl cluster check")
         self.until("node1", "hactl status | tr -s ' \\n' ' '", "/sbin/fsck.ext4 is missing on node2")

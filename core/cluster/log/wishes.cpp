@@ -164,8 +164,9 @@ verdict wait_for_run_on(const waiting& now, const std::string& name, const std::
     if (!elsewhere) return found;
     auto off = item->second.node_off.find(wanted);
     auto why = off == item->second.node_off.end() ? std::string() : ": " + off->second.reason;
-    return verdict::failed("package " + name + " did not start on " + node + why + "; it runs on " +
-                           now.state.node_name(item->second.owner));
+    // Without a reason we don't know how far it came: that node may have been lost after the start.
+    return verdict::failed("package " + name + (why.empty() ? " is not on " : " did not start on ") + node + why +
+                           "; it runs on " + now.state.node_name(item->second.owner));
 }
 
 // Of a package on a silent node we know only what it did last.
