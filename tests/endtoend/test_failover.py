@@ -1,4 +1,5 @@
 """Nodes that die, move and halt: the package is back, elsewhere, once."""
+import os
 import signal
 import unittest
 

@@ -332,7 +332,7 @@ class Lab:
 
     @staticmethod
     def wait_ended(what, pid):
-        """A process loses its command line before it closes its files. So processes() can't tell that a lock is free."""
+        """A process loses its command line before it closes its files. So processes() can't tell its end."""
         try:
             handle = os.pidfd_open(pid)
         except ProcessLookupError:
