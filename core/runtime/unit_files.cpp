@@ -314,6 +314,38 @@ std::string ties_of(const std::set<std::string>& family) {
     return std::accumulate(ties.begin(), ties.end(), std::string());
 }
 
+// True for a disk or an image that only one machine may mount.
+bool mounts_a_disk(std::filesystem::path unit) {
+    if (unit.extension() != ".mount" && unit.extension() != ".automount") return false;
+    unit.replace_extension(".mount");
+    for (const auto& type : named_by(unit, {"Type"}))
+        if (type == "gfs2" || type == "ocfs2" || type == "squashfs" || type == "iso9660") return false;
+    const auto sources = named_by(unit, {"What"});
+    return std::any_of(sources.begin(), sources.end(), [](const std::string& word) {
+        std::error_code none;
+        return word.starts_with("/dev/") || word.ends_with("UUID") || word.ends_with("LABEL") ||
+               (word.starts_with('/') && std::filesystem::is_regular_file(word, none));
+    });
+}
+
+bool is_mounted_at_boot(const std::string& unit) {
+    for (const char* target : {"local-fs.target", "remote-fs.target", "multi-user.target"})
+        for (const char* list : {".wants", ".requires"})
+            for (const auto& link : entries_in(target, list))
+                if (link.filename() == unit) return true;
+    return false;
+}
+
+// Names a disk that the start would mount. One that the halt would also unmount comes first.
+std::string disk_among(const std::set<std::string>& family, const std::string& started) {
+    for (const auto& name : family)
+        if (mounts_a_disk(name)) return "OwnDisk=" + name + ' ';
+    std::istringstream names(started);
+    for (std::string name; names >> name;)
+        if (name != "-.mount" && mounts_a_disk(name) && !is_mounted_at_boot(name)) return "OtherDisk=" + name + ' ';
+    return {};
+}
+
 std::string cut_to_fit(std::string words, std::size_t bytes_max) {
     if (words.size() > bytes_max) words.erase(words.rfind(' ', bytes_max) + 1) += "Cut=yes ";
     return words;
@@ -357,6 +389,7 @@ program_seen look_at_unit(const std::string& unit, std::set<std::string> family)
     out.at_boot = !out.writer.empty();
     if (!out.at_boot && running != own) out.writer = running;
     out.digest = cut_to_fit(out.digest, unit_names_max) + cut_to_fit(ties_of(family), unit_names_max / 4);
+    out.digest += disk_among(family, started);
     for (const char* key : {"RefuseManualStart", "RefuseManualStop", "Persistent"})
         if (auto words = named_by(own, {key}); !words.empty() && is_yes(words.back()))
             out.digest.append(key).append("=yes ");

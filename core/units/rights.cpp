@@ -38,6 +38,11 @@ word_list first_lines_of(const std::string& path) {
     return out;
 }
 
+bool leaves_quote_open(const std::string& line) {
+    const auto first = line.find_first_of("\"'");
+    return first != std::string::npos && line.rfind(line[first]) == first;
+}
+
 // With the pattern itself, which stands for the files that somebody could still make.
 word_list files_that_match(const std::string& pattern) {
     word_list out{pattern};
@@ -84,6 +89,11 @@ bool is_mask(const std::filesystem::path& file) {
     std::error_code none;
     return file == "/dev/null" ||
            (file.parent_path() / std::filesystem::read_symlink(file, none)).lexically_normal() == "/dev/null";
+}
+
+bool starts_another_unit(const command& each) {
+    return has_word({"systemctl", "service", "invoke-rc.d"}, std::filesystem::path(each.program).filename()) &&
+           (has_word(each.arguments, "start") || has_word(each.arguments, "restart"));
 }
 
 bool has_own_user(const settings& unit) {
@@ -140,6 +150,8 @@ public:
                 if (stays_root || !each.flags) look_at_what_is_named(each);
                 if (stays_root && !is_plain_command(command_of(each))) key_of_code_ = key;
             }
+        if (found_.doubt.empty() && keeps_root_ && !unread_file_.empty())
+            found_.doubt = "a value of several lines in " + unread_file_ + " hides who may change what root runs";
         if (found_.doubt.empty() && !key_of_code_.empty())
             found_.doubt = key_of_code_ + "= " + std::string(not_plain_text);
         // MariaDB's unit makes a directory for its user, for example. No administrator could act on a warning of that.
@@ -175,15 +187,34 @@ private:
             " Asserts Conditions ControlGroup Description ExecPaths ExecSearchPath InaccessiblePaths NoExecPaths "
             "PIDFile Paths ReadOnlyPaths ReadWritePaths RequiresMountsFor StatusText WantsMountsFor What "
             "Where WorkingDirectory ";
-        // The source of a mount and the directory of a pid file may be a user's. But no user may put a link there.
-        const std::filesystem::path pid_file(unit_.one("PIDFile"));
-        for (const auto& place : {std::filesystem::path(unit_.one("What")), pid_file.parent_path()})
-            if (auto who = writer_of(place.parent_path()); !who.empty())
-                found_.doubt = who.append(" may change ") += place;
+        doubt_way_to(std::filesystem::path(unit_.one("PIDFile")).parent_path());
+        for (const auto& kind : directory_kinds)
+            for (const auto& name : unit_.all(kind.key)) doubt_way_to(kind.place + name);
+        look_at_mount();
         for (const auto& [key, words] : unit_.values)
             for (const auto& word : words)
                 if (word.starts_with('/') && harmless.find(' ' + key + ' ') == std::string_view::npos)
                     doubt_paths_in(as_shell_word(word));
+    }
+
+    void look_at_mount() {
+        const auto source = unit_.one("What");
+        doubt_way_to(source);
+        if (unit_.one("ActiveState") == "active") return;
+        doubt_way_to(unit_.one("Where"));
+        // The owner of an image can put a set-user-id program into it.
+        if (std::error_code none; std::filesystem::is_regular_file(source, none)) doubt_paths_in(as_shell_word(source));
+        auto options = unit_.one("Options");
+        std::replace_if(
+            options.begin(), options.end(), [](char c) { return c == '=' || c == ':'; }, ',');
+        std::istringstream words(options);
+        for (std::string word; std::getline(words, word, ',');)
+            if (word.starts_with('/')) doubt_way_to(word);
+    }
+
+    // The place itself may be a user's. But no user may put a link there.
+    void doubt_way_to(const std::filesystem::path& place) {
+        if (auto who = writer_of(place.parent_path()); !who.empty()) found_.doubt = who.append(" may change ") += place;
     }
 
     void read_environment() {
@@ -203,6 +234,7 @@ private:
                     continue;
                 }
                 for (auto& line : first_lines_of(file)) {
+                    if (leaves_quote_open(line)) unread_file_ = file;
                     std::erase_if(line, [](char c) { return c == '"' || c == '\''; });
                     lines.push_back(std::move(line));
                 }
@@ -272,6 +304,8 @@ private:
                          !has_word(read_no_settings, std::filesystem::path(each.program).filename());
         if (!is_of_root_ && uses_home && found_.doubt.empty())
             found_.doubt = "the unit's user may change the HOME of " + each.program;
+        if (found_.doubt.empty() && starts_another_unit(each))
+            found_.doubt = each.program + " starts a unit, and nobody checks who may change that one (use Wants=)";
         doubt_paths_in(line);
         for (const auto& name : names_used_by(wants_doubts_ ? line : ""))
             if (found_.doubt.empty()) found_.doubt = doubts_.about(name);
@@ -330,6 +364,7 @@ private:
     bool keeps_root_ = false;  // in at least one command
     bool is_as_shipped_ = true;
     std::string key_of_code_;  // of a command of root's that is not plain
+    std::string unread_file_;  // an environment file that systemd may read in another way than we do
     word_list environment_files_;
     shell_variables variables_;
     std::set<std::string> seen_;

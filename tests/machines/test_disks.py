@@ -21,9 +21,20 @@ class Disks(MachinesCase):
             numbers = subprocess.check_output(["stat", "-c", "%Hr %Lr", made.stdout.strip()], text=True)
             self.on(node, f"mknod /dev/shared b {numbers}")
 
+    def systemd_may_not_mount_it(self):
+        units = {"media.mount": "[Mount]\nWhat=/dev/shared\n",
+                 "shop.service": "[Unit]\nRequiresMountsFor=/media\n[Service]\nExecStart=/bin/sleep 9000\n"}
+        for unit, level in zip(units, ("error", "warning")):
+            self.machines.write("node1", f"/etc/systemd/system/{unit}", units[unit])
+            self.machines.write("node1", "/root/u.conf", "package_name u\nresource_name r\n"
+                                f"resource_plugin systemd-unit\nresource_param unit {unit}\n")
+            self.assertRegex(self.on("node1", "hactl package add --plan u.conf 2>&1", check=False),
+                             f"{level}: .* media.mount mounts a disk")
+
     def test_a_disk_that_is_mounted_by_hand_is_not_mounted_again(self):
         self.form_as_the_readme_says()
         self.give_each_node_the_disk()
+        self.systemd_may_not_mount_it()
         self.machines.write("node1", "/root/data.conf", DATA)
         self.on("node2", "mount /dev/shared /mnt")
         self.assertIn("is mounted on /mnt on node2", self.on("node1", "! hactl package add data.conf 2>&1"))

@@ -60,6 +60,13 @@ WARNED_OF = {
     "mounts": {"mounts.service": "[Unit]\nRequiresMountsFor=/mnt\n[Service]\nExecStart=/mnt/server\n",
                "mnt.mount": "[Mount]\nWhat=/var/lib/app\nWhere=/mnt\nOptions=bind\n"},
     "srv.mount": {"srv.mount": "[Mount]\nWhat=/var/lib/app/public\nWhere=/srv\nOptions=bind\n"},
+    "var-lib-app-m.mount": {"var-lib-app-m.mount": "[Mount]\nWhat=/opt\nOptions=bind\n"},
+    "image.mount": {"image.mount": "[Mount]\nWhat=/opt/image\nOptions=loop\n"},
+    "layers.mount": {"layers.mount": "[Mount]\nWhat=overlay\nOptions=lowerdir=/opt:/var/lib/app/low\n"},
+    "nested": {"nested.service": AS_USER + "StateDirectory=app/one/data\n"},
+    "calls": {"calls.service": HARMLESS + "ExecStartPre=/bin/systemctl start forgot\n"},
+    "lines": {"lines.service": f"[Service]\nEnvironmentFile={UNITS}/lines\nExecStart=/usr/bin/env $P\n",
+              "lines": f'P={HIS}\nQ="\nP=/bin/true\n"\n'},
     "pid": {"pid.service": AS_USER + "PIDFile=/var/lib/app/run/pid\n"},
     "cell": {"cell.service": AS_USER + "RootDirectory=/var/lib/app\n"},
     "home": {"home.service": AS_USER + "WorkingDirectory=~\nExecStartPre=+/bin/true\n"},
@@ -120,7 +127,7 @@ class RootCommands(MachinesCase):
             for name, text in files.items():
                 self.on("node1", f"mkdir -p $(dirname {UNITS}/{name})")
                 self.machines.write("node1", f"{UNITS}/{name}", text)
-        self.on("node1", "systemctl daemon-reload")
+        self.on("node1", "install -o postgres /dev/null /opt/image; systemctl daemon-reload")
         for unit in all_units:
             with self.subTest(unit):
                 said = self.machines.wait("systemd has answered the check", lambda unit=unit: self.answered(unit))

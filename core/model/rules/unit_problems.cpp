@@ -90,6 +90,22 @@ void judge_timer(const named_program& item, const program_looks& looks, problems
                "if that does harm, switch it off with systemctl edit");
 }
 
+// systemd calls a mount inactive while a user's namespace or a renamed directory still holds its disk.
+void judge_disks_of_unit(const named_program& item, const program_looks& looks, problems& found) {
+    for (const bool is_own : {true, false}) {
+        const std::string key = is_own ? " OwnDisk=" : " OtherDisk=";
+        const auto nodes = nodes_that_say(key, item, looks);
+        if (item.nodes.size() < 2 || nodes.empty()) continue;
+        const auto& said = seen_on(looks, nodes.front(), item)->digest;
+        std::string text;
+        std::istringstream(said.substr(said.find(key) + key.size())) >> text;
+        text += is_own ? " mounts a disk, and nothing would check that a halt has freed it"
+                       : " mounts a disk when this unit starts, and a halt does not unmount it";
+        report(found, item, is_own && item.required,
+               text + ". A shared disk could be mounted on two nodes; give it to the package with fs_name instead");
+    }
+}
+
 void judge_late_answers(const named_program& item, const program_looks& looks, problems& found) {
     std::vector<std::string> late;
     for (const auto& node : item.new_on)
@@ -144,6 +160,7 @@ void judge_unit(const named_program& item, const program_looks& looks, problems&
     judge_writers_of_unit(item, looks, found);
     judge_unit_beside_mainstay(item, looks, found);
     judge_timer(item, looks, found);
+    judge_disks_of_unit(item, looks, found);
     judge_late_answers(item, looks, found);
     judge_parts_of_unit(item, looks, found);
     std::vector<std::string> missing;
