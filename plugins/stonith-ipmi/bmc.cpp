@@ -29,10 +29,17 @@ constexpr std::string_view wrong_bmc = "another BMC answers than at the first lo
 // Words of `ipmitool -v`.
 constexpr std::string_view no_session = "Unable to establish IPMI";
 constexpr std::string_view no_answer = "Get Auth Capabilities error";
+constexpr std::string_view refused_session = "Error in open session response";
 constexpr std::string_view wrong_password = "HMAC is invalid";
 constexpr std::string_view wrong_user = "unauthorized name";
 
 bool says(const kit::command_end& end, std::string_view words) { return end.output.find(words) != std::string::npos; }
+
+bool has_timed_out(const kit::command_end& end) {
+    // When a step of the login gets no answer, ipmitool goes on to the last one. That fails without a reason.
+    return end.what == kit::command_end::how::timed_out || says(end, no_answer) ||
+           (says(end, "Set Session Privilege") && says(end, " failed\n"));
+}
 
 // A wrong password is not tried a second time: BMCs lock an account after a few failed logins.
 bool another_cipher_may_help(const kit::command_end& end) {
@@ -153,12 +160,17 @@ bmc::reply bmc::power_at(const std::string& level, const std::string& action, cl
     auto end = run(level, action, deadline);
     if (ciphers_.size() > 1 && another_cipher_may_help(end)) {
         std::swap(ciphers_.front(), ciphers_.back());
-        end = run(level, action, deadline);
+        auto second = run(level, action, deadline);
+        // If only the second suite is refused, the first login has failed for another reason, such as a lost datagram.
+        if (says(second, refused_session) && !says(end, refused_session))
+            std::swap(ciphers_.front(), ciphers_.back());
+        else
+            end = std::move(second);
     }
     bool no_login = says(end, no_session) || end.what == kit::command_end::how::not_started;
     auto problem = end.exited_with(0) ? std::string() : explain(end);
     // IPMI does not sign a refusal.
-    if (says(end, no_session) && !says(end, no_answer) && notes_.is_known())
+    if (says(end, no_session) && !has_timed_out(end) && notes_.is_known())
         problem +=
             ". A login there has worked before. If nothing was changed since, somebody may be forging the answers";
     return {end.output, std::move(problem), no_login};
@@ -192,7 +204,7 @@ std::string bmc::explain(const kit::command_end& end) const {
         return title() + ": " + end.output + ". If you have replaced it, type on each node: rm " + notes_.file();
     const auto user = node_.params.text("user");
     if (says(end, "Address lookup")) return title() + ": this name is not known. Give its address as host";
-    if (says(end, no_answer) || end.what == kit::command_end::how::timed_out) return silent("timed out");
+    if (has_timed_out(end)) return silent("timed out");
     if (says(end, wrong_password))
         return title() + " refuses the password of " + user + ". Correct " + node_.params.text("password_file");
     if (says(end, wrong_user)) return title() + " has no user " + user + ". Correct the parameter user";
@@ -201,7 +213,7 @@ std::string bmc::explain(const kit::command_end& end) const {
                ". Give the account that level, or set the parameter privilege";
     if (says(end, "insufficient resources"))
         return title() + " has no free session. Look for other programs that log in there";
-    if (says(end, "open session response"))
+    if (says(end, refused_session))
         return title() + " refuses a session with cipher suite " + (ciphers_.size() > 1 ? "17 or 3" : ciphers_[0]) +
                ". Set the parameter cipher to one that `ipmitool lan print` lists on that machine";
     return title() + ": ipmitool: " + end.text();

@@ -157,6 +157,25 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a cipher suite that signs nothing is re
     CHECK_THAT(test::host_process(config({{"cipher", "1"}})).refusal(), Contains("does not sign"));
 }
 
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a login that is cut off is not called a refusal") {
+    const std::string lost = GENERATE("16", "18");  // the request for a session, or the first message of the login
+    test::child way({"/usr/bin/python3", "-c", R"(
+import socket, sys
+near, far = socket.socket(type=socket.SOCK_DGRAM), socket.socket(type=socket.SOCK_DGRAM)
+near.bind(("127.0.0.1", 624))
+far.connect(("127.0.0.1", 623))
+while True:
+    data, asker = near.recvfrom(2048)
+    if data[4:6] != bytes([6, int(sys.argv[1])]):
+        far.send(data)
+        near.sendto(far.recv(2048), asker)
+)",
+                     lost},
+                    [this] { net.enter(); });
+    REQUIRE(test::eventually([this] { return !net.shell("ss -Hlun sport = 624").empty(); }));
+    CHECK_THAT(failure({{"port", "624"}, {"cipher", "3"}}), Contains("timed out"));
+}
+
 TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: an unsigned answer proves nothing") {
     // Somebody on the way passes the login on, and answers each command after it with "off", in every numbering.
     test::child forger({"/usr/bin/python3", "-c", R"(
