@@ -93,17 +93,14 @@ std::string state::resource_text(const std::string& name, node_id node) const {
 }
 
 bool state::has_subnet_grace(node_id node, const std::string& subnet) const {
-    bool runs = false;
     for (const auto& [name, item] : packages) {
-        const auto* package = item.owner == node ? find_package(name) : nullptr;
+        const auto* package = item.owner == node && item.phase == package_phase::running ? find_package(name) : nullptr;
         if (package == nullptr) continue;
         const auto& watched = package->monitored_subnets;
-        if (std::none_of(watched.begin(), watched.end(), [&](const auto& one) { return one.subnet == subnet; }))
-            continue;
-        if (item.phase == package_phase::starting) return false;
-        runs = runs || item.phase == package_phase::running;
+        if (std::any_of(watched.begin(), watched.end(), [&](const auto& one) { return one.subnet == subnet; }))
+            return true;
     }
-    return runs;
+    return false;
 }
 
 std::vector<std::string> state::monitored_subnets() const {

@@ -174,6 +174,14 @@ bool conditions::has_subnet_down(const package_config& config) const {
     });
 }
 
+bool conditions::keeps_loss_back(const view& now, const package_config& config) const {
+    return std::any_of(config.monitored_subnets.begin(), config.monitored_subnets.end(), [&](const auto& item) {
+        auto seen = subnets_.find(item.subnet);
+        return seen != subnets_.end() && seen->second.is_in_grace(now.at) &&
+               now.state.has_subnet_grace(now.self.id, item.subnet);
+    });
+}
+
 bool conditions::went_with_subnet(const view& now, const package_config& config, const std::string& failure) const {
     return std::any_of(config.addresses.begin(), config.addresses.end(), [&](const auto& item) {
         auto seen = subnets_.find(item.subnet);
