@@ -26,6 +26,9 @@ inline constexpr const char* never_answered = "does not answer yet, and has not 
 [[nodiscard]] std::vector<std::string> parts_warned_of(const state& current, const std::string& instance,
                                                        std::string event);
 
+// The warning that another machine has an address of the running package; or empty.
+[[nodiscard]] std::string address_conflict(const state& current, const std::string& instance);
+
 // The service of this warning has started, and has not answered since.
 [[nodiscard]] bool says_not_ready(const std::string& warning);
 // The warning says `never_passed` in Mainstay's own words.

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/disk_words.hpp"
+#include "cluster/service_warnings.hpp"
 #include "cluster/state.hpp"
 #include "model/mount_path.hpp"
 #include "model/parts.hpp"
@@ -57,7 +58,7 @@ inline constexpr std::string_view stray_blocks_start = "and the package can't st
     return {};
 }
 
-// The words of the alarm, or empty. The node lacks a program, or any node has an address or a disk of the package by
+// The words of the alarm, or empty. The node lacks a program, or any machine has an address or a disk of the package by
 // itself. Except for a disk, a start is still tried, because the report may be a minute old. But nobody should count on
 // it.
 [[nodiscard]] inline std::string why_unfit(const state& current, const std::string& instance, node_id node) {
@@ -70,6 +71,7 @@ inline constexpr std::string_view stray_blocks_start = "and the package can't st
         if (auto text = alarm_of(stray_event, id);
             other.status == node_status::up && text.ends_with(stray_blocks_start))
             return text;
+    if (auto text = address_conflict(current, instance); !text.empty()) return text;
     // The plugin systemd-unit refuses to start beside such a server.
     if (auto text = alarm_of(stray_event, node); text.find(" runs outside of systemd") != std::string::npos)
         return text;

@@ -45,10 +45,10 @@ int take_address(nl_msg* raw, void* out) {
     if (local == nullptr) return NL_OK;
     std::memcpy(item.local.octets.data(), nla_data(local),
                 std::min<std::size_t>(static_cast<std::size_t>(nla_len(local)), item.local.octets.size()));
-    if (auto* attribute = nlmsg_find_attr(nlmsg_hdr(raw), sizeof(ifaddrmsg), IFA_LABEL)) {
-        std::string_view label(nla_get_string(attribute));
-        bool has_room = label.size() + own_label.size() < IFNAMSIZ;
-        item.foreign = has_room && !label.ends_with(own_label);
+    if (auto* label = nlmsg_find_attr(nlmsg_hdr(raw), sizeof(ifaddrmsg), IFA_LABEL)) {
+        const std::string_view text(nla_get_string(label));
+        item.foreign = !text.ends_with(own_label);
+        item.can_be_marked = text.size() + own_label.size() < IFNAMSIZ;
     }
     if (auto* protocol = nlmsg_find_attr(nlmsg_hdr(raw), sizeof(ifaddrmsg), attribute_protocol)) {
         dump.protocols = true;
@@ -208,6 +208,7 @@ std::string kernel::add(const assigned_address& what, const std::string& link_na
     nla_put_u8(request.get(), attribute_protocol, own_protocol);
     if (what.local.family == AF_INET) {
         const auto label = link_name + std::string(own_label);
+        // With a long name, only the protocol and the plugin's note tell that the address is ours.
         if (label.size() < IFNAMSIZ) nla_put_string(request.get(), IFA_LABEL, label.c_str());
     }
     const int code = send(std::move(request));

@@ -33,8 +33,9 @@ struct assigned_address {
     int link_index = 0;
     address local;
     unsigned prefix = 0;
-    bool foreign = false;    // surely not added by this plugin
-    bool announced = false;  // made from a router advertisement, which anybody on that network can send
+    bool foreign = false;       // surely not added by this plugin
+    bool announced = false;     // made from a router advertisement, which anybody on that network can send
+    bool can_be_marked = true;  // false if the name of its interface leaves no room for our label
 };
 
 struct route {

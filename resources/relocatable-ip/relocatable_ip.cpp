@@ -2,6 +2,7 @@
 // away, status looks, prepare asks the network whether somebody else has the address.
 #include <mainstay/plugin.hpp>
 
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -13,6 +14,7 @@
 
 #include "address.hpp"
 #include "announcer.hpp"
+#include "base/address_words.hpp"
 #include "kernel.hpp"
 #include "probe.hpp"
 
@@ -124,6 +126,7 @@ public:
 
     sdk::answer status() {
         auto there = find_address();
+        if (there && started_ && !there->can_be_marked) there->foreign = false;
         if (there && there->foreign && started_) {
             if (auto text = take_over(*there); !text.empty()) return {sdk::outcome::unknown, describe(text)};
             there = find_address();
@@ -139,6 +142,8 @@ public:
                         describe("is here, but its default route via " + ip::to_string(*gateway_) + " is gone")};
             // Mainstay asks when another node is heard again, which may have drawn the clients to itself.
             if (serves_) announcer_.renew(address_, link.index, link.hardware);
+            if (auto other = other_owner(link); !other.empty())
+                return {sdk::outcome::unknown, describe("is here, but " + other + mainstay::has_address_too)};
             return {sdk::outcome::ok, {}, {{"interface", link.name}}};
         }
         return {sdk::outcome::unknown, describe("was on an interface that just went away")};
@@ -179,6 +184,18 @@ public:
 private:
     [[nodiscard]] std::string describe(const std::string& text) const { return ip::to_string(address_) + " " + text; }
     [[nodiscard]] sdk::answer failed(const std::string& text) const { return {sdk::outcome::failed, describe(text)}; }
+
+    // Not for IPv6, where the answer goes to everybody, and would draw the clients to the other machine.
+    std::string other_owner(const ip::link& link) {
+        constexpr auto patience = 30ms;
+        if (!serves_ || address_.family != AF_INET) return {};
+        const auto owner = ip::probe(sender_, address_, link.index, link.hardware, patience).owner;
+        if (!owner) return {};
+        // Another interface of this machine in the same network answers too.
+        for (const auto& own : kernel_.links())
+            if (own.hardware == *owner) return {};
+        return ip::to_string(*owner);
+    }
 
     // The named interface, or the one that has another address in the subnet; with carrier first.
     std::optional<ip::link> find_link(std::string& problem) {

@@ -2,6 +2,7 @@
 // stands in `hactl status` until the node takes it back, or the package has ended.
 #include <algorithm>
 
+#include "base/address_words.hpp"
 #include "cluster/log/fold.hpp"
 #include "cluster/service_warnings.hpp"
 
@@ -110,6 +111,14 @@ std::vector<std::string> parts_warned_of(const state& current, const std::string
          ++item)
         if (piece_of_warning(item->second.text, 1) == event) parts.push_back(item->first.substr(begin.size()));
     return parts;
+}
+
+std::string address_conflict(const state& current, const std::string& instance) {
+    for (const auto& part : parts_warned_of(current, instance, "resource_in_doubt"))
+        if (const auto& text = current.alarms.at(part_alarm(instance) + part).text;
+            part.starts_with("address ") && text.ends_with(has_address_too))
+            return text;
+    return {};
 }
 
 bool fails_changed_check(const state& current, const std::string& instance) {

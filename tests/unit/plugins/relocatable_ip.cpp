@@ -69,6 +69,29 @@ TEST_CASE("relocatable-ip: an address of the machine's own stays the machine's")
     }
 }
 
+TEST_CASE("relocatable-ip: a long name of an interface does not make its addresses ours") {
+    const segment net;
+    net.one.shell("ip link set e0 down; ip link set e0 name enp129s0f0np0 up");
+    test::host_process own(address("10.98.0.1", "10.98.0.0/24"), &net.one);
+    CHECK(own.call(verb::start).outcome == outcome::not_running);
+    CHECK(own.call(verb::stop).outcome == outcome::ok);
+    test::host_process one(address("10.98.0.50", "10.98.0.0/24"), &net.one);
+    CHECK(one.call(verb::start).outcome == outcome::ok);
+    CHECK(one.call(verb::stop).outcome == outcome::ok);
+    CHECK_THAT(net.one.shell("ip addr"), Contains("10.98.0.1/") && !Contains("10.98.0.50/"));
+}
+
+TEST_CASE("relocatable-ip: the status names another machine that has taken the address") {
+    const segment net;
+    test::host_process one(address("10.98.0.50", "10.98.0.0/24"), &net.one);
+    REQUIRE(one.call(verb::start).outcome == outcome::ok);
+    net.two.shell("ip addr add 10.98.0.50/24 dev e0");
+    CHECK(test::eventually([&] { return one.call(verb::status).text.find(net.mac_two) != std::string::npos; }));
+    CHECK(one.call(verb::status).outcome != outcome::failed);  // which would fail a package that has it as a resource
+    net.two.shell("ip addr del 10.98.0.50/24 dev e0");
+    CHECK(one.call(verb::status).outcome == outcome::ok);
+}
+
 TEST_CASE("relocatable-ip: an address that was put back by hand is the package's again") {
     const segment net;
     using pair = std::pair<std::string, std::string>;
