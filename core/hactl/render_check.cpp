@@ -50,6 +50,7 @@ health health_of(const json& status) {
         bool on_demand = text_of(member(package, "switching_by"), "reason") == "auto_run no";
         // During a move, a package that has a node waits for its turn.
         bool is_stuck = state == "waiting" && (!moves || text_of(package, "next").empty());
+        is_stuck = is_stuck || (state == "starting" && !member(package, "not_added").empty());
         bool bad = state == "failed" || state == "lost" || is_stuck || state == "unknown";
         running += state == "running" ? 1 : 0;
         if (state == "running" && !is_set(package, "switching") && !on_demand)
@@ -60,6 +61,10 @@ health health_of(const json& status) {
             warnings.push_back(name + " has no node to fail over to");
         if (is_set(package, "next_is_unfit") && member(status, "alarms").empty())  // else an alarm says more
             warnings.push_back(name + " would not come up on " + text_of(package, "next") + ": see hactl status");
+        if (is_set(package, "ended_by_failure")) {
+            critical.push_back(name + " has failed, and stays down because its switching is off");
+            continue;
+        }
         if (state == "running" || (state == "halted" && on_demand)) continue;
         (bad ? critical : warnings).push_back(fmt::format("{} is {}", name, state));
     }

@@ -41,6 +41,7 @@ public:
     // True when it is the answer to one of this class's calls.
     bool answered(const node::plugin_answer& item) { return servers_.answered(item); }
     [[nodiscard]] std::string key_trouble() const;
+    [[nodiscard]] const std::vector<std::string>& fstab_troubles() const { return in_fstab_; }
     [[nodiscard]] bool is_service_disabled() const { return files_.service_disabled; }
     [[nodiscard]] bool is_store_removed() const { return files_.store_removed; }
 
@@ -76,6 +77,7 @@ private:
     bool programs_seen_ = false;
     std::map<std::string, std::string> strays_;   // as the last look found them
     std::map<std::string, std::string> missing_;  // programs, by package
+    std::vector<std::string> in_fstab_;
     node::strays_seen told_{.complete = false};
     stray_servers servers_;
     service_files files_;

@@ -38,6 +38,15 @@ std::string number_of(const std::string& name) {
     return std::to_string(major(info.st_rdev)) + ':' + std::to_string(minor(info.st_rdev));
 }
 
+bool is_in_fstab(const std::string& number) {
+    std::ifstream table("/etc/fstab");
+    for (std::string line; !number.empty() && std::getline(table, line);) {
+        std::erase(line, '"');
+        if (std::string source; std::istringstream(line) >> source && number_of(source) == number) return true;
+    }
+    return false;
+}
+
 // Those that come before its resources: they may bring a unit.
 bool has_scripts(const configuration& config, const std::string& package) {
     return std::any_of(config.packages.begin(), config.packages.end(), [&package](const auto& item) {
@@ -82,16 +91,17 @@ mounted_devices read_mounted_devices(const std::string& mountinfo) {
 std::string mount_point_of(const std::string& device) {
     const auto number = number_of(device);
     if (number.empty()) return {};
-    if (auto now = read_mounted_devices()[number]; !now.empty()) return now;
-    std::ifstream table("/etc/fstab");
-    for (std::string line; std::getline(table, line);) {
-        std::erase(line, '"');
-        std::string source, directory, type, options;
-        std::istringstream(line) >> source >> directory >> type >> options;
-        if (number_of(source) == number && (',' + options + ',').find(",noauto,") == std::string::npos)
-            return directory + " at each boot";
-    }
-    return {};
+    return is_in_fstab(number) ? std::string(disk_in_fstab) : read_mounted_devices()[number];
+}
+
+std::vector<std::string> disks_in_fstab(const configuration& config, const std::string& node) {
+    std::vector<std::string> out;
+    for (const auto& package : config.packages)
+        for (const auto& item : package.filesystems)
+            if (!package.everywhere() && package.may_run_on(node) && checking::has_whole_disk(item) &&
+                is_in_fstab(number_of(item.name)))
+                out.push_back(fstab_text(item.name, node));
+    return out;
 }
 
 std::map<std::string, std::string> stray_parts(const configuration& config, const std::set<std::string>& begun,

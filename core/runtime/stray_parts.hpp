@@ -17,8 +17,10 @@ using mounted_devices = std::map<std::string, std::string>;
 // Not for the loop's thread: a user who owns a directory above a mount can make its line hundreds of megabytes long.
 // Only the beginning of each line is kept.
 [[nodiscard]] mounted_devices read_mounted_devices(const std::string& mountinfo = "/proc/self/mountinfo");
-// For an fs_name. Empty if it is no device that is mounted, now or by /etc/fstab.
+// For an fs_name. Returns the answer to mounted_prefix.
 [[nodiscard]] std::string mount_point_of(const std::string& device);
+// Returns a sentence for each disk of a package that this machine has in /etc/fstab.
+[[nodiscard]] std::vector<std::string> disks_in_fstab(const configuration& config, const std::string& node);
 
 // Returns a description for each package: "10.77.0.100, on eth0". It leaves out multi-node packages, and the packages
 // in `begun`, which run, start or halt here.

@@ -97,6 +97,29 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "touch /run/broken; systemctl kill app1.2")
         self.runs_on("node2", "db")
         self.refused("node1", "pgrep -x sleep")
+        self.a_node_with_an_enabled_unit_stays_in_the_list()
+        self.a_crash_with_switching_off_is_critical()
+        self.an_address_that_another_machine_has_is_no_protection()
+
+    def a_node_with_an_enabled_unit_stays_in_the_list(self):
+        self.on("node1", "systemctl add-wants multi-user.target app1.2; sed -i /node1/d db.conf")
+        self.assertIn("takes its lock away", self.refused("node1", "hactl package change db.conf"))
+        self.on("node1", "systemctl disable app1.2; hactl package change db.conf")
+
+    def a_crash_with_switching_off_is_critical(self):
+        self.on("node2", "hactl package halt db")
+        self.assertNotIn("db has failed", self.on("node2", "hactl status --check", check=False))
+        self.on("node2", "hactl package start db; systemctl stop app1.2")
+        self.until("node2", "hactl status --check; true", "CRITICAL: package db has failed")
+        self.on("node2", "hactl package disable db")
+        self.assertNotIn("db has failed", self.on("node2", "hactl status --check", check=False))
+
+    def an_address_that_another_machine_has_is_no_protection(self):
+        self.on("node2", "ip netns add other; ip link add link eth0 name e netns other type macvlan; "
+                         "ip -n other address add 10.77.0.100/24 dev e; ip -n other link set e up")
+        self.on("node1", "systemctl reload mainstay")  # a new daemon looks at once
+        self.until("node1", "hactl status --check; true", "has it too")
+        self.assertIn("has it too", self.refused("node1", "hactl package move web node2"))
 
     def test_a_late_unit_does_not_break_the_shutdown(self):
         self.form_with("app1.2")

@@ -87,13 +87,20 @@ void judge_place(const named_program& item, const program_looks& looks, problems
                    ", which has the node's own files: choose another place (namei shows the links)");
 }
 
-void judge_new_disk(const named_program& item, const program_looks& looks, problems& found) {
-    for (const auto& node : item.nodes)
-        if (const auto* seen = seen_on(looks, node, item); seen != nullptr && !seen->digest.empty())
+void judge_disk(const named_program& item, const program_looks& looks, problems& found) {
+    for (const auto& node : item.nodes) {
+        const auto* seen = seen_on(looks, node, item);
+        if (seen == nullptr || seen->digest.empty()) continue;
+        const bool is_new = std::count(item.new_on.begin(), item.new_on.end(), node) > 0;
+        auto disk = item.path.substr(mounted_prefix.size());
+        if (seen->digest == disk_in_fstab)
+            report(found, item, is_new, fstab_text(disk, node) + ". If that is another disk, write UUID=...");
+        else if (is_new)
             report(found, item, true,
-                   item.path.substr(mounted_prefix.size()) + " is mounted on " + seen->digest + " on " + node +
-                       ", and a second mount would destroy its data; unmount it there, and take it out of /etc/fstab. "
-                       "If that is another disk, write UUID=...");
+                   disk.append(" is mounted on ").append(seen->digest).append(" on ").append(node) +=
+                   ", and a second mount would destroy its data; unmount it there. If that is another disk, write "
+                   "UUID=...");
+    }
 }
 
 void judge_subnet(const named_program& item, const program_looks& looks, problems& found) {
@@ -214,7 +221,7 @@ void judge(const named_program& program, const program_looks& looks, problems& f
     if (program.path.starts_with(lacks_prefix)) return judge_lacks(program, looks, found);
     if (is_about_root_commands(program.path)) return judge_root_commands(program, looks, found);
     if (program.path.starts_with(place_prefix)) return judge_place(program, looks, found);
-    if (program.path.starts_with(mounted_prefix)) return judge_new_disk(program, looks, found);
+    if (program.path.starts_with(mounted_prefix)) return judge_disk(program, looks, found);
     if (program.path.starts_with(subnet_prefix)) return judge_subnet(program, looks, found);
     if (program.path.starts_with(user_prefix)) return judge_user(program, looks, found);
     if (program.keyword == heartbeat_address) return judge_address(program, looks, found);
@@ -295,6 +302,12 @@ void judge_foreign_mounts(const configuration& config, const named_program& item
 }
 
 }  // namespace
+
+std::string fstab_text(const std::string& disk, const std::string& node) {
+    return disk + " is in /etc/fstab on " + node +
+           ". Even with noauto, systemd may mount it there, and a second mount would destroy its data. Take that line "
+           "out, then run systemctl daemon-reload";
+}
 
 problems judge_programs(const configuration& config, const std::vector<named_program>& programs,
                         const program_looks& looks) {

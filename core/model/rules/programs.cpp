@@ -352,7 +352,7 @@ void spare_unchanged(std::vector<named_program>& programs, const configuration& 
     }
 }
 
-std::vector<named_program> new_disks_of(const configuration& in_force, const configuration& wanted) {
+std::vector<named_program> disks_of(const configuration& in_force, const configuration& wanted) {
     // A disk may get another name, or go to another package, while Mainstay has it mounted.
     auto is_known = [&in_force](const package_config& package, const filesystem_config& item, const std::string& node) {
         for (const auto& former : in_force.packages)
@@ -367,11 +367,34 @@ std::vector<named_program> new_disks_of(const configuration& in_force, const con
         for (const auto& item : package.filesystems) {
             if (package.everywhere() || !checking::has_whole_disk(item)) continue;
             named_program asked{std::string(mounted_prefix) + item.name, package.name, "fs_name", item.where, {}};
-            for (const auto& node : wanted.cluster.nodes)
-                if (!is_known(package, item, node.name)) asked.nodes.push_back(node.name);
+            for (const auto& node : wanted.cluster.nodes) {
+                const bool is_new = !is_known(package, item, node.name);
+                if (is_new) asked.new_on.push_back(node.name);
+                if (is_new || package.may_run_on(node.name)) asked.nodes.push_back(node.name);
+            }
             out.push_back(std::move(asked));
         }
     return out;
+}
+
+std::vector<named_program> units_left_behind(const configuration& in_force, const configuration& wanted) {
+    auto units = programs_of(wanted);
+    std::erase_if(units, [](const auto& item) { return !item.path.starts_with(unit_prefix); });
+    std::map<std::string, std::set<std::string>> left;
+    for (const auto& item : units.empty() ? units : programs_of(in_force))
+        left[item.path].insert(item.nodes.begin(), item.nodes.end());
+    for (const auto& item : units)
+        for (const auto& node : item.nodes) left[item.path].erase(node);
+    for (auto& item : units) {
+        item.goes = true;
+        item.nodes.clear();
+        for (const auto& node : wanted.cluster.nodes)
+            if (left[item.path].erase(node.name) > 0) item.nodes.push_back(node.name);
+    }
+    std::erase_if(units, [&](const auto& item) {
+        return item.nodes.empty() || find_package(wanted, item.package)->everywhere();
+    });
+    return units;
 }
 
 std::map<std::string, std::vector<std::string>> where_to_look(const std::vector<named_program>& programs) {

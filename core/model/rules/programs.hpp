@@ -65,8 +65,10 @@ inline constexpr std::string_view unit_has_other_writer = "OtherWriter=yes";
 inline constexpr std::string_view subnet_prefix = "subnet:";
 // For a log or a mount point. `digest` is the directory of Mainstay that it would touch once all links are followed.
 inline constexpr std::string_view place_prefix = "place:";
-// For an fs_name. `digest` is the directory on which that device is mounted.
+// For an fs_name. `digest` is the directory on which that device is mounted, or disk_in_fstab.
 inline constexpr std::string_view mounted_prefix = "mounted:";
+inline constexpr std::string_view disk_in_fstab = "the place that /etc/fstab names";
+[[nodiscard]] std::string fstab_text(const std::string& disk, const std::string& node);
 // Three questions. The prefix alone: does the node know service_user? With NAME: does it have that user? With
 // NAME/PATH: may that user run the program? Yes is `good`, for NAME with "UID:GID" in `digest`. No is `no_file` with
 // the reason. A former build answers `missing`.
@@ -87,10 +89,10 @@ struct named_program {
     bool in_force = false;   // its package, or the cluster's own section, does not change
     bool code = false;       // for data: root runs the file's content
     bool needed = false;     // the start fails without it, and no earlier script could provide it
-    // For a unit that may run on one node only: the nodes on which no package in force has it.
+    // For a unit or a disk that only one node may use: the nodes on which no package in force has it.
     std::vector<std::string> new_on;
     bool by_user = false;  // only a service_user runs it, so it may belong to anybody
-    bool goes = false;     // the change takes this script out, and calls it once more
+    bool goes = false;     // the change takes this script out and calls it once more, or this unit off `nodes`
 };
 
 // Returns the script of an init-script resource, as the plugin resolves it, and sets `where` to its line. Empty = none.
@@ -119,8 +121,11 @@ struct named_program {
 // change of something else.
 void spare_unchanged(std::vector<named_program>& programs, const configuration& in_force, const configuration& wanted);
 
-// Asks whether a node has mounted a disk that it is to get with this change.
-[[nodiscard]] std::vector<named_program> new_disks_of(const configuration& in_force, const configuration& wanted);
+// Asks whether a node has mounted a disk that it is to get with this change, or has any one in /etc/fstab.
+[[nodiscard]] std::vector<named_program> disks_of(const configuration& in_force, const configuration& wanted);
+
+// Asks about the units on the nodes that leave the list of their package. Their locks go with this change.
+[[nodiscard]] std::vector<named_program> units_left_behind(const configuration& in_force, const configuration& wanted);
 
 // By node: the paths to look at, each once.
 [[nodiscard]] std::map<std::string, std::vector<std::string>> where_to_look(const std::vector<named_program>& programs);

@@ -124,7 +124,7 @@ void judge_shared_units(const configuration& config, const std::vector<named_pro
     std::vector<std::pair<const named_program*, unit_names>> units;
     std::map<std::string, const named_program*> owners;
     for (const auto& item : programs) {
-        if (!item.path.starts_with(unit_prefix)) continue;
+        if (!item.path.starts_with(unit_prefix) || item.goes) continue;
         for (const auto& name : units.emplace_back(&item, names_of_unit(item, looks)).second.own)
             owners.emplace(name, &item);
         judge_alias(item, units.back().second, found);

@@ -148,9 +148,20 @@ void judge_parts_of_unit(const named_program& item, const program_looks& looks, 
     }
 }
 
+void judge_unit_left_behind(const named_program& item, const program_looks& looks, problems& found) {
+    for (const auto& node : item.nodes)
+        if (const auto* seen = seen_on(looks, node, item); seen != nullptr && seen->at_boot)
+            report(found, item, true,
+                   item.path.substr(unit_prefix.size()) + " starts at boot on " + node +
+                       ", and this change takes its lock away there, so it would run twice; first run there: "
+                       "systemctl disable " +
+                       seen->writer);
+}
+
 }  // namespace
 
 void judge_unit(const named_program& item, const program_looks& looks, problems& found) {
+    if (item.goes) return judge_unit_left_behind(item, looks, found);
     if (names_unit_of_the_machine(item, looks))
         return checking::add_error(found, item.where, item.keyword,
                                    item.path.substr(unit_prefix.size()) +

@@ -403,6 +403,10 @@ private:
         auto begins = [partly](part_kind step) {
             return partly == nullptr || std::count(partly->steps.begin(), partly->steps.end(), step) > 0;
         };
+        // A later `package disable` says that somebody knows.
+        if (out["state"] == "halted" && item.failed && !item.maintained && !state_.halted &&
+            item.switching_by.when <= item.phase_by.when)
+            out["ended_by_failure"] = true;
         out["failovers"] = failovers(config, item);
         auto next = nodes.of(instance);
         if (next &&

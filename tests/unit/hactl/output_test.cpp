@@ -50,6 +50,9 @@ TEST_CASE("the health of a cluster, and what it is busy with") {
     status["packages"][0]["state"] = "starting";
     CHECK(health_of(status).level == health::warning);
     CHECK(things_under_way(status).at(0) == "web is still starting on n1; last time that took 4.10 s");
+    auto held_up = status;
+    held_up["packages"][0]["not_added"] = {"address 10.0.0.9"};
+    CHECK(health_of(held_up).level == health::critical);
     status["packages"][0]["state"] = "waiting";
     CHECK(health_of(status).level == health::critical);
 }
