@@ -148,6 +148,8 @@ forecaster::forecaster(const cluster::state& now, const outset& from)
         for (const auto& resource : state_.find_package(name)->generic_resources)
             if (auto value = value_by_own_monitor(state_, name, resource)) own_values_[name][resource.name] = *value;
         if (cluster::fails_changed_check(state_, name)) doubtful_[name] = "fails a check that was changed while it ran";
+        if (!cluster::address_conflict(state_, name).empty())
+            doubtful_[name] = "has an address that another machine has too";
     }
 }
 

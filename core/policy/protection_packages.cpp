@@ -96,6 +96,8 @@ std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
             return name + " has used up its failover_limit and would stay down";
         if (auto disk = config == nullptr ? "" : cluster::disk_held_outside(state_, *config, item); !disk.empty())
             return std::string(name).append(" would stay down: ") += disk;
+        if (!cluster::address_conflict(state_, name).empty())
+            return "another machine has an address of " + name + ", and its start would wait";
         if (auto part = cluster::failed_to_add(state_, name); !part.empty())
             return std::string(name).append(" did not take ").append(part) +=
                    " when it was added, and may not start elsewhere";

@@ -114,6 +114,11 @@ std::vector<std::string> parts_warned_of(const state& current, const std::string
 }
 
 std::string address_conflict(const state& current, const std::string& instance) {
+    // Only the node that runs the package could take the warning back.
+    auto item = current.packages.find(instance);
+    if (item == current.packages.end() || item->second.phase != package_phase::running ||
+        current.nodes.at(item->second.owner).status != node_status::up)
+        return {};
     for (const auto& part : parts_warned_of(current, instance, "resource_in_doubt"))
         if (const auto& text = current.alarms.at(part_alarm(instance) + part).text;
             part.starts_with("address ") && text.ends_with(has_address_too))

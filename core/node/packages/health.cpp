@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/address_words.hpp"
 #include "base/mutation.hpp"
 #include "base/unit_name.hpp"
 #include "cluster/service_warnings.hpp"
@@ -131,7 +132,9 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     // In maintenance, `resource_down` stands for all that would fail the package afterwards.
     bool down = gone_again || ((broken || on_its_way) && now.maintained);
     const char* doubt = down ? "resource_down" : answer.outcome == call_outcome::ok ? "" : "resource_in_doubt";
-    if (std::exchange(seen.doubt, doubt) == doubt) return std::nullopt;
+    const bool is_taken = answer.text.ends_with(has_address_too);
+    const bool is_same_cause = std::exchange(seen.is_taken, is_taken) == is_taken;
+    if (std::exchange(seen.doubt, doubt) == doubt && is_same_cause) return std::nullopt;
     seen.doubt.empty() ? now.tell("resource_seen_again", name, name)
                        : now.tell(doubt, name + ": " + said_by(answer), name);
     return std::nullopt;

@@ -61,8 +61,9 @@ private:
         time_point put_back;            // an address, for the last time
         int failed_tries = 0;           // to put it back, since it was seen
         bool tries_again = false;       // the next try is for the same loss
-        MAINSTAY_FIELDS(gone, on_its_way, doubt, broken, counted_at, judged_at, restarts, put_back, failed_tries,
-                        tries_again)
+        bool is_taken = false;          // another machine has the address too
+        MAINSTAY_FIELDS(is_taken, gone, on_its_way, doubt, broken, counted_at, judged_at, restarts, put_back,
+                        failed_tries, tries_again)
     };
 
     void look_at_addresses(situation& now, effects& out);

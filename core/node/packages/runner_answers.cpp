@@ -286,7 +286,8 @@ void runner::halted(held_part& held, const outcome& end, effects& out) {
         if (!end.ok)
             halt_failed(end.verdict, held.what.name + " has stopped, says its plugin, but its status is " + end.how,
                         out);
-    } else if (!end.ok && held.gave_up) {
+    } else if (!end.ok && std::exchange(held.gave_up, false) && end.verdict != report::halt_timeout &&
+               end.verdict != report::halt_exit_3) {
         // Most likely the script fails at everything on this node. That must not keep the package from the others.
         now_.log_frame("the stop after its failed start has failed too: " + end.said, out);
         if (start_failure_) append_failure(failure_detail_, "its stop failed too");

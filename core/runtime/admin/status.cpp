@@ -279,6 +279,13 @@ private:
         return out;
     }
 
+    // A later `package disable` says that somebody knows.
+    static bool is_down_unasked(const cluster::package_state& item) {
+        const auto& off = item.switching_by;
+        const bool was_halted = off.reason == "package halt" && item.start_by.when < off.when;
+        return item.failed && !item.maintained && !was_halted && off.when <= item.phase_by.when;
+    }
+
     // Of failover_limit, now; null without one.
     static json failovers(const package_config& config, const cluster::package_state& item) {
         const auto limit = cluster::failovers_allowed(config);
@@ -403,10 +410,7 @@ private:
         auto begins = [partly](part_kind step) {
             return partly == nullptr || std::count(partly->steps.begin(), partly->steps.end(), step) > 0;
         };
-        // A later `package disable` says that somebody knows.
-        if (out["state"] == "halted" && item.failed && !item.maintained && !state_.halted &&
-            item.switching_by.when <= item.phase_by.when)
-            out["ended_by_failure"] = true;
+        if (out["state"] == "halted" && !state_.halted && is_down_unasked(item)) out["ended_by_failure"] = true;
         out["failovers"] = failovers(config, item);
         auto next = nodes.of(instance);
         if (next &&

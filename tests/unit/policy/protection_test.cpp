@@ -1,7 +1,9 @@
 // Which single faults a small cluster survives, in one situation after the other.
 #include "policy/protection.hpp"
+#include "base/address_words.hpp"
 #include "cluster/fence_test.hpp"
 #include "cluster/service_warnings.hpp"
+#include "cluster/unfit_node.hpp"
 #include "model/rules/unit_lacks.hpp"
 #include "policy/decide.hpp"
 #include "policy/next_nodes.hpp"
@@ -686,4 +688,15 @@ TEST_CASE("a service that is busy may not get ready on the next node") {
                   n1, "", "service_busy", "warning", {{"package", "web"}, {"part", cluster::answers_part("s")}}})
               .accepted);
     CHECK(s.told().starts_with("n1: web does not serve"));
+}
+
+TEST_CASE("an address conflict counts only while the node that has seen it is up") {
+    situation s(text(two_strips));
+    const string_pairs details{
+        {"package", "web"}, {"part", "address 10.0.0.9"}, {"said", std::string("x") + has_address_too}};
+    CHECK(s.lab.say(cluster::cluster_event{n1, "", "resource_in_doubt", "warning", details}).accepted);
+    CHECK(s.told().starts_with("n1: another machine has an address of web"));
+    CHECK(cluster::is_unfit(s.lab.state, "web", n2));
+    s.lab.state.nodes.at(n1).status = cluster::node_status::lost;
+    CHECK_FALSE(cluster::is_unfit(s.lab.state, "web", n2));
 }
