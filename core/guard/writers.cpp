@@ -15,6 +15,7 @@
 #include <sstream>
 
 #include "base/command_line.hpp"
+#include "base/mount_programs.hpp"
 #include "base/named_paths.hpp"
 #include "base/system_folders.hpp"
 #include "guard/elf_needs.hpp"
@@ -308,6 +309,12 @@ std::string against_trusting_machine(std::vector<std::string> own) {
 }
 
 bool anybody_may_create(const std::string& path) { return writers_on_the_way(path, false).contains("anybody"); }
+
+std::string against_mounting(const std::string& types, const std::string& source, const std::string& options) {
+    for (const auto& name : programs_of_mount(types, source, options))
+        if (auto why = against_running({"/usr/bin/env", name}); !why.empty()) return why;
+    return {};
+}
 
 std::string against_running(const std::vector<std::string>& argv, const shell_variables& variables) {
     bool by_shell = argv.size() > 2 && argv[0] == "/bin/sh" && argv[1] == "-c";

@@ -27,6 +27,10 @@ namespace mainstay::guard {
 // True if the way to `path` leads through a directory such as /tmp, where any user could have made the next name.
 [[nodiscard]] bool anybody_may_create(const std::string& path);
 
+// Returns why root must not run one of programs_of_mount(), or empty.
+[[nodiscard]] std::string against_mounting(const std::string& types, const std::string& source,
+                                           const std::string& options);
+
 // Returns why root must not run this command, or empty. For `/bin/sh -c LINE` it also checks the files that LINE runs.
 [[nodiscard]] std::string against_running(const std::vector<std::string>& argv, const shell_variables& variables = {});
 

@@ -38,6 +38,12 @@ word_list first_lines_of(const std::string& path) {
     return out;
 }
 
+// True for a line such as ExecStartPre=-+/bin/true.
+bool has_mark_of_root(const std::string& line) {
+    const auto first = line.find_first_not_of("= \t\"'-@:", line.find('='));
+    return line.starts_with("Exec") && first != std::string::npos && (line[first] == '+' || line[first] == '!');
+}
+
 bool leaves_quote_open(const std::string& line) {
     const auto first = line.find_first_of("\"'");
     return first != std::string::npos && line.rfind(line[first]) == first;
@@ -138,13 +144,17 @@ public:
                                "), so nobody knows who may change what it runs. Try systemctl show. The usual "
                                "cause is a wrong name, or a byte such as \\xe9 that is not UTF-8"};
         look_at_unit_files();
+        // The kernel's table names a mount that has no unit file, and any user may choose those words.
+        if (found_.refusal.empty() && unit_.one("Id").ends_with(".mount") && !unit_.one("FragmentPath").empty())
+            found_.refusal = guard::against_mounting(unit_.one("Type"), unit_.one("What"), unit_.one("Options"));
         if (wants_doubts_) look_at_other_paths();
         read_environment();
         for (const auto& [key, commands] : unit_.commands)
             for (const auto& each : commands) {
                 bool stays_root =
                     is_of_root_ || (key != "ExecStart" && !unit_.one("PermissionsStartOnly").empty()) ||
-                    (each.flags && (has_word(*each.flags, "privileged") || has_word(*each.flags, "no-setuid")));
+                    (each.flags ? has_word(*each.flags, "privileged") || has_word(*each.flags, "no-setuid")
+                                : marked_keys_.contains(key));
                 if (key.ends_with("ount")) continue;  // ExecMount and the like are systemd's own
                 if (stays_root) look_at_what_runs(each, is_in_root_directory(key, each));
                 if (stays_root || !each.flags) look_at_what_is_named(each);
@@ -175,9 +185,11 @@ private:
                            (file.starts_with("/run/") && file.find(".d/50-mainstay") != std::string::npos);
             is_as_shipped_ = is_as_shipped_ && (is_ours || is_shipped(file));
             // systemd opens these files as root, also with User=. It does not tell the paths of StandardOutput=.
-            for (const auto& line : first_lines_of(file))
+            for (const auto& line : first_lines_of(file)) {
                 if (line.starts_with("Standard") || line.starts_with("LoadCredential"))
                     doubt_paths_in(without_specifiers(line, unit_.one("Id")));
+                if (has_mark_of_root(line)) marked_keys_.insert(line.substr(0, line.find_first_of(" \t=")));
+            }
         }
     }
 
@@ -367,6 +379,7 @@ private:
     std::string unread_file_;  // an environment file that systemd may read in another way than we do
     word_list environment_files_;
     shell_variables variables_;
+    std::set<std::string> marked_keys_;  // those with + or ! in a file; systemd does not tell that of a socket
     std::set<std::string> seen_;
     objections found_;
 };

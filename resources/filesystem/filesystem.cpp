@@ -205,6 +205,8 @@ private:
                 continue;
             }
             auto wrong = point.mover.empty() ? mount(point.path) : fs::mount_exactly(directory_, point, mount);
+            if (wrong.empty() && point.mover.empty() && !comes_to_be_mounted(point.path))
+                wrong = "it has ended well, but has mounted nothing. The options nofail and bg can do that";
             if (wrong.empty()) {
                 take(point.path);
                 return {sdk::outcome::ok, {}};
@@ -215,6 +217,16 @@ private:
                 return {sdk::outcome::failed,
                         "mount of " + source_ + ": " + wrong + kept_busy_by(busy) + about_space(wrong)};
         }
+    }
+
+    // The program of a FUSE file system may go into the background first.
+    static bool comes_to_be_mounted(const std::string& path) {
+        const auto until = std::chrono::steady_clock::now() + 3s;
+        while (!fs::mounted_at(path)) {
+            if (std::chrono::steady_clock::now() >= until) return false;
+            std::this_thread::sleep_for(50ms);
+        }
+        return true;
     }
 
     // A user may have chosen that source. It must not come first, because the cluster acts on how an answer begins.
@@ -272,6 +284,8 @@ private:
     // A user who may write an image can put a set-user-id shell into it. A user who may replace the source of a bind
     // mount, or a layer of an overlay, can point it at any directory.
     [[nodiscard]] std::string against_source() const {
+        if (auto why = mainstay::guard::against_mounting(type_, source_, params_.text("mount_options")); !why.empty())
+            return why;
         auto sources = fs::layers_in(type_ == "overlay" ? params_.text("mount_options") : "");
         sources.push_back(source_as_path());
         for (const auto& path : sources)

@@ -257,6 +257,13 @@ private:
         return now.detail == "exited" && now.load != "loaded" && std::filesystem::exists(needs_stop_file(), ignored);
     }
 
+    // False for a unit that only depends on ours. The next node does not start it, so it must not hold up a failover.
+    [[nodiscard]] bool comes_with_a_package(unit_manager& systemd, const std::string& unit) const {
+        return unit == unit_ || unit_manager::is_of_cluster(unit) ||
+               mainstay::units::has_word(mainstay::systemd_unit::remembered_family(unit_), unit) ||
+               mainstay::units::has_word(systemd.related(unit_, {"Wants", "Requires", "Upholds"}), unit);
+    }
+
     // Returns what went wrong, if another round would not help.
     std::string stop_one(unit_manager& systemd, const std::string& unit) {
         auto now = systemd.look_at(unit);
@@ -272,8 +279,11 @@ private:
         if (end != "done" && end != "canceled") return unit + " did not stop: " + why(end);
         // systemd reports the job as done. But if the unit has no process of its own, only ExecStop= ends what it has
         // started.
-        if (now.detail == "exited" && systemd.look_at(unit).active == "failed")
-            return "the stop command of " + unit + " has failed: journalctl says why";
+        if (now.detail == "exited" && systemd.look_at(unit).active == "failed") {
+            auto text = "the stop command of " + unit + " has failed: journalctl says why";
+            if (comes_with_a_package(systemd, unit)) return text;
+            host_.log(sdk::severity::warning, text);
+        }
         return end_leftovers(systemd, unit)
                    ? ""
                    : "processes of " + unit + " survive SIGKILL, or something starts it again (Upholds=)";

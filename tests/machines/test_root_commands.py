@@ -39,6 +39,9 @@ REFUSED = {
     # systemd can't put this byte into its answer, so it tells none of the settings.
     "latin": {"latin.service": f"[Service]\nExecStart={HIS} caf\\xe9\n"},
     "near": {"near.service": "[Unit]\nOnFailure=latin.service\n" + HARMLESS},
+    "fused.mount": {"fused.mount": "[Mount]\nWhat=bucket\nType=fuse.his-tool\n"},
+    "mixed.socket": {"mixed.socket": f"[Socket]\nListenStream=9001\nUser=postgres\nExecStartPre=+{HIS}\n",
+                     "mixed.service": AS_USER},
     "each.socket": {"each.socket": "[Socket]\nListenStream=9000\nAccept=yes\n",
                     "each@.service": f"[Service]\nExecStart={HIS}\n"},
 }
@@ -171,6 +174,12 @@ class RootCommands(MachinesCase):
         self.on("node1", "ln -s /var/lib/app/helper /sbin/mount.his")
         self.assertIn("mount.his is not run as root", self.refused("node1", "hactl package add disk.conf"))
         self.on("node1", "hactl package remove disk; grep 'disk added (root@node1)' /var/log/mainstay/mainstayd.log")
+        self.on("node1", "sed -i 's/type his/type fuse.his-tool/' disk.conf")
+        said = self.refused("node1", "hactl package add disk.conf")
+        self.assertRegex(said, "(?s)warning: fs_type: .*his-tool is not run as root")
+        self.on("node1", "hactl package remove disk; ln -s /bin/true /sbin/mount.idle; sed -i s/fuse.*/idle/ disk.conf")
+        self.assertIn("has mounted nothing", self.refused("node1", "hactl package add disk.conf"))
+        self.on("node1", "hactl package remove disk")
 
     def units_that_work_against_the_cluster(self):
         for name, line, wanted in (("a", "Requires=mainstay.service", "is tied to"),

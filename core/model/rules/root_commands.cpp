@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/command_line.hpp"
+#include "base/mount_programs.hpp"
 #include "base/named_paths.hpp"
 #include "base/shell_words.hpp"
 #include "model/parts.hpp"
@@ -67,6 +68,11 @@ void add_named_paths(const configuration& config, const package_config& package,
              {std::pair{"service_cmd", &item.command}, std::pair{"service_ready_cmd", &item.probes.ready_command},
               std::pair{"service_check_cmd", &item.probes.check_command}})
             if (item.user.empty()) add(keyword, *command, checking::position(item.lines, keyword, item.where));
+    for (const auto& item : package.filesystems)
+        for (const auto& name : programs_of_mount(item.type, item.name, item.mount_options))
+            if (asked.insert(name).second)
+                programs.push_back(
+                    {std::string(named_prefix) + name, package.name, "fs_type", item.where, nodes, false});
     for (const auto& item : package.resources)
         for (const auto& param : item.params)
             if (item.plugin == "init-script" && param.name == "arguments")

@@ -692,7 +692,7 @@ TEST_CASE("a service that is busy may not get ready on the next node") {
 
 TEST_CASE("an address conflict counts only while the node that has seen it is up") {
     situation s(text(two_strips));
-    const string_pairs details{
+    const decltype(cluster::cluster_event::details) details{
         {"package", "web"}, {"part", "address 10.0.0.9"}, {"said", std::string("x") + has_address_too}};
     CHECK(s.lab.say(cluster::cluster_event{n1, "", "resource_in_doubt", "warning", details}).accepted);
     CHECK(s.told().starts_with("n1: another machine has an address of web"));
