@@ -24,4 +24,7 @@ inline constexpr const char* unit_on_its_way = "; systemd is at work on it";
 // It ends with these at the first look after such a restart.
 inline constexpr const char* unit_was_restarted = " was restarted by systemd";
 
+// The plugin has this drop-in for a moment, while it runs the stop command of a failed unit. It sorts after the lock.
+inline constexpr const char* empty_start_drop_in = "zzz-mainstay-empty-start.conf";
+
 }  // namespace mainstay

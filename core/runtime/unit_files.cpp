@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/unit_name.hpp"
 #include "guard/writers.hpp"
 #include "runtime/unit_locks.hpp"
 
@@ -133,7 +134,7 @@ bool is_tied_to_mainstay(const std::string& unit) {
 // An empty condition takes all earlier ones away.
 bool undoes_its_lock(const std::string& unit) {
     for (const auto& file : entries_in(unit, ".d"))
-        if (file.extension() == ".conf" && file.filename() > lock_name)
+        if (file.extension() == ".conf" && file.filename() > lock_name && file.filename() != empty_start_drop_in)
             for (const auto& line : lines_of_unit_file(file))
                 if (line.starts_with("Condition") && line.find('=') == line.find_last_not_of(" \t\r")) return true;
     return false;

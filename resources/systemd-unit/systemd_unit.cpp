@@ -16,6 +16,7 @@
 #include "unit_manager.hpp"
 #include "unit_server.hpp"
 #include "unit_sessions.hpp"
+#include "unit_undoing.hpp"
 #include "unit_watch.hpp"
 
 namespace {
@@ -140,11 +141,13 @@ public:
         mark_unit(systemd, unit_);
         protect_from_clients(systemd, unit_);
         systemd.forget_failures(unit_);
+        forget_stop(systemd, unit_);
         for (const auto& part : parts_of(systemd, unit_)) {
             systemd.let_cluster_stop(part);
             mark_unit(systemd, part);
             protect_from_clients(systemd, part);
             systemd.forget_failures(part);
+            forget_stop(systemd, part);
         }
         if (auto wrong = systemd.is_down_for_good(unit_) ? systemd.against_starting(unit_) : ""; !wrong.empty())
             return {sdk::outcome::not_running, wrong};
@@ -205,6 +208,8 @@ public:
     sdk::answer status() {
         auto systemd = reach_systemd();
         auto now = systemd.look_at(unit_);
+        if (now.active == "active" && mainstay::systemd_unit::is_half_undone(unit_))
+            return {sdk::outcome::failed, "the stop of " + unit_ + " was broken off"};
         if (now.active == "active") remember_family(systemd, unit_);
         if (keeps_failing(now)) return {sdk::outcome::failed, started_again(unit_)};
         const auto parts = look_at_parts(systemd, unit_, now);
@@ -257,18 +262,35 @@ private:
         return now.detail == "exited" && now.load != "loaded" && std::filesystem::exists(needs_stop_file(), ignored);
     }
 
+    [[nodiscard]] bool is_own(const std::string& unit) const {
+        return unit == unit_ || mainstay::units::has_word(mainstay::systemd_unit::remembered_family(unit_), unit);
+    }
+
     // False for a unit that only depends on ours. The next node does not start it, so it must not hold up a failover.
     [[nodiscard]] bool comes_with_a_package(unit_manager& systemd, const std::string& unit) const {
-        return unit == unit_ || unit_manager::is_of_cluster(unit) ||
-               mainstay::units::has_word(mainstay::systemd_unit::remembered_family(unit_), unit) ||
+        return is_own(unit) || unit_manager::is_of_cluster(unit) ||
                mainstay::units::has_word(systemd.related(unit_, {"Wants", "Requires", "Upholds"}), unit);
+    }
+
+    // systemd reports a stop as done, whatever has become of the stop command.
+    std::string undo(unit_manager& systemd, const std::string& unit, const mainstay::systemd_unit::unit_state& before) {
+        using mainstay::systemd_unit::undoing;
+        if (!comes_with_a_package(systemd, unit)) return {};
+        const auto end = finish_stop(systemd, unit, before, limit("stop_timeout"));
+        const auto text = "the stop command of " + unit + " has failed: journalctl says why";
+        if (end == undoing::in_doubt) host_.log(sdk::severity::warning, text);
+        return end != undoing::failed
+                   ? ""
+                   : text +
+                         ". The next halt runs it again. If you clean up by hand, say so with systemctl reset-failed " +
+                         unit;
     }
 
     // Returns what went wrong, if another round would not help.
     std::string stop_one(unit_manager& systemd, const std::string& unit) {
         auto now = systemd.look_at(unit);
         if (systemd.is_down_for_good(unit) && (unit != unit_ || now.load != "loaded") && !has_processes(systemd, unit))
-            return {};
+            return now.active == "failed" && is_own(unit) ? undo(systemd, unit, now) : "";
         if (now.active == "active" && unit != unit_ && !mainstay::systemd_unit::is_trigger(unit_)) {
             host_.log(sdk::severity::info, unit + " is stopped together with " + unit_);
             start_later(unit, unit_);
@@ -277,13 +299,7 @@ private:
         auto end = systemd.stop(unit, limit("stop_timeout"));
         if (end == "canceled" && !systemd.is_down_for_good(unit)) return {};
         if (end != "done" && end != "canceled") return unit + " did not stop: " + why(end);
-        // systemd reports the job as done. But if the unit has no process of its own, only ExecStop= ends what it has
-        // started.
-        if (now.detail == "exited" && systemd.look_at(unit).active == "failed") {
-            auto text = "the stop command of " + unit + " has failed: journalctl says why";
-            if (comes_with_a_package(systemd, unit)) return text;
-            host_.log(sdk::severity::warning, text);
-        }
+        if (auto wrong = undo(systemd, unit, now); !wrong.empty()) return wrong;
         return end_leftovers(systemd, unit)
                    ? ""
                    : "processes of " + unit + " survive SIGKILL, or something starts it again (Upholds=)";

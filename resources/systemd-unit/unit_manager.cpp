@@ -204,6 +204,11 @@ std::string unit_manager::start(const std::string& unit, std::chrono::millisecon
     return over_upgrades([&] { return run("StartUnit", unit, "replace", limit); });
 }
 
+std::string unit_manager::start_alone(const std::string& unit, std::chrono::milliseconds limit) {
+    load_drop_ins();
+    return over_upgrades([&] { return run("StartUnit", unit, "ignore-dependencies", limit); });
+}
+
 bool unit_manager::is_of_cluster(const std::string& unit) { return has_text(drop_in_of(unit, order_drop_in)); }
 
 bool unit_manager::let_cluster_stop(const std::string& unit) {
@@ -224,6 +229,14 @@ void unit_manager::add_drop_in(const std::string& unit, const std::string& name,
     out.close();
     if (!out) throw std::runtime_error(file.string() + " can't be written");
     must_reload_ = true;
+}
+
+bool unit_manager::has_drop_in(const std::string& unit, const std::string& name) {
+    return has_text(drop_in_of(unit, name));
+}
+
+void unit_manager::remove_drop_in(const std::string& unit, const std::string& name) {
+    if (::unlink(drop_in_of(unit, name).c_str()) == 0) over_upgrades([&] { reload(); });
 }
 
 void unit_manager::load_drop_ins() {
@@ -353,24 +366,45 @@ bool unit_manager::has_stop_command(const std::string& unit) {
 }
 
 bool unit_manager::runs_only_true(const std::string& unit, const std::vector<const char*>& lists) {
+    for (const char* list : lists)
+        for (const auto& each : commands(unit, list))
+            if (each.program != "true") return false;
+    return true;
+}
+
+std::vector<unit_command> unit_manager::commands(const std::string& unit, const char* list) {
     return over_upgrades([&] {
-        auto path = path_of(unit);
-        for (const char* list : lists) {
-            sd_bus_message* raw = nullptr;
-            check(sd_bus_get_property(bus_.get(), service, path.c_str(), "org.freedesktop.systemd1.Service", list,
-                                      nullptr, &raw, "a(sasbttttuii)"),
-                  unit);
-            const message answer(raw, sd_bus_message_unref);
-            check(sd_bus_message_enter_container(raw, 'a', "(sasbttttuii)"), unit);
-            while (sd_bus_message_enter_container(raw, 'r', "sasbttttuii") > 0) {
-                const char* program = nullptr;
-                check(sd_bus_message_read(raw, "s", &program), unit);
-                if (std::filesystem::path(program).filename() != "true") return false;
-                check(sd_bus_message_skip(raw, "asbttttuii"), unit);
-                check(sd_bus_message_exit_container(raw), unit);
-            }
+        sd_bus_message* raw = nullptr;
+        check(sd_bus_get_property(bus_.get(), service, path_of(unit).c_str(), "org.freedesktop.systemd1.Service", list,
+                                  nullptr, &raw, "a(sasbttttuii)"),
+              unit);
+        const message answer(raw, sd_bus_message_unref);
+        check(sd_bus_message_enter_container(raw, 'a', "(sasbttttuii)"), unit);
+        std::vector<unit_command> out;
+        while (sd_bus_message_enter_container(raw, 'r', "sasbttttuii") > 0) {
+            const char* program = nullptr;
+            int is_ignored = 0;
+            int status = 0;
+            check(sd_bus_message_read(raw, "s", &program), unit);
+            check(sd_bus_message_skip(raw, "as"), unit);
+            check(sd_bus_message_read(raw, "b", &is_ignored), unit);
+            check(sd_bus_message_skip(raw, "ttttui"), unit);
+            check(sd_bus_message_read(raw, "i", &status), unit);
+            check(sd_bus_message_exit_container(raw), unit);
+            out.push_back({std::filesystem::path(program).filename(), status != 0 && is_ignored == 0});
         }
-        return true;
+        return out;
+    });
+}
+
+bool unit_manager::remains_after_exit(const std::string& unit) {
+    return over_upgrades([&] {
+        int remains = 0;
+        check(
+            sd_bus_get_property_trivial(bus_.get(), service, path_of(unit).c_str(), "org.freedesktop.systemd1.Service",
+                                        "RemainAfterExit", nullptr, 'b', &remains),
+            unit);
+        return remains != 0;
     });
 }
 

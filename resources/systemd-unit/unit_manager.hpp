@@ -28,6 +28,11 @@ struct unit_state {
     std::uint64_t active_since = 0;  // on the monotonic clock, in microseconds
 };
 
+struct unit_command {
+    std::string program;      // without its directory
+    bool has_failed = false;  // at its last run, and the unit does not ignore that. A reload makes systemd forget it
+};
+
 // Errors are exceptions with a sentence; the plugin boundary turns them into an answer.
 class unit_manager {
 public:
@@ -42,6 +47,8 @@ public:
     // True for a service whose only command is `true`.
     [[nodiscard]] bool does_nothing(const std::string& unit);
     [[nodiscard]] bool has_stop_command(const std::string& unit);
+    [[nodiscard]] std::vector<unit_command> commands(const std::string& unit, const char* list);  // of a service
+    [[nodiscard]] bool remains_after_exit(const std::string& unit);
     // For a socket with Accept=yes: the services that serve its connections now.
     [[nodiscard]] std::vector<std::string> connections_of(const std::string& socket);
     [[nodiscard]] std::string real_name(const std::string& unit);  // of an alias; else `unit`
@@ -60,10 +67,13 @@ public:
     void load_drop_ins();                                              // a start does that by itself
     // Adds settings to a unit until the next boot. They count from its next start().
     void add_drop_in(const std::string& unit, const std::string& name, const std::string& text);
+    [[nodiscard]] static bool has_drop_in(const std::string& unit, const std::string& name);
+    void remove_drop_in(const std::string& unit, const std::string& name);  // that counts at once
     // Returns why the start would let a user become root, or empty.
     [[nodiscard]] std::string against_starting(const std::string& unit);
     // These wait for systemd's job, and return "done" or its other result. Empty if it takes longer than `limit`.
     [[nodiscard]] std::string start(const std::string& unit, std::chrono::milliseconds limit);
+    [[nodiscard]] std::string start_alone(const std::string& unit, std::chrono::milliseconds limit);
     [[nodiscard]] std::string stop(const std::string& unit, std::chrono::milliseconds limit);
     // True when the unit is down and systemd is not about to start it again. False when `cancel` becomes readable.
     [[nodiscard]] bool wait_for_end(const std::string& unit, int cancel);

@@ -308,8 +308,26 @@ class SystemdUnit(MachinesCase):
                             f"resource_plugin systemd-unit\nresource_param unit {unit}\nresource_check_interval 1\n")
         return " ".join(self.on("node1", "hactl package add p.conf", check=False).split())
 
+    def only_the_stop_command_ends_what_was_handed_over(self):
+        self.machines.write("node1", "/opt/docker", "#!/bin/sh\ntest ! -e /run/stuck && rm -f /run/$1.up\n", 0o755)
+        both = "[Service]\nExecStartPre=/bin/touch /run/%N.up\nExecStop=/opt/docker %N\n"
+        once = both + "Type=oneshot\nRemainAfterExit=yes\n"
+        self.assertIn("did not start", self.add_unit("half", {"half.service": once + "ExecStart=/bin/false\n"}))
+        self.on("node1", "test ! -e /run/half.up && systemctl start half && test ! -e /run/half.up")  # still locked
+        for name, text in (("stack", once + "ExecStart=/bin/true\n"), ("client", both + "ExecStart=tail -F /none\n")):
+            self.add_unit(name, {f"{name}.service": text})
+            self.on("node1", "touch /run/stuck")
+            for _ in range(3):
+                self.assertIn("stop command of", self.refused("node1", f"hactl package halt {name}"))
+            self.on("node1", f"rm /run/stuck && hactl package halt {name} && test ! -e /run/{name}.up")
+            self.on("node1", f"hactl package start {name} && test -e /run/{name}.up")
+        self.on("node1", "touch /run/stuck; systemctl stop stack")
+        self.until("node1", "hactl status --check; true", "package stack is failed")
+        self.on("node1", "rm /run/stuck; systemctl reset-failed stack; hactl package halt stack")
+
     def test_units_of_other_shapes(self):
         self.form_as_the_readme_says()
+        self.only_the_stop_command_ends_what_was_handed_over()
         once = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n"
         self.add_unit("wrapper", {"wrapper.service": once + "ExecStop=/bin/false\n"})
         self.assertIn("stop command of wrapper.service has failed", self.refused("node1", "hactl package halt wrapper"))

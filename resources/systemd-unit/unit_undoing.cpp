@@ -1,0 +1,78 @@
+#include "unit_undoing.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+
+#include "base/unit_name.hpp"
+
+namespace mainstay::systemd_unit {
+
+namespace {
+
+// With this the unit becomes active without running anything, and in spite of its lock.
+constexpr const char* empty_start =
+    "[Unit]\nConditionPathExists=\nAssertPathExists=\nStartLimitIntervalSec=0\n"
+    "[Service]\nType=oneshot\nRemainAfterExit=yes\nRestart=no\n"
+    "ExecCondition=\nExecStartPre=\nExecStart=\nExecStartPost=\n";
+
+// It counts only while the unit is failed. So `systemctl reset-failed` says that somebody has cleaned up.
+std::string failed_stop_file(const std::string& unit) {
+    return "/run/systemd/system/" + unit + ".d/mainstay-not-stopped";
+}
+
+bool has_failed(const unit_command& command) { return command.has_failed; }
+
+bool is_failed_call_of_an_engine(const unit_command& command) {
+    return command.has_failed && units::has_word({"docker", "docker-compose", "podman", "podman-compose", "nerdctl",
+                                                  "virsh", "machinectl", "lxc", "lxc-stop", "incus"},
+                                                 command.program);
+}
+
+// systemd runs the command, so it has the unit's user, variables and limits.
+bool run_stop_command(unit_manager& systemd, const std::string& unit, std::chrono::milliseconds limit) {
+    if (!systemd.against_starting(unit).empty()) return false;
+    systemd.add_drop_in(unit, empty_start_drop_in, empty_start);
+    const bool has_run = systemd.start_alone(unit, limit) == "done" && systemd.stop(unit, limit) == "done";
+    const bool is_undone = has_run && systemd.look_at(unit).active == "inactive";
+    systemd.remove_drop_in(unit, empty_start_drop_in);
+    return is_undone;
+}
+
+undoing judge_failed_unit(unit_manager& systemd, const std::string& unit, const unit_state& before,
+                          std::chrono::milliseconds limit) {
+    if (before.detail == "exited") return undoing::failed;
+    const auto stops = systemd.commands(unit, "ExecStop");
+    // A client such as `docker start -a` has ended. After a crash its stop command fails, because the server is gone.
+    if (before.active == "active" && std::any_of(stops.begin(), stops.end(), is_failed_call_of_an_engine))
+        return undoing::failed;
+    const bool hands_over = !stops.empty() && before.type == "oneshot" && systemd.remains_after_exit(unit);
+    const bool stop_has_failed = std::any_of(stops.begin(), stops.end(), has_failed);
+    const bool is_owed = (hands_over && stop_has_failed) ||
+                         (before.active == "failed" && ::access(failed_stop_file(unit).c_str(), F_OK) == 0);
+    if (!is_owed && !hands_over) return stop_has_failed ? undoing::in_doubt : undoing::done;
+    if (!stops.empty() && run_stop_command(systemd, unit, limit)) return undoing::done;
+    return is_owed ? undoing::failed : undoing::in_doubt;
+}
+
+}  // namespace
+
+undoing finish_stop(unit_manager& systemd, const std::string& unit, const unit_state& before,
+                    std::chrono::milliseconds limit) {
+    if (!unit.ends_with(".service")) return undoing::done;
+    systemd.remove_drop_in(unit, empty_start_drop_in);
+    const bool is_failed = before.active == "activating" || systemd.look_at(unit).active == "failed";
+    const auto end = is_failed ? judge_failed_unit(systemd, unit, before, limit) : undoing::done;
+    if (end == undoing::failed) std::ofstream(failed_stop_file(unit)) << '\n';
+    return end;
+}
+
+void forget_stop(unit_manager& systemd, const std::string& unit) {
+    (void)::unlink(failed_stop_file(unit).c_str());
+    systemd.remove_drop_in(unit, empty_start_drop_in);
+}
+
+bool is_half_undone(const std::string& unit) { return unit_manager::has_drop_in(unit, empty_start_drop_in); }
+
+}  // namespace mainstay::systemd_unit

@@ -1,0 +1,29 @@
+// Some units hand their server to another program, as `docker compose up -d` does. Only their ExecStop= ends it. But
+// systemd skips that command after a failed start, and never repeats it. This makes sure that it has run.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+
+#include "unit_manager.hpp"
+
+namespace mainstay::systemd_unit {
+
+enum class undoing : std::uint8_t {
+    done,
+    in_doubt,  // the stop command has failed, but most likely because there was nothing to stop
+    failed
+};
+
+// Call it when the unit is down. `before` is its state before the stop.
+[[nodiscard]] undoing finish_stop(unit_manager& systemd, const std::string& unit, const unit_state& before,
+                                  std::chrono::milliseconds limit);
+
+// Before a start: removes what an earlier finish_stop() has left.
+void forget_stop(unit_manager& systemd, const std::string& unit);
+
+// True if the plugin was ended in the middle of finish_stop(). The unit may then be active without its server.
+[[nodiscard]] bool is_half_undone(const std::string& unit);
+
+}  // namespace mainstay::systemd_unit
