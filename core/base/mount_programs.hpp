@@ -10,12 +10,14 @@ namespace mainstay {
 // Returns names for a search in root's PATH, or paths. Most of these programs do not exist.
 [[nodiscard]] inline std::set<std::string> programs_of_mount(const std::string& types, const std::string& source,
                                                              const std::string& options) {
+    const bool by_user =
+        options.find("setuid=") != std::string::npos && options.find("setuid=root") == std::string::npos;
     std::set<std::string> out;
     std::istringstream list(types);
     for (std::string type; std::getline(list, type, ',');) {
         const auto kind = type.substr(0, type.find('.'));
         for (const char* tool : {"mount.", "umount.", "fsck."}) out.insert({tool + type, tool + kind});
-        if (!kind.starts_with("fuse") || options.find("setuid=") != std::string::npos) continue;
+        if (!kind.starts_with("fuse") || by_user) continue;
         // mount.fuse takes its program from "fuse.PROGRAM", or else from a source "PROGRAM#WHAT".
         out.insert(kind != type ? type.substr(kind.size() + 1) : source.substr(0, source.find('#')));
     }

@@ -154,7 +154,7 @@ public:
                 bool stays_root =
                     is_of_root_ || (key != "ExecStart" && !unit_.one("PermissionsStartOnly").empty()) ||
                     (each.flags ? has_word(*each.flags, "privileged") || has_word(*each.flags, "no-setuid")
-                                : marked_keys_.contains(key));
+                                : is_marked(key, each));
                 if (key.ends_with("ount")) continue;  // ExecMount and the like are systemd's own
                 if (stays_root) look_at_what_runs(each, is_in_root_directory(key, each));
                 if (stays_root || !each.flags) look_at_what_is_named(each);
@@ -188,7 +188,7 @@ private:
             for (const auto& line : first_lines_of(file)) {
                 if (line.starts_with("Standard") || line.starts_with("LoadCredential"))
                     doubt_paths_in(without_specifiers(line, unit_.one("Id")));
-                if (has_mark_of_root(line)) marked_keys_.insert(line.substr(0, line.find_first_of(" \t=")));
+                if (has_mark_of_root(line)) marked_lines_.push_back(line);
             }
         }
     }
@@ -207,6 +207,13 @@ private:
             for (const auto& word : words)
                 if (word.starts_with('/') && harmless.find(' ' + key + ' ') == std::string_view::npos)
                     doubt_paths_in(as_shell_word(word));
+    }
+
+    [[nodiscard]] bool is_marked(const std::string& key, const command& each) const {
+        const std::string name = std::filesystem::path(each.program).filename();
+        return std::any_of(marked_lines_.begin(), marked_lines_.end(), [&](const auto& line) {
+            return line.starts_with(key) && line.find(name) != std::string::npos;
+        });
     }
 
     void look_at_mount() {
@@ -379,7 +386,7 @@ private:
     std::string unread_file_;  // an environment file that systemd may read in another way than we do
     word_list environment_files_;
     shell_variables variables_;
-    std::set<std::string> marked_keys_;  // those with + or ! in a file; systemd does not tell that of a socket
+    word_list marked_lines_;  // those with + or ! in a file; systemd does not tell that of a socket
     std::set<std::string> seen_;
     objections found_;
 };

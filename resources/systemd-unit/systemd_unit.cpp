@@ -141,13 +141,12 @@ public:
         mark_unit(systemd, unit_);
         protect_from_clients(systemd, unit_);
         systemd.forget_failures(unit_);
-        forget_stop(systemd, unit_);
+        for (const auto& each : family_of(systemd, unit_)) forget_stop(systemd, each);
         for (const auto& part : parts_of(systemd, unit_)) {
             systemd.let_cluster_stop(part);
             mark_unit(systemd, part);
             protect_from_clients(systemd, part);
             systemd.forget_failures(part);
-            forget_stop(systemd, part);
         }
         if (auto wrong = systemd.is_down_for_good(unit_) ? systemd.against_starting(unit_) : ""; !wrong.empty())
             return {sdk::outcome::not_running, wrong};
@@ -266,16 +265,17 @@ private:
         return unit == unit_ || mainstay::units::has_word(mainstay::systemd_unit::remembered_family(unit_), unit);
     }
 
-    // False for a unit that only depends on ours. The next node does not start it, so it must not hold up a failover.
-    [[nodiscard]] bool comes_with_a_package(unit_manager& systemd, const std::string& unit) const {
-        return is_own(unit) || unit_manager::is_of_cluster(unit) ||
-               mainstay::units::has_word(systemd.related(unit_, {"Wants", "Requires", "Upholds"}), unit);
+    // A user's unit that only depends on ours. That user must not be able to hold up a failover.
+    [[nodiscard]] bool is_bystander(unit_manager& systemd, const std::string& unit) const {
+        if (is_own(unit) || unit_manager::is_of_cluster(unit) || systemd.runs_as_root(unit)) return false;
+        const auto starters = systemd.related(unit, {"WantedBy", "RequiredBy"});
+        return std::none_of(starters.begin(), starters.end(), [this](const auto& name) { return is_own(name); });
     }
 
     // systemd reports a stop as done, whatever has become of the stop command.
     std::string undo(unit_manager& systemd, const std::string& unit, const mainstay::systemd_unit::unit_state& before) {
         using mainstay::systemd_unit::undoing;
-        if (!comes_with_a_package(systemd, unit)) return {};
+        if (!unit.ends_with(".service") || is_bystander(systemd, unit)) return {};
         const auto end = finish_stop(systemd, unit, before, limit("stop_timeout"));
         const auto text = "the stop command of " + unit + " has failed: journalctl says why";
         if (end == undoing::in_doubt) host_.log(sdk::severity::warning, text);
@@ -290,7 +290,9 @@ private:
     std::string stop_one(unit_manager& systemd, const std::string& unit) {
         auto now = systemd.look_at(unit);
         if (systemd.is_down_for_good(unit) && (unit != unit_ || now.load != "loaded") && !has_processes(systemd, unit))
-            return now.active == "failed" && is_own(unit) ? undo(systemd, unit, now) : "";
+            return now.active == "failed" && (is_own(unit) || mainstay::systemd_unit::owes_its_stop(unit))
+                       ? undo(systemd, unit, now)
+                       : "";
         if (now.active == "active" && unit != unit_ && !mainstay::systemd_unit::is_trigger(unit_)) {
             host_.log(sdk::severity::info, unit + " is stopped together with " + unit_);
             start_later(unit, unit_);

@@ -82,8 +82,12 @@ std::vector<std::string> remembered_family(const std::string& unit) {
     return names;
 }
 
+std::vector<std::string> family_of(unit_manager& systemd, const std::string& unit) {
+    return units::family_among(relations_from(systemd), unit);
+}
+
 void remember_family(unit_manager& systemd, const std::string& unit) {
-    auto family = units::family_among(relations_from(systemd), unit);
+    auto family = family_of(systemd, unit);
     family.erase(family.begin());
     std::erase_if(family, is_unit_of_a_package);
     const auto former = remembered_family(unit);

@@ -28,6 +28,9 @@ void forget_family(const std::string& unit);
 // Returns the units that start and stop with this one, recursively. Debian's postgresql.service consists only of such.
 [[nodiscard]] std::vector<std::string> parts_of(unit_manager& systemd, const std::string& unit);
 
+// The unit, its parts, and the services of their sockets and timers.
+[[nodiscard]] std::vector<std::string> family_of(unit_manager& systemd, const std::string& unit);
+
 // A unit of a package that is not active here, and that a start of `unit` would start too; or empty.
 [[nodiscard]] std::string idle_unit_behind(unit_manager& systemd, const std::string& unit);
 

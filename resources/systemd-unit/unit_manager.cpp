@@ -441,6 +441,11 @@ std::string unit_manager::real_name(const std::string& unit) {
     return name.empty() ? unit : name;
 }
 
+bool unit_manager::runs_as_root(const std::string& unit) {
+    auto user = over_upgrades([&] { return property(path_of(unit), "org.freedesktop.systemd1.Service", "User"); });
+    return user.empty() || user == "root" || user == "0";
+}
+
 std::string unit_manager::pam_name(const std::string& unit) {
     return over_upgrades([&] { return property(path_of(unit), "org.freedesktop.systemd1.Service", "PAMName"); });
 }

@@ -52,6 +52,7 @@ public:
     // For a socket with Accept=yes: the services that serve its connections now.
     [[nodiscard]] std::vector<std::string> connections_of(const std::string& socket);
     [[nodiscard]] std::string real_name(const std::string& unit);  // of an alias; else `unit`
+    [[nodiscard]] bool runs_as_root(const std::string& unit);
     [[nodiscard]] std::string pam_name(const std::string& unit);
     [[nodiscard]] std::vector<pid_t> processes(const std::string& unit);
     [[nodiscard]] bool is_populated(const std::string& unit);      // also by processes that processes() misses

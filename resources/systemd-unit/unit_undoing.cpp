@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <stdexcept>
 
 #include "base/unit_name.hpp"
 
@@ -31,13 +32,15 @@ bool is_failed_call_of_an_engine(const unit_command& command) {
 }
 
 // systemd runs the command, so it has the unit's user, variables and limits.
-bool run_stop_command(unit_manager& systemd, const std::string& unit, std::chrono::milliseconds limit) {
-    if (!systemd.against_starting(unit).empty()) return false;
+undoing run_stop_command(unit_manager& systemd, const std::string& unit, std::chrono::milliseconds limit) {
+    if (auto why = systemd.against_starting(unit); !why.empty())
+        throw std::runtime_error("the stop command of " + unit + " was not run: " + why);
     systemd.add_drop_in(unit, empty_start_drop_in, empty_start);
     const bool has_run = systemd.start_alone(unit, limit) == "done" && systemd.stop(unit, limit) == "done";
-    const bool is_undone = has_run && systemd.look_at(unit).active == "inactive";
+    const auto after = systemd.look_at(unit);
     systemd.remove_drop_in(unit, empty_start_drop_in);
-    return is_undone;
+    if (!has_run || after.result == "timeout") return undoing::failed;
+    return after.active == "inactive" ? undoing::done : undoing::in_doubt;
 }
 
 undoing judge_failed_unit(unit_manager& systemd, const std::string& unit, const unit_state& before,
@@ -45,28 +48,32 @@ undoing judge_failed_unit(unit_manager& systemd, const std::string& unit, const 
     if (before.detail == "exited") return undoing::failed;
     const auto stops = systemd.commands(unit, "ExecStop");
     // A client such as `docker start -a` has ended. After a crash its stop command fails, because the server is gone.
-    if (before.active == "active" && std::any_of(stops.begin(), stops.end(), is_failed_call_of_an_engine))
+    // So may a second command, such as `docker rm`.
+    if (before.active == "active" && !stops.empty() && is_failed_call_of_an_engine(stops.front()))
         return undoing::failed;
     const bool hands_over = !stops.empty() && before.type == "oneshot" && systemd.remains_after_exit(unit);
     const bool stop_has_failed = std::any_of(stops.begin(), stops.end(), has_failed);
-    const bool is_owed = (hands_over && stop_has_failed) ||
-                         (before.active == "failed" && ::access(failed_stop_file(unit).c_str(), F_OK) == 0);
+    const bool is_owed = (hands_over && stop_has_failed) || (before.active == "failed" && owes_its_stop(unit));
     if (!is_owed && !hands_over) return stop_has_failed ? undoing::in_doubt : undoing::done;
-    if (!stops.empty() && run_stop_command(systemd, unit, limit)) return undoing::done;
-    return is_owed ? undoing::failed : undoing::in_doubt;
+    const auto end = stops.empty() ? undoing::failed : run_stop_command(systemd, unit, limit);
+    return is_owed && end != undoing::done ? undoing::failed : end;
 }
 
 }  // namespace
 
 undoing finish_stop(unit_manager& systemd, const std::string& unit, const unit_state& before,
                     std::chrono::milliseconds limit) {
-    if (!unit.ends_with(".service")) return undoing::done;
     systemd.remove_drop_in(unit, empty_start_drop_in);
     const bool is_failed = before.active == "activating" || systemd.look_at(unit).active == "failed";
     const auto end = is_failed ? judge_failed_unit(systemd, unit, before, limit) : undoing::done;
-    if (end == undoing::failed) std::ofstream(failed_stop_file(unit)) << '\n';
+    if (end == undoing::failed)
+        std::ofstream(failed_stop_file(unit)) << '\n';
+    else
+        forget_stop(systemd, unit);
     return end;
 }
+
+bool owes_its_stop(const std::string& unit) { return ::access(failed_stop_file(unit).c_str(), F_OK) == 0; }
 
 void forget_stop(unit_manager& systemd, const std::string& unit) {
     (void)::unlink(failed_stop_file(unit).c_str());

@@ -16,9 +16,12 @@ enum class undoing : std::uint8_t {
     failed
 };
 
-// Call it when the unit is down. `before` is its state before the stop.
+// Call it when a service is down. `before` is its state before the stop.
 [[nodiscard]] undoing finish_stop(unit_manager& systemd, const std::string& unit, const unit_state& before,
                                   std::chrono::milliseconds limit);
+
+// The last finish_stop() has failed.
+[[nodiscard]] bool owes_its_stop(const std::string& unit);
 
 // Before a start: removes what an earlier finish_stop() has left.
 void forget_stop(unit_manager& systemd, const std::string& unit);

@@ -86,8 +86,9 @@ class SystemdUnit(MachinesCase):
     def test_nothing_of_a_unit_stays_behind(self):
         self.form_with("app1.2")
         self.until("node1", "pgrep -cx sleep", "3")
-        # The failed stop of a unit that only depends on it holds nothing up.
-        self.on("node1", "systemd-run -r -p Requires=app1.2.service -p After=app1.2.service -p ExecStop=false true")
+        # The failed stop of a user's unit that only depends on it holds nothing up.
+        self.on("node1", "systemd-run -r --uid bin -p Requires=app1.2.service -p After=app1.2.service "
+                         "-p ExecStop=false true")
         self.on("node1", "hactl package move db node2")
         self.refused("node1", "pgrep -x sleep")
         self.on("node1", "systemctl mask nginx; hactl package move web node2")

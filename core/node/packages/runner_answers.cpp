@@ -286,13 +286,13 @@ void runner::halted(held_part& held, const outcome& end, effects& out) {
         if (!end.ok)
             halt_failed(end.verdict, held.what.name + " has stopped, says its plugin, but its status is " + end.how,
                         out);
-    } else if (!end.ok && std::exchange(held.gave_up, false) && end.verdict != report::halt_timeout &&
-               end.verdict != report::halt_exit_3) {
+    } else if (!end.ok && held.gave_up && end.verdict != report::halt_timeout && end.verdict != report::halt_exit_3) {
         // Most likely the script fails at everything on this node. That must not keep the package from the others.
         now_.log_frame("the stop after its failed start has failed too: " + end.said, out);
         if (start_failure_) append_failure(failure_detail_, "its stop failed too");
     } else if (!end.ok) {
         halt_failed(end.verdict, end.said, out);  // the rest is halted all the same
+        held.gave_up = false;
         halt_stopped_ = end.verdict == report::halt_exit_3;
         if (halt_stopped_) held.stage = was;
     } else if (checks) {

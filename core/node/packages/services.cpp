@@ -222,9 +222,9 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
 bool services::may_end_for_free(const situation& now, const service& own, time_point at) {
     constexpr std::uint32_t graced_max = 60;
     if (now.awaits_repair()) return true;
-    if (own.graced >= graced_max && at < own.started + steady_after) return false;
     auto is_going = [&now](const auto& held) { return is_replaced(now, held); };
     if (at < own.excused_until || std::any_of(now.parts.begin(), now.parts.end(), is_going)) return true;
+    if (own.graced >= graced_max && at < own.started + steady_after) return false;
     // A check that has failed often enough after the restart of its own resource says that the restart has not helped.
     return at < now.unsteady_until || (at < now.own_repair_grace && own.watch.failure().empty());
 }
