@@ -114,7 +114,11 @@ private:
     // A word may be a path, a list of paths, an option with its value, or a whole line for a shell.
     void word(const std::string& text) {
         if (depth_ < depth_max && text.find_first_of(" \t\n;&|<>()`'\"") != std::string::npos) {
-            if (text.starts_with('/')) add(text);
+            // The blank may belong to a path, as in --file=/opt/my app/settings.
+            const auto slash = text.find('/');
+            if (slash == 0 || (slash < text.find(' ') && (text[slash - 1] == '=' || text[slash - 1] == ':') &&
+                               text[slash + 1] != '/'))
+                add(text.substr(slash));
             return line(text);
         }
         if (text.starts_with("CDPATH=") && !text.ends_with('=')) add("$CDPATH");  // it hides where each cd leads

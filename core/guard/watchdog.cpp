@@ -13,12 +13,14 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <limits>
 #include <string_view>
 #include <utility>
 
 #include "guard/times.hpp"
 #include "guard/unique_fd.hpp"
+#include "guard/writers.hpp"
 
 namespace mainstay::guard {
 
@@ -94,6 +96,12 @@ public:
         ::setsockopt(made->fd_.get(), SOL_SOCKET, SO_SNDTIMEO, &one_second, sizeof one_second);
         if (::connect(made->fd_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
             return trouble_with(path, "can't be reached", errno);
+        // Its word is a proof of this node's death.
+        ucred peer{};
+        socklen_t peer_size = sizeof peer;
+        if (::getsockopt(made->fd_.get(), SOL_SOCKET, SO_PEERCRED, &peer, &peer_size) != 0 ||
+            (peer.uid != 0 && peer.uid != ::geteuid()))
+            return fail(path + ": the program behind this socket does not run as root");
         if (!made->say("timeout " + std::to_string(timeout.count()))) return trouble_with(path, "does not hear", errno);
         char answer[64] = {};
         auto size = ::recv(made->fd_.get(), answer, sizeof answer - 1, 0);
@@ -137,6 +145,9 @@ private:
 result<std::unique_ptr<watchdog>> open_watchdog(const std::string& path, duration timeout) {
     struct stat info {};
     if (::stat(path.c_str(), &info) != 0) return trouble_with(path, "no watchdog", errno);
+    // A user could put a link to any device there, or a socket that keeps the guard waiting.
+    if (auto who = other_writer_of_file(std::filesystem::path(path).replace_filename("any name")); !who.empty())
+        return fail(path + ": " + who + " may replace it; choose a directory that only root may write");
     if (S_ISSOCK(info.st_mode)) return remote::open(path, timeout);
     if (S_ISCHR(info.st_mode)) return device::open(path, timeout);
     return fail(path + ": neither a watchdog device nor a socket");

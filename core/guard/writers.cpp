@@ -310,6 +310,24 @@ std::string against_trusting_machine(std::vector<std::string> own) {
 
 bool anybody_may_create(const std::string& path) { return writers_on_the_way(path, false).contains("anybody"); }
 
+std::string missing_interpreter(const std::string& script, bool has_usual_path) {
+    auto line = interpreter_of(script);
+    auto take_word = [&line] {
+        line.erase(0, line.find_first_not_of(" \t"));
+        auto word = line.substr(0, line.find_first_of(" \t"));
+        line.erase(0, word.size());
+        return word;
+    };
+    auto name = take_word();
+    if (name.starts_with('/') && ::access(name.c_str(), X_OK) != 0) return name;
+    if (!name.ends_with("bin/env") || !has_usual_path) return {};
+    name = take_word();
+    if (name.starts_with('-') || name.find_first_of("/=") != std::string::npos) return {};
+    for (const std::filesystem::path folder : system_folders())
+        if (::access((folder / name).c_str(), X_OK) == 0) return {};
+    return name;
+}
+
 std::string against_mounting(const std::string& types, const std::string& source, const std::string& options) {
     for (const auto& name : programs_of_mount(types, source, options))
         if (auto why = against_running({"/usr/bin/env", name}); !why.empty()) return why;

@@ -15,6 +15,10 @@ namespace mainstay::guard {
 // The same for a file that has no interpreter. The file is not read.
 [[nodiscard]] std::string other_writer_of_file(const std::string& path);
 
+// Returns the interpreter of a script if this machine lacks it; else empty. The NAME of `#!/usr/bin/env NAME` counts
+// only if the script gets the usual PATH. The kernel would say "no such file" of the script itself.
+[[nodiscard]] std::string missing_interpreter(const std::string& script, bool has_usual_path);
+
 // For a path of paths_named_by(). Returns "uid 1001 may change /opt/app/lib/x.py", or empty. In a directory it also
 // looks at the first few hundred files, and for a binary at what that loads. A word of names_used_by() is looked up in
 // root's PATH.

@@ -39,14 +39,6 @@ program_seen unreadable(int error) {
     return {gone ? program_seen::kind::missing : program_seen::kind::unreadable, gone ? 0 : error, false, {}};
 }
 
-// "#!/bin/sh": the kernel says "no such file" of the script when it means this one.
-bool lacks_interpreter(std::string_view begin) {
-    auto line = begin.substr(2, begin.find('\n') - 2);
-    line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
-    std::string name(line.substr(0, line.find_first_of(" \t")));
-    return name.starts_with('/') && ::access(name.c_str(), X_OK) != 0;
-}
-
 // 0, or errno.
 int read_contents(int fd, std::size_t size, program_seen& out) {
     crypto_hash_sha256_state hash;
@@ -59,8 +51,6 @@ int read_contents(int fd, std::size_t size, program_seen& out) {
         if (got < 0) return errno;
         if (got == 0) break;
         if (total == 0) out.script = got > 2 && buffer[0] == '#' && buffer[1] == '!';
-        if (total == 0 && out.script && lacks_interpreter({buffer.data(), static_cast<std::size_t>(got)}))
-            out.what = program_seen::kind::no_interpreter;
         total += static_cast<std::size_t>(got);
         if (size > program_digest_max) return 0;
         crypto_hash_sha256_update(&hash, reinterpret_cast<const unsigned char*>(buffer.data()),
@@ -116,6 +106,7 @@ program_seen look_at_file(const std::string& path, bool is_roots) {
     out.what = program_seen::kind::good;
     out.at_boot = starts_at_boot(path);
     int error = read_contents(fd.get(), static_cast<std::size_t>(info.st_size), out);
+    if (out.script && !guard::missing_interpreter(path, true).empty()) out.what = program_seen::kind::no_interpreter;
     return error == 0 ? as_script(guard::script_text(path), std::move(out)) : unreadable(error);
 }
 

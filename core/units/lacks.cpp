@@ -8,6 +8,7 @@
 
 #include "base/system_folders.hpp"
 #include "base/unit_name.hpp"
+#include "guard/writers.hpp"
 #include "units/parts.hpp"
 
 namespace mainstay::units {
@@ -81,6 +82,16 @@ std::vector<demand> demanded_files(const settings& unit) {
     return out;
 }
 
+// A file of a user is not read, because that user could make the look slow.
+std::string interpreter_to_miss(const settings& unit, const std::string& program) {
+    if (!program.starts_with('/') || !guard::other_writer_of_file(program).empty()) return {};
+    const auto variables = unit.all("Environment");
+    const bool sets_path =
+        !unit.all_of({"EnvironmentFiles", "ExecSearchPath", "PAMName"}).empty() ||
+        std::any_of(variables.begin(), variables.end(), [](const auto& line) { return line.starts_with("PATH="); });
+    return guard::missing_interpreter(program, !sets_path);
+}
+
 class lack_finder {
 public:
     lack_finder(word_list coming, const settings_source& settings_of)
@@ -143,6 +154,9 @@ private:
                 bool is_optional = each.flags && has_word(*each.flags, "ignore-failure");
                 is_optional = is_optional || (!each.program.starts_with('/') && !unit.all("ExecSearchPath").empty());
                 if (!is_optional && is_missing(each.program, may_be_made)) return each.program;
+                if (auto name = is_optional ? "" : interpreter_to_miss(unit, each.program);
+                    !name.empty() && is_missing(name, may_be_made))
+                    return name;
                 may_be_made = true;
             }
         return {};

@@ -1,6 +1,7 @@
 #include "units/rights.hpp"
 
 #include <glob.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -107,6 +108,16 @@ bool has_own_user(const settings& unit) {
     return user.empty() ? !unit.one("DynamicUser").empty() : user != "root" && user != "0";
 }
 
+word_list names_of(const settings& unit, const directory_kind& kind) {
+    return unit.all_of({kind.key, (std::string(kind.key) + "Symlink").c_str()});
+}
+
+bool is_open_to_users(const settings& unit, const directory_kind& kind) {
+    const auto mode = std::strtoul(unit.one(std::string(kind.key) + "Mode").c_str(), nullptr, 10);
+    return has_own_user(unit) || (mode & S_IWOTH) != 0 ||
+           ((mode & S_IWGRP) != 0 && !has_word({"", "root", "0"}, unit.one("Group")));
+}
+
 // What is not there yet, and will be when the commands run. Each directory has a slash at its end.
 struct coming_directories {
     word_list of_users;
@@ -187,7 +198,7 @@ private:
             // systemd opens these files as root, also with User=. It does not tell the paths of StandardOutput=.
             for (const auto& line : first_lines_of(file)) {
                 if (line.starts_with("Standard") || line.starts_with("LoadCredential"))
-                    doubt_paths_in(without_specifiers(line, unit_.one("Id")));
+                    doubt_paths_in(as_shell_word(without_specifiers(line, unit_.one("Id"))));
                 if (has_mark_of_root(line)) marked_lines_.push_back(line);
             }
         }
@@ -448,7 +459,7 @@ objections judge_all(const std::vector<related_unit>& all, bool wants_doubts) {
     coming_directories coming;
     for (const auto& each : all) {
         for (const auto& kind : directory_kinds)
-            for (const auto& name : has_own_user(each.told) ? each.told.all(kind.key) : word_list())
+            for (const auto& name : is_open_to_users(each.told, kind) ? names_of(each.told, kind) : word_list())
                 coming.of_users.push_back(kind.place + name + '/');
         if (each.starts_now && each.name.ends_with(".mount") && each.told.one("LoadState") == "loaded")
             coming.mounted.push_back(each.told.one("Where") + '/');

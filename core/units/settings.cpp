@@ -72,6 +72,9 @@ std::optional<settings> read_settings(sd_bus_message* from) {
             } else {
                 out.commands.emplace(name, read_commands(from, false));
             }
+        } else if (std::uint32_t mode = 0; name.ends_with("DirectoryMode") && std::string_view(type) == "u") {
+            if (sd_bus_message_read(from, "v", "u", &mode) < 0) return {};
+            out.values[name] = {std::to_string(mode)};
         } else if (word_list words; read_words(from, words) && !words.empty()) {
             out.values[name] = std::move(words);
         }

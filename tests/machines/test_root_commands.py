@@ -42,6 +42,8 @@ REFUSED = {
     "fused.mount": {"fused.mount": "[Mount]\nWhat=bucket\nType=fuse.his-tool\n"},
     "mixed.socket": {"mixed.socket": f"[Socket]\nListenStream=9001\nUser=postgres\nExecStartPre=+{HIS}\n",
                      "mixed.service": AS_USER},
+    "group": {"group.service": HARMLESS + "Group=postgres\nRuntimeDirectory=g\nRuntimeDirectoryMode=0775\n"
+                                          "EnvironmentFile=-/run/g/settings\n"},
     "each.socket": {"each.socket": "[Socket]\nListenStream=9000\nAccept=yes\n",
                     "each@.service": f"[Service]\nExecStart={HIS}\n"},
 }
@@ -70,6 +72,7 @@ WARNED_OF = {
     "calls": {"calls.service": HARMLESS + "ExecStartPre=/bin/systemctl start forgot\n"},
     "lines": {"lines.service": f"[Service]\nEnvironmentFile={UNITS}/lines\nExecStart=/usr/bin/env $P\n",
               "lines": f'P={HIS}\nQ="\nP=/bin/true\n"\n'},
+    "blank": {"blank.service": AS_USER + "StandardOutput=append:/opt/my app/log\n"},
     "pid": {"pid.service": AS_USER + "PIDFile=/var/lib/app/run/pid\n"},
     "cell": {"cell.service": AS_USER + "RootDirectory=/var/lib/app\n"},
     "home": {"home.service": AS_USER + "WorkingDirectory=~\nExecStartPre=+/bin/true\n"},
@@ -89,7 +92,7 @@ GOOD = {
 class RootCommands(MachinesCase):
     def test_a_file_of_a_user_does_not_reach_root_unnoticed(self):
         self.form_as_the_readme_says()
-        self.on("node1", f"install -d -o postgres /var/lib/app; ln -s {HIS} /usr/local/bin/his-tool")
+        self.on("node1", f"install -d -o postgres /var/lib/app '/opt/my app'; ln -s {HIS} /usr/local/bin/his-tool")
         self.machines.write("node1", HIS, SERVER, 0o755)
         self.the_directories_of_the_machine_count()
         self.units_are_judged_as_systemd_reads_them()
@@ -220,6 +223,7 @@ class RootCommands(MachinesCase):
                              ("/opt/by-runpath", "loads code from there"),
                              ("/bin/systemctl start dbus && exec /bin/cat", "accepted"),
                              ("/usr/bin/env PATH=/opt/bin:/usr/bin runpath", "loads code from there"),
+                             ("/bin/cat '--from=/opt/my app/c'", "could become root"),
                              ("/opt/v", "runs as root, and"),
                              ("/bin/sh /etc/app-*.sh", "hides who may change"),
                              ("/bin/run-parts /var/lib/$SG_PACKAGE", "may change /var/lib/app"),

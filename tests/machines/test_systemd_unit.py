@@ -338,6 +338,8 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "mv undo.service /etc/systemd/system; systemctl daemon-reload; hactl package halt undo")
         self.on("node1", "test -e /run/undone")
         self.assertIn("or its program is", self.add_unit("gone", {"gone.service": "[Service]\nExecStart=/bin/gone\n"}))
+        self.machines.write("node1", "/opt/script", "#!/usr/bin/env pyton\n", 0o755)
+        self.assertIn("needs pyton", self.add_unit("script", {"script.service": "[Service]\nExecStart=/opt/script\n"}))
         self.assertIn("runs nothing itself", self.add_unit("empty", {"empty.service": once}))
         self.assertIn("not active after its start",
                       self.add_unit("unmet", {"unmet.service": "[Unit]\nConditionPathExists=/none\n" + once}))

@@ -36,6 +36,17 @@ bool comes_with_a_mount(const configuration& config, const std::string& user, co
     return false;
 }
 
+// In `cd /opt/app && ./server`, the second command is the one that has to work.
+files_run files_run_behind_cd(const std::string& line) {
+    const auto end = line.find_first_of("&;");
+    const auto next = line.find_first_not_of("&;", end);
+    if (!line.starts_with("cd /") || next == std::string::npos) return files_run_by(line);
+    auto directory = line.substr(3, end - 3);
+    directory.erase(directory.find_last_not_of(" /") + 1);
+    if (directory.find_first_of(" $`'\"\\*?[|") != std::string::npos) return files_run_by(line);
+    return files_run_by(line.substr(next), {directory + '/'});
+}
+
 class collector {
 public:
     explicit collector(const configuration& config) : config_(config) {}
@@ -93,8 +104,9 @@ private:
                                 lies_below(path, std::string(serviceguard::conf_directory));
                 out_.back().needed = needed && is_local && std::string_view(keyword) != "service_check_cmd";
             };
-            auto files = files_run_by(text);
-            file(files.program, true, true);
+            auto files = files_run_behind_cd(text);
+            // With a PATH of its own, a node can't tell which interpreter the program would get.
+            file(files.program, (' ' + text).find(" PATH=") == std::string::npos, true);
             file(files.script, false, true);
             if (!item.user.empty()) return;
             files = files_run_by(as_it_runs(package, text));

@@ -161,3 +161,11 @@ TEST_CASE("a plain file is no watchdog") {
     REQUIRE_FALSE(made);
     CHECK(made.error().message.find("neither a watchdog device nor a socket") != std::string::npos);
 }
+
+TEST_CASE("a watchdog in a directory of all users is not used") {
+    const played_watchdog played("/tmp/mainstay-watchdog-" + std::to_string(::getpid()));
+    const auto opened = open_watchdog(played.path(), wanted);
+    ::unlink(played.path().c_str());
+    REQUIRE_FALSE(opened);
+    CHECK_THAT(opened.error().message, Catch::Contains("may replace it"));
+}

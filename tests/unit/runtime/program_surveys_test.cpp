@@ -83,7 +83,7 @@ TEST_CASE("a file that others may change is seen, and one in a directory of othe
 TEST_CASE("files are seen as they are") {
     temp_dir dir;
     auto script = runtime::look_at_program(file(dir, "script", "#!/bin/sh\nexit 0\n"));
-    for (const char* first : {"#!/bin/sh\r\n", "#! /usr/bin/pyton3 -u\n", "#!/nowhere"})
+    for (const char* first : {"#!/bin/sh\r\n", "#! /usr/bin/pyton3 -u\n", "#!/nowhere", "#!/usr/bin/env pyton3\n"})
         CHECK(runtime::look_at_program(file(dir, "lacking", first)).what == kind::no_interpreter);
     CHECK(runtime::look_at_program(file(dir, "lacking", "#! /bin/sh -e\n")).what == kind::good);
     CHECK(script.what == kind::good);

@@ -65,3 +65,15 @@ TEST_CASE("the name of a mount point adds no fields to its line") {
     std::ofstream(dir.path + "/mounts") << "1 0 0:9 / " << name << " rw - fuse x rw\n";
     CHECK(read_mounted_devices(dir.path + "/mounts") == mounted_devices{{"0:9", name}});
 }
+
+TEST_CASE("a program behind cd is missed") {
+    configuration config;
+    auto& package = config.packages.emplace_back();
+    package.name = "web";
+    package.nodes = {"n1"};
+    auto& service = package.services.emplace_back();
+    service.command = "cd /usr/bin && exec ./true";
+    CHECK(runtime::missing_programs(config, "n1").empty());
+    service.command = GENERATE("cd /nowhere && ./server", "cd /nowhere/; exec /bin/sh server");
+    CHECK_THAT(runtime::missing_programs(config, "n1")["web"], Catch::Contains("server is missing on n1"));
+}
