@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -219,7 +220,9 @@ struct links_seen {
     std::vector<std::string> reached;
     std::vector<std::string> dead;      // links that have long been silent, although other links reach their nodes
     std::vector<std::string> unlisted;  // nodes that have the cluster's key, and are in no configuration here
-    MAINSTAY_FIELDS(unlisted, dead, links, since, reached)
+    std::set<std::string> quiet;        // links over which nothing has come lately
+    std::set<std::string> missed;       // nodes that some link has not brought lately
+    MAINSTAY_FIELDS(unlisted, dead, links, since, reached, quiet, missed)
 };
 
 // Asks node `to` about programs of packages, at most survey_paths_max paths (survey.hpp). The answer comes as

@@ -360,11 +360,13 @@ private:
 
     // The plan changes if that node is lost, or gets the alarm log_stalled. So nothing is halted for this plan yet.
     [[nodiscard]] bool moves_to_unconfirmed_node() const {
-        return (!seen_.unconfirmed.empty() || !seen_.unheard.empty()) &&
+        return (!seen_.unconfirmed.empty() || !seen_.unheard.empty() || !seen_.untried.empty()) &&
                std::any_of(plan_->all().begin(), plan_->all().end(), [this](const auto& item) {
+                   const bool is_early =
+                       item.why == subject::choice::back_to_first && seen_.untried.contains(item.where);
                    return item.may_stay() && item.where != item.here &&
                           (by_itself(item) || item.now->wish.avoid || state_.nodes.at(item.here).power_away) &&
-                          (seen_.unconfirmed.contains(item.where) || seen_.unheard.contains(item.where));
+                          (is_early || seen_.unconfirmed.contains(item.where) || seen_.unheard.contains(item.where));
                });
     }
 
@@ -618,10 +620,10 @@ private:
 
 bool view::same_but_later(const view& other) const {
     return self == other.self && silent == other.silent && heard_again == other.heard_again && deaf == other.deaf &&
-           unconfirmed == other.unconfirmed && unheard == other.unheard && lost_for_sure == other.lost_for_sure &&
-           heard_dead == other.heard_dead && dead_after == other.dead_after && fence_again == other.fence_again &&
-           fence_tries == other.fence_tries && heard_by_majority == other.heard_by_majority &&
-           cut_off == other.cut_off && unreached == other.unreached &&
+           unconfirmed == other.unconfirmed && unheard == other.unheard && untried == other.untried &&
+           lost_for_sure == other.lost_for_sure && heard_dead == other.heard_dead && dead_after == other.dead_after &&
+           fence_again == other.fence_again && fence_tries == other.fence_tries &&
+           heard_by_majority == other.heard_by_majority && cut_off == other.cut_off && unreached == other.unreached &&
            founders_come_until == other.founders_come_until && unheard_since_asked == other.unheard_since_asked;
 }
 

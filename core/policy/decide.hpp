@@ -30,6 +30,8 @@ struct view {
     // These nodes are up in the log but not heard. It may be too early to call them lost, as after a loss of all power.
     // No start counts on them: a package that was sent to a dead node would have to wait for a fence.
     std::set<node_id> unheard;
+    // These nodes have just joined, and one of their links has not worked since. A failback waits for it or its alarm.
+    std::set<node_id> untried;
     std::map<node_id, bool> heard_again;  // lost in the log, but the same life is heard again and hears others
     // When the node's lease, and its watchdog if one is armed, have certainly run out: proof (3) in quorum.md.
     std::map<node_id, time_point> lost_for_sure;

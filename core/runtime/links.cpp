@@ -187,6 +187,7 @@ struct links::worker {
     void put(link& on, const std::string& peer, send_kind kind, const bytes& sealed);
     void ping(time_point now);
     void probe(link& on);
+    [[nodiscard]] static bool has_brought(const link& on, const std::string& peer, time_point now);
     [[nodiscard]] bool is_dead(link& item, time_point now) const;
     void tell_faults(time_point at);
     [[nodiscard]] std::vector<link_status> status(time_point now) const;
@@ -736,22 +737,23 @@ void links::worker::control(link& from, const seals::opened& item, time_point no
     }
 }
 
+bool links::worker::has_brought(const link& on, const std::string& peer, time_point now) {
+    auto found = on.peers.find(peer);
+    return found != on.peers.end() && found->second.heard != time_point::min() &&
+           now - found->second.heard <= 4 * on.beat_period + duration{1'000'000};
+}
+
 // Nothing fails while another link works; the next fault would cut the node off. Of who is heard nowhere a link says
 // nothing.
 bool links::worker::is_dead(link& item, time_point now) const {
     constexpr duration patience{10'000'000};
-    auto lately = [now](const link& on, const std::string& peer) {
-        auto found = on.peers.find(peer);
-        return found != on.peers.end() && found->second.heard != time_point::min() &&
-               now - found->second.heard <= 4 * on.beat_period + duration{1'000'000};
-    };
     bool here = false;
     bool elsewhere = false;
     for (const auto& peer : item.names) {
         if (peer == name) continue;
-        here = here || lately(item, peer);
-        elsewhere =
-            elsewhere || std::any_of(list.begin(), list.end(), [&](const auto& on) { return lately(*on, peer); });
+        here = here || has_brought(item, peer, now);
+        elsewhere = elsewhere ||
+                    std::any_of(list.begin(), list.end(), [&](const auto& on) { return has_brought(*on, peer, now); });
     }
     if (here || (!elsewhere && !item.dead)) item.quiet_since = never;
     if (!here && elsewhere) item.quiet_since = std::min(item.quiet_since, now);
@@ -768,6 +770,11 @@ void links::worker::tell_faults(time_point at) {
         auto state = item->transport.link_state();
         auto text = state.text.empty() ? std::string("down") : without_controls(std::move(state.text));
         now.links.emplace_back(item->config.name, state.local_fault ? std::move(text) : std::string());
+        auto is_heard = [&](const std::string& peer) { return has_brought(*item, peer, at); };
+        if (item->names.size() > 1 && std::none_of(item->names.begin(), item->names.end(), is_heard))
+            now.quiet.insert(item->config.name);
+        for (const auto& peer : item->names)
+            if (peer != name && is_in_audience(*item, peer) && !is_heard(peer)) now.missed.insert(peer);
     }
     now.since = since;
     now.reached.assign(reached.begin(), reached.end());
@@ -777,7 +784,7 @@ void links::worker::tell_faults(time_point at) {
     std::erase_if(unlisted, [&](const auto& item) { return at - item.second > lately; });
     for (const auto& [node, when] : unlisted) now.unlisted.push_back(node);
     if (now.links == told.links && now.since == told.since && now.reached == told.reached && now.dead == told.dead &&
-        now.unlisted == told.unlisted)
+        now.unlisted == told.unlisted && now.quiet == told.quiet && now.missed == told.missed)
         return;
     told = now;
     tell.seen(std::move(now));

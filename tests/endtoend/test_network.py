@@ -14,6 +14,25 @@ class NetworkCase(MainstayCase):
         self.lab.run(node, "sh", "-c", " && ".join(down))
 
 
+class DeadPort(MainstayCase):
+    """A node boots while its port in the clients' network has a carrier, but passes nothing."""
+    def make(self):
+        return Cluster(nodes=3, packages={"web": lambda lab: echo_package(
+            shared=lab.shared, extra="failback_policy automatic")})
+
+    def test_no_package_fails_back_to_it(self):
+        self.lab.cut("node1", "eth0")
+        self.lab.power_off("node1")
+        self.lab.wait_running("web", "node2")
+        self.lab.power_on("node1")
+        self.lab.wait_nodes({n: "running" for n in self.lab.names})
+        self.lab.wait("an alarm tells of the port", lambda: "eth0 of node node1 is down" in str(
+            self.lab.status("node2")["alarms"]), 60)
+        self.assertNotIn("halt web on node2", self.lab.hactl("node2", "history").stdout)
+        self.lab.mend("node1", "eth0")
+        self.lab.wait_running("web", "node1")
+
+
 class OwnLinksDown(NetworkCase):
     """The node that would fence first, because it runs the package, is silent by its own fault: it fences nobody."""
     nodes = 2

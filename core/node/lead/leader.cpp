@@ -257,6 +257,7 @@ void leader::decide(turn& now, const stall_watch& stalls) {
     auto seen = look(now, changes);
     note_asked_fences(now, seen);
     seen.unconfirmed = stalls.unconfirmed(now);
+    seen.untried = now.links.untried(now);
     // The same state and the same view give the same answer until a timer is due. Most turns are like that.
     bool same = decided_ && decided_->applied == now.state.applied && decided_->term == now.raft.current_term() &&
                 decided_->seen.same_but_later(seen) && now.at < decided_->look_again &&

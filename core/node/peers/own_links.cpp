@@ -16,6 +16,8 @@ bool own_links::seen(turn& now, const links_seen& item) {
     reached_since_ = item.since;
     reached_ = {item.reached.begin(), item.reached.end()};
     unlisted_ = item.unlisted;
+    quiet_links_ = item.quiet;
+    missed_ = item.missed;
     tell_cut_off(now, was);
     return !cut_off() && !former.empty() && (former != links_ || dead_before != dead_links_);
 }
@@ -118,6 +120,17 @@ std::set<node_id> own_links::unreached(const view& now) const {
     return list;
 }
 
+std::set<node_id> own_links::untried(const view& now) const {
+    constexpr duration until_alarm{20'000'000};
+    std::set<node_id> list;
+    for (const auto& [id, item] : now.state.nodes) {
+        const duration age{now.wall.us - item.status_by.when.us};
+        const bool is_new = item.status == cluster::node_status::up && std::chrono::abs(age) < until_alarm;
+        if (is_new && (id == now.self.id ? !quiet_links_.empty() : missed_.contains(item.name))) list.insert(id);
+    }
+    return list;
+}
+
 void own_links::tell_reached(turn& now) {
     if (!now.state.former_links || !now.settled() || now.replicated.stopped_applying() ||
         now.ask.is_open("links reached"))
@@ -140,6 +153,7 @@ void own_links::tell_dead(turn& now) {
                                   [&link = link](const auto& item) { return item.name == link; });
         bool dead = counts && dead_links_.contains(link);
         if (dead == now.state.alarms.contains(subject) || now.ask.is_open(subject)) continue;
+        if (!dead && quiet_links_.contains(link)) continue;  // a new daemon has not seen it work yet
         now.ask.submit_about(
             now, subject,
             cluster::cluster_event{

@@ -29,11 +29,13 @@ public:
     [[nodiscard]] std::vector<cluster_config> configurations(const view& now) const;
     // The nodes that are up and have not answered by the new links.
     [[nodiscard]] std::set<node_id> unreached(const view& now) const;
+    // The nodes that have just joined, and may have a dead link that no alarm tells of yet.
+    [[nodiscard]] std::set<node_id> untried(const view& now) const;
     void tell_reached(turn& now);
     void tell_dead(turn& now);
 
     MAINSTAY_FIELDS(links_, dead_links_, unlisted_, links_told_, links_changed_, links_news_, by_file_, by_file_since_,
-                    reached_since_, reached_)
+                    reached_since_, reached_, quiet_links_, missed_)
 
 private:
     void tell_cut_off(turn& now, bool was);
@@ -41,8 +43,10 @@ private:
 
     std::map<std::string, std::string> links_;  // what is wrong with each here; empty = nothing
     std::set<std::string> dead_links_;          // nothing comes over them from nodes that other links reach
-    std::vector<std::string> unlisted_;         // nodes that have the key and are in no configuration here
-    links_wanted links_told_;                   // to the edge
+    std::set<std::string> quiet_links_;         // see links_seen
+    std::set<std::string> missed_;
+    std::vector<std::string> unlisted_;  // nodes that have the key and are in no configuration here
+    links_wanted links_told_;            // to the edge
     time_point links_changed_ = never;
     bool links_news_ = false;        // there is another configuration, maybe with other links
     bool by_file_ = false;           // the links of this node's own file are in use as well
