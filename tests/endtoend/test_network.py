@@ -20,15 +20,18 @@ class DeadPort(MainstayCase):
         return Cluster(nodes=3, packages={"web": lambda lab: echo_package(
             shared=lab.shared, extra="failback_policy automatic")})
 
+    def history(self):
+        return self.lab.hactl("node2", "history").stdout
+
     def test_no_package_fails_back_to_it(self):
+        alarm = "eth0 of node node1 is down"
         self.lab.cut("node1", "eth0")
+        # A node of the lab boots in a second. Without this wait, its last beat over that link would still count.
+        self.lab.wait("an alarm tells of the port", lambda: alarm in self.history(), 60)
         self.lab.power_off("node1")
+        self.lab.wait("node1 is back, and tells of it again", lambda: self.history().count(alarm) > 1, 90)
         self.lab.wait_running("web", "node2")
-        self.lab.power_on("node1")
-        self.lab.wait_nodes({n: "running" for n in self.lab.names})
-        self.lab.wait("an alarm tells of the port", lambda: "eth0 of node node1 is down" in str(
-            self.lab.status("node2")["alarms"]), 60)
-        self.assertNotIn("halt web on node2", self.lab.hactl("node2", "history").stdout)
+        self.assertNotIn("halt web on node2", self.history())
         self.lab.mend("node1", "eth0")
         self.lab.wait_running("web", "node1")
 
