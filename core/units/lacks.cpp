@@ -85,7 +85,7 @@ std::vector<demand> demanded_files(const settings& unit) {
 // A file of a user is not read, because that user could make the look slow.
 std::string interpreter_to_miss(const settings& unit, const std::string& program) {
     if (!program.starts_with('/') || !guard::other_writer_of_file(program).empty()) return {};
-    const auto variables = unit.all("Environment");
+    const auto variables = variables_of(unit);
     const bool sets_path =
         !unit.all_of({"EnvironmentFiles", "ExecSearchPath", "PAMName"}).empty() ||
         std::any_of(variables.begin(), variables.end(), [](const auto& line) { return line.starts_with("PATH="); });

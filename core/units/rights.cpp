@@ -223,7 +223,8 @@ private:
     [[nodiscard]] bool is_marked(const std::string& key, const command& each) const {
         const std::string name = std::filesystem::path(each.program).filename();
         return std::any_of(marked_lines_.begin(), marked_lines_.end(), [&](const auto& line) {
-            return line.starts_with(key) && line.find(name) != std::string::npos;
+            const bool hides_name = line.find_first_of("%\\\"'") != std::string::npos;
+            return line.starts_with(key) && (hides_name || line.find(name) != std::string::npos);
         });
     }
 
@@ -248,13 +249,7 @@ private:
     }
 
     void read_environment() {
-        auto lines = unit_.all("DefaultEnvironment");
-        // This is systemd's own search path.
-        std::erase_if(lines, [](const auto& line) {
-            return line == "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin" ||
-                   line == "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-        });
-        for (auto& line : unit_.all("Environment")) lines.push_back(std::move(line));
+        auto lines = variables_of(unit_);
         for (const auto& pattern : unit_.all("EnvironmentFiles"))
             for (const auto& file : pattern.starts_with('/') ? files_that_match(pattern) : word_list()) {
                 environment_files_.push_back(file);

@@ -123,6 +123,14 @@ std::string settings::one(const std::string& name) const {
     return words.empty() ? std::string() : words.front();
 }
 
+word_list variables_of(const settings& unit) {
+    auto lines = unit.all("DefaultEnvironment");
+    std::erase(lines, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin");
+    std::erase(lines, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
+    for (auto& line : unit.all("Environment")) lines.push_back(std::move(line));
+    return lines;
+}
+
 std::optional<settings> ask_for_settings(sd_bus* bus, const std::string& unit) {
     while (sd_bus_process(bus, nullptr) > 0) {  // else systemd's signals would pile up
     }

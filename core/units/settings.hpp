@@ -42,6 +42,9 @@ inline constexpr std::size_t units_max = 256;
 // Such a unit runs nothing, or belongs to the boot of the machine.
 [[nodiscard]] bool is_of_the_machine(const std::string& unit);
 
+// The lines NAME=VALUE of DefaultEnvironment= and Environment=, without the search path that systemd sets by itself.
+[[nodiscard]] word_list variables_of(const settings& unit);
+
 // Returns nothing if systemd did not answer. A unit that it does not know has no commands.
 [[nodiscard]] std::optional<settings> ask_for_settings(sd_bus* bus, const std::string& unit);
 

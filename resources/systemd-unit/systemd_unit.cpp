@@ -268,7 +268,7 @@ private:
     // A user's unit that only depends on ours. That user must not be able to hold up a failover.
     [[nodiscard]] bool is_bystander(unit_manager& systemd, const std::string& unit) const {
         if (is_own(unit) || unit_manager::is_of_cluster(unit) || systemd.runs_as_root(unit)) return false;
-        const auto starters = systemd.related(unit, {"WantedBy", "RequiredBy"});
+        const auto starters = systemd.related(unit, {"WantedBy", "RequiredBy", "UpheldBy"});
         return std::none_of(starters.begin(), starters.end(), [this](const auto& name) { return is_own(name); });
     }
 

@@ -347,7 +347,8 @@ std::vector<std::string> unit_manager::related(const std::string& unit, std::ini
         for (const char* list : lists) {
             sd_bus_message* raw = nullptr;
             int code = sd_bus_get_property(bus_.get(), service, path.c_str(), any, list, nullptr, &raw, "as");
-            if (code == -EBADR && std::string_view(list) == "Upholds") continue;  // it came with systemd 249
+            if (code == -EBADR && units::has_word({"Upholds", "UpheldBy"}, list))
+                continue;  // they came with systemd 249
             check(code, unit);
             const message answer(raw, sd_bus_message_unref);
             check(sd_bus_message_enter_container(raw, 'a', "s"), unit);
@@ -386,12 +387,16 @@ std::vector<unit_command> unit_manager::commands(const std::string& unit, const 
             int is_ignored = 0;
             int status = 0;
             check(sd_bus_message_read(raw, "s", &program), unit);
-            check(sd_bus_message_skip(raw, "as"), unit);
+            units::word_list words;
+            check(sd_bus_message_enter_container(raw, 'a', "s"), unit);
+            for (const char* word = nullptr; sd_bus_message_read(raw, "s", &word) > 0;) words.emplace_back(word);
+            check(sd_bus_message_exit_container(raw), unit);
             check(sd_bus_message_read(raw, "b", &is_ignored), unit);
             check(sd_bus_message_skip(raw, "ttttui"), unit);
             check(sd_bus_message_read(raw, "i", &status), unit);
             check(sd_bus_message_exit_container(raw), unit);
-            out.push_back({std::filesystem::path(program).filename(), status != 0 && is_ignored == 0});
+            out.push_back(
+                {std::filesystem::path(program).filename(), std::move(words), status != 0 && is_ignored == 0});
         }
         return out;
     });

@@ -29,7 +29,8 @@ struct unit_state {
 };
 
 struct unit_command {
-    std::string program;      // without its directory
+    std::string program;  // without its directory
+    units::word_list words;
     bool has_failed = false;  // at its last run, and the unit does not ignore that. A reload makes systemd forget it
 };
 

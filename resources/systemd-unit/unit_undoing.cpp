@@ -26,6 +26,9 @@ std::string failed_stop_file(const std::string& unit) {
 bool has_failed(const unit_command& command) { return command.has_failed; }
 
 bool is_failed_call_of_an_engine(const unit_command& command) {
+    // A plain `docker rm` stops nothing, and fails if the container is gone already.
+    auto has = [&command](const char* word) { return units::has_word(command.words, word); };
+    if (has("rm") && !has("-f") && !has("--force")) return false;
     return command.has_failed && units::has_word({"docker", "docker-compose", "podman", "podman-compose", "nerdctl",
                                                   "virsh", "machinectl", "lxc", "lxc-stop", "incus"},
                                                  command.program);
@@ -48,8 +51,7 @@ undoing judge_failed_unit(unit_manager& systemd, const std::string& unit, const 
     if (before.detail == "exited") return undoing::failed;
     const auto stops = systemd.commands(unit, "ExecStop");
     // A client such as `docker start -a` has ended. After a crash its stop command fails, because the server is gone.
-    // So may a second command, such as `docker rm`.
-    if (before.active == "active" && !stops.empty() && is_failed_call_of_an_engine(stops.front()))
+    if (before.active == "active" && std::any_of(stops.begin(), stops.end(), is_failed_call_of_an_engine))
         return undoing::failed;
     const bool hands_over = !stops.empty() && before.type == "oneshot" && systemd.remains_after_exit(unit);
     const bool stop_has_failed = std::any_of(stops.begin(), stops.end(), has_failed);

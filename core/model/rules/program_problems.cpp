@@ -197,7 +197,8 @@ sorted_nodes sort_nodes(const named_program& program, const program_looks& looks
             if (program.code && !file.writer.empty()) writers[file.writer].push_back(node);
             continue;
         }
-        if (file.what != program_seen::kind::good) {
+        if (file.what != program_seen::kind::good &&
+            !(program.own_path && file.what == program_seen::kind::no_interpreter)) {
             wrong[{file.what, file.error, file.what == program_seen::kind::foreign_line ? file.digest : ""}].push_back(
                 node);
             continue;

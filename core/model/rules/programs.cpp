@@ -43,7 +43,9 @@ files_run files_run_behind_cd(const std::string& line) {
     if (!line.starts_with("cd /") || next == std::string::npos) return files_run_by(line);
     auto directory = line.substr(3, end - 3);
     directory.erase(directory.find_last_not_of(" /") + 1);
-    if (directory.find_first_of(" $`'\"\\*?[|") != std::string::npos) return files_run_by(line);
+    if (directory.find_first_of(" $`'\"\\*?[|<>") != std::string::npos ||
+        line.find_first_of(";|", next) != std::string::npos)
+        return files_run_by(line);
     return files_run_by(line.substr(next), {directory + '/'});
 }
 
@@ -95,6 +97,7 @@ private:
                 auto before = out_.size();
                 add(path, keyword, position(item.lines, keyword, item.where), false);
                 if (out_.size() == before) return;
+                out_.back().own_path = (' ' + text).find(" PATH=") != std::string::npos;
                 out_.back().by_user = !item.user.empty();
                 out_.back().data = out_.back().code = !executable;
                 out_.back().alone = bare && needed;
@@ -105,8 +108,7 @@ private:
                 out_.back().needed = needed && is_local && std::string_view(keyword) != "service_check_cmd";
             };
             auto files = files_run_behind_cd(text);
-            // With a PATH of its own, a node can't tell which interpreter the program would get.
-            file(files.program, (' ' + text).find(" PATH=") == std::string::npos, true);
+            file(files.program, true, true);
             file(files.script, false, true);
             if (!item.user.empty()) return;
             files = files_run_by(as_it_runs(package, text));

@@ -91,8 +91,9 @@ struct named_program {
     bool needed = false;     // the start fails without it, and no earlier script could provide it
     // For a unit or a disk that only one node may use: the nodes on which no package in force has it.
     std::vector<std::string> new_on;
-    bool by_user = false;  // only a service_user runs it, so it may belong to anybody
-    bool goes = false;     // the change takes this script out and calls it once more, or this unit off `nodes`
+    bool by_user = false;   // only a service_user runs it, so it may belong to anybody
+    bool goes = false;      // the change takes this script out and calls it once more, or this unit off `nodes`
+    bool own_path = false;  // its line sets PATH, so a node can't tell which interpreter it would get
 };
 
 // Returns the script of an init-script resource, as the plugin resolves it, and sets `where` to its line. Empty = none.
