@@ -139,8 +139,13 @@ private:
             const auto& word = words.front();
             auto known = std::find_if(wrappers.begin(), wrappers.end(),
                                       [&word](const auto& item) { return is_among(item.names, plain_name(word)); });
-            if (auto first = open.names == " env " ? split_string_of(word) : std::nullopt)
-                return evaluated(words.subspan(1), "env " + *first + ' '), rest_of_command();
+            if (auto first = open.names == " env " ? split_string_of(word) : std::nullopt) {
+                // env cuts only the argument of -S into words.
+                auto rest = words.subspan(1);
+                if (first->empty() && !rest.empty()) first = rest.front(), rest = rest.subspan(1);
+                for (const auto& other : rest) *first += ' ' + as_shell_word(other);
+                return line("env " + *first), rest_of_command();
+            }
             if (word.starts_with('-') && words.size() > 1) {
                 if (has_option(open.changes_user, word)) {
                     if (is_other_than_root(value_of(open.changes_user, words)))

@@ -71,6 +71,13 @@ std::string against_name(const cluster_config& cluster, const json& status, cons
         asker.name);
 }
 
+// These words come from the network, and go into the configuration.
+bool has_only_plain_words(const new_node& asker) {
+    auto all = asker.bmc;
+    for (const auto& [interface, address] : asker.addresses) all += interface + address;
+    return std::none_of(all.begin(), all.end(), [](unsigned char c) { return c <= ' ' || c == '"' || c == '\\'; });
+}
+
 json welcome(const context& c, const configuration& config, const std::string& name, std::string notes) {
     if (auto told = perform(c, "cluster.key_given", {{"name", name}}); !told)
         return said_no("the history can't be told who gets the key: " + told.error().message + ". Try again");
@@ -130,6 +137,8 @@ json let_in(const context& c, const json& question) {
     new_node asker{text_of(question, "name"), {}, text_of(question, "bmc")};
     for (const auto& item : member(question, "networks"))
         asker.addresses.push_back({text_of(item, "interface"), text_of(item, "address")});
+    if (!has_only_plain_words(asker))
+        return said_no("the BMC, an interface or an address of this machine has a blank, a quote or a line break");
     if (auto wrong = against_clock(c, text_of(question, "facts")); !wrong.empty()) return said_no(wrong);
     auto status = ask_daemon(c, "status", json::object());
     auto change = status ? begin_change(c) : tl::make_unexpected(status.error());

@@ -73,6 +73,8 @@ class Forming(MachinesCase):
         self.leaves_nothing("node2", join, "--bmc ADDRESS")
         self.leaves_nothing("node2", f"{join} --bmc 10.77.0.11", "10.77.0.11")
         self.leaves_nothing("node2", f"{join} --bmc 10.77.0.19", "10.77.0.19", "--force")
+        more = "stonith_name x\nstonith_plugin stonith-exec\nstonith_param command cat /etc/mainstay/key; exit 1"
+        self.leaves_nothing("node2", f"{join} --bmc '10.77.0.12\n{more}'", "line break")
         self.leaves_nothing("node2", f"unshare -u sh -c 'hostname node1; {join}'", "node node1", "hostnamectl")
         self.machines.write("node2", "/root/id", self.on("node1", "cat /etc/machine-id"))
         self.leaves_nothing("node2", f"unshare -m sh -c 'mount --bind id /etc/machine-id; {join}'", "a clone")

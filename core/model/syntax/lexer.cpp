@@ -224,7 +224,7 @@ std::string double_quoted(std::string_view value) {
     std::string out = "\"";
     for (char c : value) {
         if (c == '"' || c == '\\') out += '\\';
-        out += c;
+        out += c == '\n' ? ' ' : c;  // the rest of the value would become lines of its own
     }
     return out + '"';
 }
@@ -234,13 +234,13 @@ std::string double_quoted(std::string_view value) {
 std::string quoted_word(std::string_view value) {
     auto words = split_words(value);
     bool plain = words && words->size() == 1 && words->front() == value && without_comment(value) == value;
-    return plain ? std::string(value) : double_quoted(value);
+    return plain && value.find('\n') == std::string_view::npos ? std::string(value) : double_quoted(value);
 }
 
 std::string quoted_whole(std::string_view value) {
     bool plain = !value.empty() && trim(value) == value && without_comment(value) == value &&
                  whole_value(value) == value && !leaves_quote_open(value);
-    return plain ? std::string(value) : double_quoted(value);
+    return plain && value.find('\n') == std::string_view::npos ? std::string(value) : double_quoted(value);
 }
 
 }  // namespace mainstay

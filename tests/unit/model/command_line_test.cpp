@@ -85,6 +85,7 @@ TEST_CASE("a program is found wherever it stands in the line") {
                              "/usr/bin/env -i A='b c' /srv/p",
                              "env -u A -C /srv ./p",
                              "env -S '/srv/p x'",
+                             "env -S A=1 sh -c 'exec /srv/p x'",
                              "/bin/bash -o pipefail /srv/p",
                              "/bin/sh -ec 'cd /srv; exec ./p'",
                              "cd /srv && python3.11 -u p",

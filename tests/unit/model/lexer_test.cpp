@@ -102,3 +102,8 @@ TEST_CASE("no bytes crash the parser") {
         }
     }
 }
+
+TEST_CASE("a printed value is one line") {
+    CHECK(mainstay::quoted_whole("a\nb c") == "\"a b c\"");
+    CHECK(mainstay::quoted_word("a\nb") == "\"a b\"");
+}
