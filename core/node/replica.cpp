@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/controls.hpp"
 #include "base/limits.hpp"
 #include "base/mutation.hpp"
 #include "cluster/configuration.hpp"
@@ -64,8 +65,10 @@ happened replica::record_of(const applied_entry& done) const {
     if (const auto* set = std::get_if<consensus::voter_set>(&done.entry.body)) record.when = set->when;
     if (done.command) {
         record.when = done.command->when;
-        record.actor = done.command->actor;
+        record.actor = without_controls(done.command->actor);
     }
+    // Somebody with the key chooses these words, and must not add a line or erase one on a terminal.
+    record.text = without_controls(std::move(record.text));
     return record;
 }
 

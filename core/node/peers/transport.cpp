@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/controls.hpp"
 #include "base/limits.hpp"
 #include "base/mutation.hpp"
 #include "node/packages/lease.hpp"
@@ -79,13 +80,19 @@ bool is_question_or_answer(const wire_body& body) {
            std::holds_alternative<report_message>(body);
 }
 
-// These names go into the history, so they have to be the sender's own. An actor is NODE or USER@NODE.
+// These names go into the history and the log, so they have to be the sender's own. An actor is NODE or USER@NODE.
 bool speaks_for_another(const cluster::state& state, const envelope& message) {
-    if (const auto* asked = std::get_if<validation_question>(&message.body))
-        return is_other_node(state, asked->asker, message.from);
+    constexpr std::size_t actor_bytes_max = 512;
+    auto is_foreign = [&](const std::string& name) {
+        return state.nodes.contains(message.from) && name != state.node_name(message.from);
+    };
+    if (const auto* asked = std::get_if<validation_question>(&message.body)) return is_foreign(asked->asker);
+    if (const auto* read = std::get_if<report_message>(&message.body)) return !read->answer && is_foreign(read->from);
     const auto* sent = std::get_if<submit>(&message.body);
     return sent != nullptr && std::any_of(sent->commands.begin(), sent->commands.end(), [&](const auto& item) {
-               return is_other_node(state, item.actor.substr(item.actor.rfind('@') + 1), message.from);
+               const auto node = item.actor.substr(item.actor.rfind('@') + 1);  // actor_with_device() adds words
+               return item.actor.size() > actor_bytes_max || item.actor != without_controls(item.actor) ||
+                      is_foreign(node.substr(0, node.find_first_of(" ,")));
            });
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/controls.hpp"
 #include "model/problem.hpp"
 #include "runtime/admin/json_text.hpp"
 #include "runtime/admin/users.hpp"
@@ -44,7 +45,8 @@ admin_request::admin_request(admin_backend& backend, admin_caller caller, admin_
     : backend_(backend),
       caller_(std::move(caller)),
       // The cluster takes shutdown@NODE for the stop of a node's service, and some systems have such a user.
-      actor_((caller_.user == "shutdown" ? "user shutdown" : caller_.user) + "@" + backend.core().name()),
+      actor_((caller_.user == "shutdown" ? "user shutdown" : without_controls(caller_.user)) + "@" +
+             backend.core().name()),
       send_(std::move(send)),
       parsed_(std::make_unique<const parsed>(parsed{std::move(id), std::move(params)})) {}
 

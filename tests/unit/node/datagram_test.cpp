@@ -2,6 +2,7 @@
 // nothing and breaks nothing, however it was made.
 #include <random>
 
+#include "cluster/fence_test.hpp"
 #include "node/node.hpp"
 #include "node/peers/wire.hpp"
 #include "support/small_cluster.hpp"
@@ -93,6 +94,7 @@ std::vector<bytes> good_datagrams() {
     asked.origin = n2;
     asked.origin_boot = {1, 1};
     asked.serial = 1;
+    asked.actor = "root@n2";
     asked.body = cluster::package_halt_asked{"web"};
     list.push_back(encode(from_n2(submit{{asked}, {}})));
     list.push_back(encode(envelope{{}, {}, {1, 1}, 0, form_log{founding_log().log}}));
@@ -303,6 +305,12 @@ TEST_CASE("a node can't put the name of another node into the history") {
     CHECK_FALSE(is_dropped(command_of("n2")));
     CHECK(is_dropped(command_of("root@n3")));
     CHECK(is_dropped(command_of("n3")));
+    CHECK(is_dropped(command_of("policy")));
+    CHECK_FALSE(is_dropped(command_of(cluster::actor_with_device("root@n2", "pdu").c_str())));
+    CHECK(is_dropped(command_of("root@n3)\nforged (x@n2")));
+    CHECK(is_dropped(validation_question{"", 1, "web", "/s/check", {}}));
+    CHECK_FALSE(is_dropped(report_message{"n2", "n1", 1, "web.log"}));
+    CHECK(is_dropped(report_message{"anybody", "n1", 1, "web.log"}));
     CHECK(is_dropped(command_of("root@n2"), "n3"));
     CHECK_FALSE(is_dropped(validation_question{"n2", 1, "web", "/s/check", {}}));
     CHECK(is_dropped(validation_question{"n2", 1, "web", std::string(2000, '/') + "s/check", {}}));
