@@ -100,7 +100,9 @@ bool is_mask(const std::filesystem::path& file) {
 
 bool starts_another_unit(const command& each) {
     return has_word({"systemctl", "service", "invoke-rc.d"}, std::filesystem::path(each.program).filename()) &&
-           (has_word(each.arguments, "start") || has_word(each.arguments, "restart"));
+           std::any_of(each.arguments.begin(), each.arguments.end(), [](const std::string& word) {
+               return word.ends_with("start") || has_word({"--now", "isolate", "reload", "force-reload"}, word);
+           });
 }
 
 bool has_own_user(const settings& unit) {
@@ -172,7 +174,8 @@ public:
                 if (stays_root && !is_plain_command(command_of(each))) key_of_code_ = key;
             }
         if (found_.doubt.empty() && keeps_root_ && !unread_file_.empty())
-            found_.doubt = "a value of several lines in " + unread_file_ + " hides who may change what root runs";
+            found_.doubt =
+                "a backslash or a value of several lines in " + unread_file_ + " hides who may change what root runs";
         if (found_.doubt.empty() && !key_of_code_.empty())
             found_.doubt = key_of_code_ + "= " + std::string(not_plain_text);
         // MariaDB's unit makes a directory for its user, for example. No administrator could act on a warning of that.
@@ -259,7 +262,7 @@ private:
                     continue;
                 }
                 for (auto& line : first_lines_of(file)) {
-                    if (leaves_quote_open(line)) unread_file_ = file;
+                    if (leaves_quote_open(line) || line.find('\\') != std::string::npos) unread_file_ = file;
                     std::erase_if(line, [](char c) { return c == '"' || c == '\''; });
                     lines.push_back(std::move(line));
                 }
@@ -330,7 +333,8 @@ private:
         if (!is_of_root_ && uses_home && found_.doubt.empty())
             found_.doubt = "the unit's user may change the HOME of " + each.program;
         if (found_.doubt.empty() && starts_another_unit(each))
-            found_.doubt = each.program + " starts a unit, and nobody checks who may change that one (use Wants=)";
+            found_.doubt =
+                each.program + " starts or reloads a unit, and nobody checks who may change that one (use Wants=)";
         doubt_paths_in(line);
         for (const auto& name : names_used_by(wants_doubts_ ? line : ""))
             if (found_.doubt.empty()) found_.doubt = doubts_.about(name);

@@ -116,10 +116,17 @@ std::set<std::string> ports_of(const std::filesystem::path& process) {
     return ports;
 }
 
+// Anybody can run a program such as su with the same user, place and words.
+bool is_set_user_id(const std::filesystem::path& process) {
+    struct stat info {};
+    return ::stat((process / "exe").c_str(), &info) == 0 && (info.st_mode & S_ISUID) != 0;
+}
+
 // The command line is read last, because its owner can make that slow.
 bool has_same_line(const std::string& known, const std::filesystem::path& process) {
     const auto place = known.starts_with(user_of(process)) ? place_of(process) : "";
-    return !place.empty() && known.starts_with(place) && known == place + start_of_file(process / "cmdline");
+    return !place.empty() && known.starts_with(place) && !is_set_user_id(process) &&
+           known == place + start_of_file(process / "cmdline");
 }
 
 bool has_same_port(const std::string& known, const std::filesystem::path& process) {

@@ -418,6 +418,15 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "hactl package halt two")
         self.refused("node1", "pgrep -x sleep")
 
+        # Another user types the line of a server whose program is set-user-id, as su is.
+        self.on("node1", "install -m 4755 /bin/sleep /opt/setuid")
+        self.machines.write("node1", "/opt/go", "#!/bin/sh\n/opt/setuid 4004 &\necho $! >/run/su.pid\n", 0o755)
+        self.add_unit("su", {"su.service": "[Service]\nType=forking\nPIDFile=/run/su.pid\nWorkingDirectory=/opt\n"
+                                           "ExecStart=/opt/go\n"})
+        self.until("node1", "cat /run/systemd/system/su.service.d/mainstay-server", "/opt/setuid")
+        self.on("node1", "systemd-run -u poser --uid bin -p Type=exec -p WorkingDirectory=/opt /opt/setuid 4004")
+        self.on("node1", "hactl package halt su; systemctl stop poser")
+
         # The unit that systemd makes of an init script stays active without its server.
         script = '#!/bin/sh\ntest "$1" != start || setsid -f sleep 4003\n'
         self.machines.write("node1", "/etc/init.d/old", script, 0o755)
