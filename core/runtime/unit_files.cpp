@@ -337,7 +337,7 @@ bool is_mounted_at_boot(const std::string& unit) {
     return false;
 }
 
-// Names a disk that the start would mount. One that the halt would also unmount comes first.
+// Returns a mount unit of a disk, or empty. A unit of the family is preferred, because the check refuses that one.
 std::string disk_among(const std::set<std::string>& family, const std::string& started) {
     for (const auto& name : family)
         if (mounts_a_disk(name)) return "OwnDisk=" + name + ' ';
