@@ -3,6 +3,7 @@
 #include <mainstay/plugin.hpp>
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <chrono>
 #include <filesystem>
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "base/disk_words.hpp"
+#include "common/late_disk.hpp"
 #include "common/run_command.hpp"
 #include "common/text.hpp"
 #include "device_use.hpp"
@@ -70,7 +72,12 @@ public:
             .minimum = 100,
             .maximum = 604'800'000,
             .help = "time limit for one mount or umount; then the command is killed and has failed, so that a silent "
-                    "server does not keep the package from its other nodes. Only run_script_timeout limits an fsck"}};
+                    "server does not keep the package from its other nodes. Only run_script_timeout limits an fsck"},
+        sdk::param{
+            .name = "wait_after_boot",
+            .type = sdk::type::duration,
+            .fallback = "180s",
+            .help = "until the machine has been up for so long, a start waits for a disk that is not there yet"}};
 
     explicit filesystem(const sdk::setup& setup)
         : params_(setup.params), host_(setup.host), directory_(params_.text("directory")), type_(params_.text("type")) {
@@ -88,6 +95,7 @@ public:
         checked_ = false;
         std::error_code wrong;
         auto now = mounted();
+        if (!now) wait_for_disk();
         if (now && !started_ && is_ours(*now) == fs::same_source::yes &&
             !fs::places_of(fs::block_device_of(source_)).empty())
             return {sdk::outcome::failed, mounted_by_others(directory_)};
@@ -179,6 +187,17 @@ public:
     }
 
 private:
+    void wait_for_disk() const {
+        auto exists = [](const std::string& path) { return ::access(path.c_str(), F_OK) == 0; };
+        const auto disk = fs::device_path(source_);
+        const auto left = kit::left_of(params_.duration("wait_after_boot"));
+        // Without udev there are no links for UUID= and the like.
+        const bool has_path = disk.starts_with("/dev/") && (disk == source_ || exists("/run/udev"));
+        if (left == 0ms || !has_path || exists(disk)) return;
+        host_.log(sdk::severity::warning, "waits for " + source_ + ", because this machine has just booted");
+        kit::wait_for_disk(left, [&] { return exists(disk); });
+    }
+
     [[nodiscard]] sdk::answer status_of_disk(const fs::mount_entry& mount) const {
         if (!mount.type.starts_with("ext") && mount.type != "xfs") return {sdk::outcome::ok, {}};
         // A user who may move the directory must not lead us elsewhere by a link.

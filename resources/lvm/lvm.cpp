@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/disk_words.hpp"
+#include "common/late_disk.hpp"
 #include "common/processes.hpp"
 #include "mapped.hpp"
 #include "owner.hpp"
@@ -64,17 +65,23 @@ public:
             .minimum = 100,
             .maximum = 110'000,
             .help =
-                "time limit for a whole start or stop; then the running LVM tool is killed and the action has failed"}};
+                "time limit for a whole start or stop; then the running LVM tool is killed and the action has failed"},
+        sdk::param{.name = "wait_after_boot",
+                   .type = sdk::type::duration,
+                   .fallback = "180s",
+                   .help = "until the machine has been up for so long, a start waits for disks that are not there yet, "
+                           "for three quarters of timeout at most"}};
 
     explicit volume_group(const sdk::setup& setup)
         : params_(setup.params),
+          host_(setup.host),
           group_(params_.text("group")),
           self_{params_.text("cluster"), setup.own_node},
           tools_(activation_of(params_.text("activation")), group_) {}
 
     sdk::answer start() {
         begin();
-        auto now = tools_.group();
+        auto now = group_with_late_disks();
         if (!now.trouble.empty()) return failed(now.trouble);
         if (auto wrong = unusable(now.value); !wrong.empty()) return failed(wrong);
         bool ours = lvm::owners_of(now.value.tags) == std::vector{self_};
@@ -133,6 +140,20 @@ public:
 
 private:
     void begin() { tools_.work_until(lvm::tools::clock::now() + params_.duration("timeout")); }
+
+    [[nodiscard]] lvm::told<lvm::group_report> group_with_late_disks() {
+        auto now = tools_.group();
+        auto is_late = [&now] { return now.trouble.empty() && (!now.value.found || !now.value.missing.empty()); };
+        const auto left = kit::left_of(params_.duration("wait_after_boot"));
+        if (left == 0ms || !is_late()) return now;
+        host_.log(sdk::severity::warning,
+                  "waits for the disks of " + group_ + ", because this machine has just booted");
+        kit::wait_for_disk(std::min(left, params_.duration("timeout") * 3 / 4), [&] {
+            now = tools_.group();
+            return !is_late();
+        });
+        return now;
+    }
 
     static sdk::answer failed(std::string text) { return {sdk::outcome::failed, std::move(text)}; }
 
@@ -199,6 +220,7 @@ private:
     }
 
     sdk::values params_;
+    sdk::host host_;
     std::string group_;
     lvm::owner self_;
     lvm::tools tools_;

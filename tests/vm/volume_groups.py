@@ -23,7 +23,7 @@ only() {
 }
 only
 ln -s e2fsck /sbin/fsck.ext4
-lvm() { verb=$1; shift; /resource_probe $verb /plugins/lvm.so NODE group=vg-1 cluster=portal "$@"; }
+lvm() { verb=$1; shift; /resource_probe $verb /plugins/lvm.so NODE group=vg-1 cluster=portal wait_after_boot=0s "$@"; }
 fs() { /resource_probe $1 /plugins/filesystem.so NODE device=/dev/vg-1/data directory=/srv type=ext4; }
 tags() { echo "probe: tags" $(vgs --noheadings -o vg_tags vg-1); }
 say() { echo "probe: $*"; }

@@ -153,6 +153,24 @@ TEST_CASE("filesystem: prepare checks what is there, and leaves the rest to the 
           outcome::ok);
 }
 
+TEST_CASE("filesystem: after a boot the start waits for a disk that comes late") {
+    const test::scratch dir;
+    const auto disk = "/dev/mainstay-test-" + std::to_string(::getpid());
+    test::shell("mkdir " + (dir / "data") + " && mke2fs -q -t ext4 " + (dir / "image") + " 8M");
+    auto since_boot = [&](const char* time) {
+        return mounting(disk, dir / "data", "ext4", {{"wait_after_boot", time}});
+    };
+    test::host_process old(since_boot("1s"), nullptr, own_mounts);
+    old.on_log([](const std::string& line) { FAIL(line); });
+    CHECK(old.call(verb::prepare).outcome == outcome::ok);
+    test::host_process young(since_boot("80000h"), nullptr, own_mounts);
+    young.on_log([&](const std::string&) { CHECK(::symlink((dir / "image").c_str(), disk.c_str()) == 0); });
+    CHECK(young.call(verb::prepare).outcome == outcome::ok);
+    CHECK(young.call(verb::start).text.empty());
+    CHECK(young.call(verb::stop).outcome == outcome::ok);
+    ::unlink(disk.c_str());
+}
+
 TEST_CASE("filesystem: what somebody else mounted there stays, and so does whoever works in it") {
     const test::scratch dir;
     const auto where = dir / "data";

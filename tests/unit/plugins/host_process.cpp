@@ -66,10 +66,12 @@ bool host_process::pump(int patience) {
         client_.feed(std::string_view(buffer.data(), static_cast<std::size_t>(size)));
     }
     while (auto message = client_.next()) {
-        if (const auto* line = std::get_if<plugin::log_line>(&*message))
+        if (const auto* line = std::get_if<plugin::log_line>(&*message)) {
             UNSCOPED_INFO("plugin log: " << line->text);
-        else
+            if (on_log_) on_log_(line->text);
+        } else {
             said_.push_back(std::move(*message));
+        }
     }
     return size > 0;
 }

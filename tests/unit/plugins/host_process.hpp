@@ -29,6 +29,9 @@ public:
     // Everything that was said until now, without waiting.
     std::vector<plugin::event> events();
 
+    // Is called with each line that the plugin logs, also during a call.
+    void on_log(std::function<void(const std::string&)> what) { on_log_ = std::move(what); }
+
     void close_socket() { socket_.reset(); }
     child& process() { return process_; }
     plugin::host_client& client() { return client_; }
@@ -42,6 +45,7 @@ private:
     child process_;
     plugin::host_client client_;
     std::vector<plugin::from_host> said_;
+    std::function<void(const std::string&)> on_log_;
     std::uint64_t next_id_ = 1;
 };
 

@@ -47,10 +47,12 @@ public:
         auto row = lvm::rows_of(test::shell(with("vgs --noheadings --nameprefixes -o vg_tags " + name_)));
         return row.at(0)["vg_tags"];
     }
-    [[nodiscard]] plugin::answer ask(verb what, plugin::field_map more = {}) const {
+    [[nodiscard]] plugin::answer ask(verb what, plugin::field_map more = {},
+                                     const std::function<void(const std::string&)>& on_log = {}) const {
         more.insert({{"group", name_}, {"cluster", "portal"}});
         test::host_process host({.file = "lvm", .instance = "db", .own_node = "n1", .params = std::move(more)}, nullptr,
                                 [this] { ::setenv("LVM_SYSTEM_DIR", dir_.path().c_str(), 1); });
+        host.on_log(on_log);
         return host.call(what);
     }
     [[nodiscard]] const std::string& name() const { return name_; }
@@ -167,6 +169,19 @@ TEST_CASE("lvm: another cluster's group is left alone, and one that was exported
     CHECK(one.tags() == "mainstay:shop:n1");
     one.shell("vgexport " + one.name() + " 2>&1");
     CHECK_THAT(one.ask(verb::start).text, Contains("is exported"));
+}
+
+TEST_CASE("lvm: after a boot the start waits for a group that comes late") {
+    if (!has_loop_devices()) {
+        WARN("no loop devices here");
+        return;
+    }
+    const group late;
+    late.shell("vgrename " + late.name() + " " + late.name() + "-away");
+    auto appear = [&late](const std::string&) { late.shell("vgrename " + late.name() + "-away " + late.name()); };
+    CHECK_THAT(late.ask(verb::start, {{"wait_after_boot", "1s"}}, appear).text, StartsWith("there is no volume group"));
+    (void)late.ask(verb::start, {{"wait_after_boot", "80000h"}}, appear);
+    CHECK(late.tags() == "mainstay:portal:n1");
 }
 
 TEST_CASE("lvm: what can't be started says why") {
