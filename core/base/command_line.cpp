@@ -407,6 +407,28 @@ files_run files_run_by(const std::string& command, const std::vector<std::string
     return std::move(finder.found);
 }
 
+std::vector<std::string> bare_words_of(const std::string& command) {
+    std::vector<std::string> words;
+    for (std::size_t at = 0, end = 0; at < command.size(); at = end + 1) {
+        end = std::min(command.find_first_of(" \t'\";&|()=", at), command.size());
+        const auto word = command.substr(at, end - at);
+        if (!word.empty()) words.push_back(word.substr(word.rfind('/') + 1));
+    }
+    return words;
+}
+
+bool keeps_group_root(const std::string& command) {
+    const auto words = bare_words_of(command);
+    for (auto begin = std::find(words.begin(), words.end(), "setpriv"); begin != words.end();) {
+        const auto end = std::find(begin + 1, words.end(), "setpriv");
+        const auto group = std::find(begin, end, "--regid");
+        bool has_other_group = end - group > 1 && group[1] != "root" && group[1] != "0";
+        if (std::find(begin, end, "--reuid") != end && !has_other_group) return true;
+        begin = end;
+    }
+    return false;
+}
+
 bool gives_up_root(std::span<const std::string> words) {
     constexpr std::size_t words_max = 64;
     return !words.empty() && is_among(" setpriv su runuser sudo ", plain_name(words.front())) &&

@@ -26,6 +26,12 @@ struct files_run {
 // do nothing with their other arguments while they are root.
 [[nodiscard]] bool gives_up_root(std::span<const std::string> words);
 
+// The words of a line without quotes, signs and directories: "/bin/su --user=a" gives su, --user and a.
+[[nodiscard]] std::vector<std::string> bare_words_of(const std::string& command);
+
+// True if a setpriv in the line changes the user, but leaves its program in the group root.
+[[nodiscard]] bool keeps_group_root(const std::string& command);
+
 // True if the line is one program with its arguments, perhaps behind `nice`, `timeout` or the like. Any other line is
 // code, and nobody can tell from its text which files it uses.
 [[nodiscard]] bool is_plain_command(const std::string& line);

@@ -5,6 +5,9 @@
 
 namespace mainstay {
 
+// The warning of a setting in a unit ends with these words if Mainstay can't judge that setting.
+inline constexpr const char* unknown_setting_text = "is not known to be harmless";
+
 // The unit of a package starts only while this directory has a file with its name.
 inline constexpr const char* unit_permits = "/run/mainstay/package-runs-here";
 

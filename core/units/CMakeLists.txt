@@ -1,2 +1,2 @@
-mainstay_library(units lacks.cpp parts.cpp rights.cpp settings.cpp LINK mainstay_paths PkgConfig::SYSTEMD)
+mainstay_library(units known_settings.cpp lacks.cpp parts.cpp rights.cpp settings.cpp LINK mainstay_paths PkgConfig::SYSTEMD)
 mainstay_small(mainstay_units)

@@ -12,8 +12,10 @@
 #include "base/command_line.hpp"
 #include "base/named_paths.hpp"
 #include "base/shell_words.hpp"
+#include "base/unit_name.hpp"
 #include "guard/own_path.hpp"
 #include "guard/writers.hpp"
+#include "units/known_settings.hpp"
 
 namespace mainstay::units {
 
@@ -172,10 +174,14 @@ public:
                 if (stays_root) look_at_what_runs(each, is_in_root_directory(key, each));
                 if (stays_root || !each.flags) look_at_what_is_named(each);
                 if (stays_root && !is_plain_command(command_of(each))) key_of_code_ = key;
+                if (stays_root && keeps_group_root(command_of(each)))
+                    unknown_setting_ = key + "= with setpriv, but without --regid,";
             }
         if (found_.doubt.empty() && keeps_root_ && !unread_file_.empty())
             found_.doubt =
                 "a backslash or a value of several lines in " + unread_file_ + " hides who may change what root runs";
+        if (found_.doubt.empty() && !unknown_setting_.empty())
+            found_.doubt = unknown_setting_ + ' ' + std::string(unknown_setting_text);
         if (found_.doubt.empty() && !key_of_code_.empty())
             found_.doubt = key_of_code_ + "= " + std::string(not_plain_text);
         // MariaDB's unit makes a directory for its user, for example. No administrator could act on a warning of that.
@@ -198,8 +204,14 @@ private:
             bool is_ours = file.ends_with(".d/zz-mainstay-lock.conf") ||
                            (file.starts_with("/run/") && file.find(".d/50-mainstay") != std::string::npos);
             is_as_shipped_ = is_as_shipped_ && (is_ours || is_shipped(file));
+            const auto lines = first_lines_of(file);
+            // A generator's unit, such as that of an init script, has no file that an administrator could change.
+            const bool is_written_by_hand =
+                !is_ours && !is_shipped(file) && !file.starts_with("/run/systemd/generator");
+            if (is_written_by_hand && unknown_setting_.empty())
+                unknown_setting_ = first_unknown_setting(lines, is_of_root_);
             // systemd opens these files as root, also with User=. It does not tell the paths of StandardOutput=.
-            for (const auto& line : first_lines_of(file)) {
+            for (const auto& line : lines) {
                 if (line.starts_with("Standard") || line.starts_with("LoadCredential"))
                     doubt_paths_in(as_shell_word(without_specifiers(line, unit_.one("Id"))));
                 if (has_mark_of_root(line)) marked_lines_.push_back(line);
@@ -393,6 +405,7 @@ private:
     bool keeps_root_ = false;  // in at least one command
     bool is_as_shipped_ = true;
     std::string key_of_code_;  // of a command of root's that is not plain
+    std::string unknown_setting_;
     std::string unread_file_;  // an environment file that systemd may read in another way than we do
     word_list environment_files_;
     shell_variables variables_;
@@ -471,8 +484,8 @@ objections judge_all(const std::vector<related_unit>& all, bool wants_doubts) {
         if (each.starts_now && !found.refusal.empty()) return {.refusal = each.name + ": " + found.refusal};
         // A user's file that was really seen is the more urgent news.
         const auto& doubt = found.refusal.empty() ? found.doubt : found.refusal;
-        if (!doubt.empty() && (out.doubt.empty() || out.doubt.ends_with(not_plain_text)))
-            out.doubt = each.name + ": " + doubt;
+        const bool is_vague = out.doubt.ends_with(not_plain_text) || out.doubt.ends_with(unknown_setting_text);
+        if (!doubt.empty() && (out.doubt.empty() || is_vague)) out.doubt = each.name + ": " + doubt;
     }
     return out;
 }

@@ -80,13 +80,23 @@ WARNED_OF = {
     "cell": {"cell.service": AS_USER + "RootDirectory=/var/lib/app\n"},
     "home": {"home.service": AS_USER + "WorkingDirectory=~\nExecStartPre=+/bin/true\n"},
 }
+# By the unit that the package names: its text, and the setting that Mainstay can't judge.
+NOT_JUDGED = {
+    "mighty": (AS_USER + "AmbientCapabilities=CAP_NET_BIND_SERVICE CAP_SETUID\n", "AmbientCapabilities="),
+    "member": (AS_USER + "SupplementaryGroups = adm disk\n", "SupplementaryGroups="),
+    "zero": (AS_USER + "Group=0\n", "Group="),
+    "boots": ("[Unit]\nFailureAction=reboot-force\n" + AS_USER, "FailureAction="),
+    "future": (AS_USER + "OfTheNextVersion=yes\n", "OfTheNextVersion="),
+    "half": (f"[Service]\nExecStart=/usr/bin/setpriv --reuid postgres /usr/bin/env {HIS}\n", "without --regid,"),
+}
 GOOD = {
     "good-one": {"good-one.service": f"[Service]\nExecStart={HIS}\n",
                  "good-.service.d/a.conf": "[Service]\nUser=postgres\n"},
     "slash": {"slash.service": f"[Service]\nExecStart={HIS} \\\n\nUser=postgres\n"},
     "drops": {"drops.service": f"[Service]\nExecStart=/bin/su postgres -c 'cd /; {HIS}'\n"},
     "usual": {"usual.service": "[Unit]\nWants=network-online.target\n" + AS_USER + "WorkingDirectory=/var/lib/app\n"
-                               "PrivateTmp=yes\nPrivateDevices=yes\nProtectSystem=strict\nStateDirectory=app\n"},
+                               "PrivateTmp=yes\nPrivateDevices=yes\nProtectSystem=strict\nStateDirectory=app\n"
+                               "Group=postgres\nAmbientCapabilities=CAP_NET_BIND_SERVICE\nRestartSec=1\n"},
     "postgresql": {},
     "dynamic": {"dynamic.service": f"[Service]\nDynamicUser=yes\nExecStart={HIS}\n"},
 }
@@ -99,6 +109,7 @@ class RootCommands(MachinesCase):
         self.machines.write("node1", HIS, SERVER, 0o755)
         self.the_directories_of_the_machine_count()
         self.units_are_judged_as_systemd_reads_them()
+        self.a_setting_that_nobody_judges_is_named()
         self.a_unit_of_a_user_counts_while_it_can_not_be_opened()
         self.a_link_of_a_user_to_dev_null_masks_nothing()
         self.the_variables_of_systemd_itself_count()
@@ -142,6 +153,15 @@ class RootCommands(MachinesCase):
                 said = self.machines.wait("systemd has answered the check", lambda unit=unit: self.answered(unit))
                 self.assertEqual("may change" in said, unit not in GOOD, said)
                 self.assertEqual("accepted" in said, unit not in REFUSED, said)
+                if unit in GOOD:
+                    self.assertNotIn("not known to be harmless", said)
+
+    def a_setting_that_nobody_judges_is_named(self):
+        for unit, (text, setting) in NOT_JUDGED.items():
+            self.machines.write("node1", f"{UNITS}/{unit}.service", text)
+            with self.subTest(unit):
+                said = self.machines.wait("systemd has answered the check", lambda unit=unit: self.answered(unit))
+                self.assertRegex(" ".join(said.split()), f"{setting} is not known to be harmless on node1.* accepted")
 
     def a_unit_of_a_user_counts_while_it_can_not_be_opened(self):
         his = "/lib/systemd/system/mail.service"

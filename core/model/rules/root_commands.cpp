@@ -8,6 +8,7 @@
 #include "base/mount_programs.hpp"
 #include "base/named_paths.hpp"
 #include "base/shell_words.hpp"
+#include "base/unit_name.hpp"
 #include "model/parts.hpp"
 #include "model/rules/findings.hpp"
 #include "model/rules/unit_lacks.hpp"
@@ -79,28 +80,6 @@ void add_named_paths(const configuration& config, const package_config& package,
                 add("resource_param", param.value, param.where);
 }
 
-// Without quotes and signs of the shell. Of a path only its last part is kept.
-std::vector<std::string> bare_words_of(const std::string& command) {
-    std::vector<std::string> words;
-    for (std::size_t at = 0, end = 0; at < command.size(); at = end + 1) {
-        end = std::min(command.find_first_of(" \t'\";&|()=", at), command.size());
-        const auto word = command.substr(at, end - at);
-        if (!word.empty()) words.push_back(word.substr(word.rfind('/') + 1));
-    }
-    return words;
-}
-
-bool keeps_group_root(const std::vector<std::string>& words) {
-    for (auto begin = std::find(words.begin(), words.end(), "setpriv"); begin != words.end();) {
-        const auto end = std::find(begin + 1, words.end(), "setpriv");
-        const auto group = std::find(begin, end, "--regid");
-        bool has_other_group = end - group > 1 && group[1] != "root" && group[1] != "0";
-        if (std::find(begin, end, "--reuid") != end && !has_other_group) return true;
-        begin = end;
-    }
-    return false;
-}
-
 // USER stands for a plain name other than root.
 bool begins_with_form(const std::vector<std::string>& words, const char* form) {
     const auto wanted = bare_words_of(form);
@@ -168,6 +147,20 @@ void warn_of_code(const named_program& item, const std::string& subject, problem
             other_way);
 }
 
+// These doubts name no file of a user. They are told only of what is new or changed, and are taken out of `doubts`.
+void warn_of_vague_doubts(const named_program& item, findings::nodes_by_text& doubts, problems& found) {
+    for (auto each = doubts.begin(); each != doubts.end();) {
+        const auto text = each->first + " on " + findings::listed(each->second);
+        const bool is_code = each->first.ends_with(not_plain_text);
+        const bool is_setting = each->first.ends_with(unknown_setting_text);
+        if (is_code) warn_of_code(item, text, found);
+        if (is_setting && !item.in_force)
+            findings::report(found, item, false,
+                             text + ". Make sure that it gives no user the rights of root, or power over the node");
+        each = is_code || is_setting ? doubts.erase(each) : std::next(each);
+    }
+}
+
 }  // namespace
 
 problems against_unit_starts(const configuration& in_force, const configuration& wanted) {
@@ -198,11 +191,10 @@ std::vector<std::string> slips_in_command(const std::string& command, bool by_ro
     const auto list = bare_words_of(command);
     const std::set<std::string> words(list.begin(), list.end());
     std::vector<std::string> out;
-    if (keeps_group_root(list))
+    if (keeps_group_root(command))
         out.emplace_back(
             "without another group the program stays in the group root, and can read the logs of all packages; add "
-            "--regid "
-            "GROUP --init-groups");
+            "--regid GROUP --init-groups");
     constexpr std::array change_user{"su",        "runuser", "setpriv",    "sudo",      "gosu",       "chpst",
                                      "setuidgid", "--chuid", "--userspec", "daemonize", "systemd-run"};
     bool mixes = by_root && std::any_of(change_user.begin(), change_user.end(),
@@ -269,9 +261,7 @@ void judge_root_commands(const named_program& item, const program_looks& looks, 
                        ". That user could become root on all nodes; give it to root (namei -l shows the owners)");
         return;
     }
-    for (const auto& [text, nodes] : doubts)
-        if (text.ends_with(not_plain_text)) warn_of_code(item, text + " on " + listed(nodes), found);
-    std::erase_if(doubts, [](const auto& each) { return each.first.ends_with(not_plain_text); });
+    warn_of_vague_doubts(item, doubts, found);
     auto says_more = [&item](const problem& known) {
         return known.message.starts_with(item.path.substr(named_prefix.size()) + " runs as root");
     };
