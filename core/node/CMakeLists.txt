@@ -11,6 +11,7 @@ mainstay_library(node
   questions.cpp
   replica.cpp
   requests.cpp
+  history.cpp
   snapshots.cpp
   submissions.cpp
   survey.cpp

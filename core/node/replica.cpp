@@ -13,8 +13,6 @@ namespace mainstay::node {
 
 namespace {
 
-constexpr std::size_t history_max = 4000;
-
 // Frequent events of machines must not push the commands of people out of the history.
 bool is_posted(const applied_entry& done) {
     const auto* event = done.command ? std::get_if<cluster::cluster_event>(&done.command->body) : nullptr;
@@ -44,9 +42,9 @@ std::optional<applied_entry> replica::apply_next(turn& now, bool replay) {
     if (!done.outcome.duplicate) {
         done.record = record_of(done);
         // With an arbitrator's key somebody can make the leader renew the voter set without end.
-        bool is_repeated =
-            done.record->event == "voters_changed" && !history_.empty() && history_.back().event == done.record->event;
-        keep_in_history(*done.record, is_posted(done) || is_repeated);
+        bool is_repeated = done.record->event == "voters_changed" && !history().empty() &&
+                           history().back().event == done.record->event;
+        history_.add(*done.record, is_posted(done) || is_repeated);
     }
     // A restarted daemon has to beat at the pace of the configuration in force, and on its links.
     if (done.outcome.configuration_changed && !replay) raft_.keep_commit();
@@ -95,8 +93,7 @@ bool replica::load_snapshot(turn& now) {
     }
     since_snapshot_ = 0;
     state_ = std::move(body->state);
-    history_.assign(body->history.begin(), body->history.end());
-    posted_history_.clear();
+    history_.replace(body->history);
     return true;
 }
 
@@ -111,23 +108,6 @@ bool replica::knows_enough() const {
 log_index replica::newest_package_entry() const {
     coming_.look(raft_, state_.applied);
     return std::max(state_.newest_package_entry, coming_.newest_package_entry());
-}
-
-// A flood of posted events pushes out only older posted events. A snapshot's part of history is shorter than that, and
-// so the same on all nodes.
-void replica::keep_in_history(const happened& record, bool posted) {
-    constexpr std::size_t posted_max = history_max / 4;
-    history_.push_back(record);
-    if (posted) posted_history_.push_back(record.index);
-    if (posted_history_.size() > posted_max) {
-        auto oldest = std::lower_bound(history_.begin(), history_.end(), posted_history_.front(),
-                                       [](const auto& item, log_index index) { return item.index < index; });
-        history_.erase(oldest);
-        posted_history_.pop_front();
-    }
-    if (history_.size() <= history_max) return;
-    if (!posted_history_.empty() && posted_history_.front() == history_.front().index) posted_history_.pop_front();
-    history_.pop_front();
 }
 
 // An unreadable snapshot is refused before it replaces anything.
@@ -147,7 +127,7 @@ void replica::take_snapshot() {
     snapshot_body body;
     body.state = state_;
     if (mutated(mutation::snapshot_without_last)) body.state.packages.begin()->second.generation.value -= 1;
-    body.history = history_for_snapshot(history_, state_.applied);
+    body.history = history_.for_snapshot(state_.applied);
     raft_.compact(state_.applied, encode(body), std::max<std::uint64_t>(snapshot_every_ / 4, 1));
 }
 

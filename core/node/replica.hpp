@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "cluster/apply.hpp"
+#include "node/history.hpp"
 #include "node/lead/on_its_way.hpp"
 #include "node/turn.hpp"
 
@@ -28,7 +29,7 @@ public:
     [[nodiscard]] consensus::raft& raft() { return raft_; }
     [[nodiscard]] const consensus::raft& raft() const { return raft_; }
     [[nodiscard]] const cluster::state& state() const { return state_; }
-    [[nodiscard]] const std::deque<happened>& history() const { return history_; }
+    [[nodiscard]] const std::deque<happened>& history() const { return history_.all(); }
     // This node has met an entry or a snapshot of a newer version, which it can't read (D2).
     [[nodiscard]] bool stopped_applying() const { return stopped_applying_; }
     // R5: the lineage of a history that others go on with, and that ours does not contain. 0 = none was heard.
@@ -53,13 +54,12 @@ public:
     // A datagram has come with this lineage.
     void note_lineage(turn& now, std::uint64_t heard);
 
-    MAINSTAY_FIELDS(raft_, state_, stopped_applying_, snapshot_every_, since_snapshot_, history_, posted_history_,
-                    foreign_lineage_, foreign_since_, fence_confirmed_, led_until_)
+    MAINSTAY_FIELDS(raft_, state_, stopped_applying_, snapshot_every_, since_snapshot_, history_, foreign_lineage_,
+                    foreign_since_, fence_confirmed_, led_until_)
 
 private:
     [[nodiscard]] happened record_of(const applied_entry& done) const;
     void note_proofs(const applied_entry& done, bool replay, time_point at);
-    void keep_in_history(const happened& record, bool posted);
     void take_snapshot();
     bool is_too_old(turn& now);
 
@@ -68,8 +68,7 @@ private:
     bool stopped_applying_ = false;
     std::uint64_t snapshot_every_ = 2'000;  // entries
     std::uint64_t since_snapshot_ = 0;      // bytes
-    std::deque<happened> history_;
-    std::deque<log_index> posted_history_;  // those of its records that machines have posted
+    kept_history history_;
     std::uint64_t foreign_lineage_ = 0;
     time_point foreign_since_ = time_point::min();
     std::map<node_id, time_point> fence_confirmed_;

@@ -1,8 +1,6 @@
 // The past that a snapshot and the log after it still hold.
 #include "node/snapshots.hpp"
 
-#include <algorithm>
-
 #include "base/mutation.hpp"
 #include "cluster/apply.hpp"
 #include "cluster/configuration.hpp"
@@ -10,9 +8,6 @@
 namespace mainstay::node {
 
 namespace {
-
-constexpr std::size_t snapshot_history = 300;
-constexpr std::size_t snapshot_commands = 200;
 
 // Founding entries have no time of their own.
 std::optional<wall_time> time_of(const consensus::entry& entry) {
@@ -24,19 +19,6 @@ std::optional<wall_time> time_of(const consensus::entry& entry) {
 }
 
 }  // namespace
-
-std::vector<happened> history_for_snapshot(const std::deque<happened>& history, log_index applied) {
-    std::vector<happened> kept;
-    std::size_t commands = 0;
-    for (auto item = history.rbegin(); item != history.rend(); ++item) {
-        // Any user with a role can be refused again and again.
-        bool is_command = item->actor.find('@') != std::string::npos && item->event != "access_refused" &&
-                          ++commands <= snapshot_commands;
-        if (is_command || item->index.value + snapshot_history > applied.value) kept.push_back(*item);
-    }
-    std::reverse(kept.begin(), kept.end());
-    return kept;
-}
 
 // The clocks of two leaders may differ. The replay stops at the first entry after `when`, whatever follows.
 tl::expected<cluster::state, wall_time> state_at(const consensus::entry_log& log, log_index applied, wall_time when) {

@@ -1,7 +1,6 @@
 // The content of a snapshot besides the part of consensus, and past states rebuilt from a snapshot and the log.
 #pragma once
 
-#include <deque>
 #include <vector>
 
 #include "base/result.hpp"
@@ -17,10 +16,6 @@ struct snapshot_body {
     std::vector<happened> history;
     MAINSTAY_FIELDS(state, history)
 };
-
-// A restarted daemon has only the history of its snapshot, and what came after it. So a snapshot keeps the newest
-// entries, and before them the newest commands of people (USER@NODE).
-[[nodiscard]] std::vector<happened> history_for_snapshot(const std::deque<happened>& history, log_index applied);
 
 // Rebuilds the state at `when` from the log up to `applied`, by the times in the entries. If the log does not reach
 // back so far, the error is the time of its oldest state.

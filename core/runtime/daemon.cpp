@@ -439,8 +439,8 @@ private:
 
     // It belongs to no package that runs here: its lease does not end it, and nobody takes it for a part of one.
     void run_validation(node::run_process item) {
-        // Another node chooses that name. A script must not flood the log that tells of its call.
-        item.log_file = options_.log_dir + "/" + (item.package == "mainstayd" ? "validate" : item.package) + ".log";
+        // Another node chooses the package's name, so that name must not choose the file.
+        item.log_file = options_.log_dir + "/validate.log";
         item.environment.emplace_back("SG_SCRIPT_LOG_FILE", item.log_file);
         item.package.clear();
         run_script(std::move(item));

@@ -97,6 +97,7 @@ class Programs(MainstayCase):
         self.assertEqual(environment["SG_PACKAGE_NAME"], "mail")
         self.assertEqual(environment["MAINSTAY_NODE"], "node3")
         self.assertNotIn("SG_PACKAGE", environment)
+        self.assertEqual(environment["SG_SCRIPT_LOG_FILE"], "/var/log/mainstay/validate.log")
         for node in self.lab.names:
             self.lab.write(node, "/etc/mainstay/mail-say", "0\n")
         self.hactl("apply", code=0)

@@ -1,5 +1,6 @@
 // The past that a node's log still holds: from its first entry, or from its snapshot on.
 #include "lone_node.hpp"
+#include "node/history.hpp"
 #include "node/snapshots.hpp"
 #include "support/small_cluster.hpp"
 
@@ -103,12 +104,31 @@ TEST_CASE("a machine that goes by another name than in the log says so") {
     }
 }
 
-TEST_CASE("a flood of restarts pushes no command out of a snapshot's history") {
-    std::deque<nodes::happened> history{{log_index{1}, {}, "root@n1", "package_move_asked"}};
-    for (std::uint64_t index = 2; index <= 1000; ++index)
-        history.push_back({log_index{index}, {}, "n1", "service_restarted"});
-    auto kept = nodes::history_for_snapshot(history, log_index{1000});
-    REQUIRE(kept.size() == 301);
-    CHECK(kept.front().actor == "root@n1");
-    CHECK(kept.back().index == log_index{1000});
+TEST_CASE("no flood pushes a change of the key, a call of a script or a command out of the history") {
+    nodes::kept_history history;
+    std::uint64_t index = 0;
+    auto add = [&](int count, const char* actor, const char* event, bool posted = false) {
+        while (count-- > 0) history.add({log_index{++index}, {}, actor, event}, posted);
+    };
+    auto count = [](const auto& records, const char* event) {
+        return std::count_if(records.begin(), records.end(), [event](const auto& item) { return item.event == event; });
+    };
+    add(1, "n2", "key_offered");
+    add(1, "n2", "scripts_validated");
+    add(1, "root@n1", "configuration_applied");
+    add(5'000, "alice@n1", "package_move_asked");
+    for (int round = 0; round < 3; ++round) {
+        add(1'500, "n1", "service_restarted", true);
+        add(1'500, "root@n1", "resource_set", true);
+        add(3'000, "policy", "node_lost");
+    }
+    const auto snapshot = history.for_snapshot(log_index{index});
+    for (const char* event : {"key_offered", "scripts_validated", "configuration_applied"}) {
+        CHECK(count(history.all(), event) == 1);
+        CHECK(count(snapshot, event) == 1);
+    }
+    CHECK(count(history.all(), "package_move_asked") == 200);
+    CHECK(history.all().size() <= 4'000);
+    CHECK(snapshot.size() == 3 + 200 + 300);
+    CHECK(snapshot.back().index == log_index{index});
 }
