@@ -229,7 +229,7 @@ void node::on(turn& now, const links_seen& item) {
     // The silence until now was our own. The others are judged by what they send from now on.
     clock_.judge_after = std::max(clock_.judge_after, now.at + now.times.member_timeout);
     now.log.hold_judgement(clock_.judge_after);
-    fencing_.tied().forget_idle();
+    fencing_.tied().links_are_back(now.at);
 }
 
 }  // namespace mainstay::node

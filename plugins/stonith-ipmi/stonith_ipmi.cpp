@@ -8,6 +8,7 @@
 #include <set>
 #include <thread>
 
+#include "base/network_settles.hpp"
 #include "bmc.hpp"
 #include "common/stonith_parameters.hpp"
 #include "common/text.hpp"
@@ -23,6 +24,13 @@ constexpr std::chrono::milliseconds status_patience = 1500ms;
 constexpr std::chrono::milliseconds switch_patience = 4s;
 constexpr std::chrono::milliseconds long_silence = 250ms;
 constexpr std::chrono::milliseconds time_to_be_heard = 2s;
+constexpr std::chrono::milliseconds time_to_switch = 4s;
+
+// The last time that a BMC was out of reach.
+struct silence {
+    clock::time_point ended;
+    bool was_outage = false;  // more than a lost datagram or a busy BMC
+};
 
 // Different spellings of one address give the same text.
 std::string place_of(const sdk::node& node) {
@@ -111,13 +119,27 @@ private:
         const auto begin = clock::now();
         const auto deadline = begin + device.timeout();
         auto problem = device.obstacle(std::min(deadline, clock::now() + (looks ? status_patience : switch_patience)));
-        if (!problem.empty() || clock::now() - begin > long_silence) out_of_reach_[found->first] = clock::now();
+        note_silence(found->first, clock::now() - begin, !problem.empty());
         if (!problem.empty()) return {looks ? sdk::outcome::unknown : sdk::outcome::failed, problem};
-        // The network may have been away, and not the node. Mainstay ends this call if it hears the node meanwhile.
-        if (auto away = out_of_reach_.extract(found->first); away && action == "off" && begin - away.mapped() < 1min)
-            std::this_thread::sleep_for(std::min<clock::duration>(time_to_be_heard, (deadline - clock::now()) / 2));
+        if (auto away = out_of_reach_.extract(found->first); away && action == "off")
+            let_node_be_heard(away.mapped(), deadline);
         device.find_address();
         return looks ? probe(device, deadline) : switch_to(device, action, deadline);
+    }
+
+    void note_silence(const std::string& node, clock::duration took, bool has_failed) {
+        if (!has_failed && took <= long_silence) return;
+        auto& last = out_of_reach_[node];
+        const bool goes_on = last.was_outage && clock::now() - last.ended < 1min;
+        last = {clock::now(), goes_on || has_failed || took > status_patience};
+    }
+
+    // The network may have been away, and not the node. Mainstay ends this call if it hears the node meanwhile.
+    static void let_node_be_heard(const silence& last, clock::time_point deadline) {
+        if (clock::now() - last.ended >= 1min) return;
+        const auto left = deadline - clock::now();
+        const clock::duration wanted = last.was_outage ? network_settles : time_to_be_heard;
+        std::this_thread::sleep_for(std::min(wanted, std::max<clock::duration>(left / 2, left - time_to_switch)));
     }
 
     sdk::answer probe(bmc& device, clock::time_point deadline) {
@@ -159,7 +181,7 @@ private:
     sdk::host host_;
     std::set<std::string> logged_;
     std::map<std::string, bmc, std::less<>> bmcs_;
-    std::map<std::string, clock::time_point> out_of_reach_;  // by node: when its BMC was last out of reach
+    std::map<std::string, silence> out_of_reach_;  // by node
 };
 
 }  // namespace

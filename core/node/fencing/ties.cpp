@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/mutation.hpp"
+#include "base/network_settles.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/tie_preference.hpp"
 #include "node/packages/lease.hpp"
@@ -158,6 +159,11 @@ bool is_passed_by(const view& now, std::uint64_t version, const std::string& sai
 
 }  // namespace
 
+void ties::links_are_back(time_point now) {
+    std::erase_if(ties_, [](const auto& attempt) { return attempt.open.empty() && !attempt.fencing; });
+    network_settled_ = now + network_settles;
+}
+
 time_point ties::deadline(const view& now) const {
     auto due = never;
     for (const auto& attempt : ties_)
@@ -201,7 +207,9 @@ std::vector<cluster::fence_request> ties::pursue(turn& now, const device_probes&
             found = ties_.end() - 1;
             tell_of_tie(now, wanted);
         }
-        found->again = std::max({found->again, found->since + wait_for_turn(now, wanted, devices, seen.subnets_down()),
+        // The port of the other node may come back later than ours. Only a lease without end leaves time for that.
+        const auto from = lease_is_endless(now) ? std::max(found->since, network_settled_) : found->since;
+        found->again = std::max({found->again, from + wait_for_turn(now, wanted, devices, seen.subnets_down()),
                                  half_stands_at(now, wanted)});
         if (!found->open.empty() || found->fencing || leaves_alone(now, *found) || now.at < found->again) continue;
         if (wanted.kind == consensus::tie_break::arbitrator) {

@@ -26,9 +26,7 @@ class ties {
 public:
     [[nodiscard]] const std::vector<tie_attempt>& all() const { return ties_; }
     // Our own links are back. The silence until now says nothing of the others.
-    void forget_idle() {
-        std::erase_if(ties_, [](const auto& attempt) { return attempt.open.empty() && !attempt.fencing; });
-    }
+    void links_are_back(time_point now);
     [[nodiscard]] time_point deadline(const view& now) const;
     // Asks the arbitrators when it is our turn. Returns the nodes that are to be fenced now.
     std::vector<cluster::fence_request> pursue(turn& now, const device_probes& devices, const conditions& seen);
@@ -38,12 +36,13 @@ public:
     // The fence that was begun to break a tie is still wanted.
     [[nodiscard]] bool still_wants(const view& now, node_id target) const;
 
-    MAINSTAY_FIELDS(ties_)
+    MAINSTAY_FIELDS(ties_, network_settled_)
 
 private:
     void tell_failed_tie(turn& now, const fence_news& news);
 
     std::vector<tie_attempt> ties_;
+    time_point network_settled_ = time_point::min();
 };
 
 // How long the half without the preferred node waits before it breaks a tie.
