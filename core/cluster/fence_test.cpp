@@ -6,6 +6,7 @@
 #include <map>
 
 #include "cluster/alarms.hpp"
+#include "model/node_changes.hpp"
 #include "model/rules/check.hpp"
 
 namespace mainstay::cluster {
@@ -64,20 +65,41 @@ std::string command_to_test(const state& now, const std::string& device, const s
            (fence_levels(now.config.cluster, node).size() > 1 ? " --device " + device : "");
 }
 
-problems against_swapped_targets(const state& now, const cluster_config& wanted) {
-    problems found;
+std::vector<swapped_target> swapped_targets(const state& now, const cluster_config& wanted) {
+    std::vector<swapped_target> found;
     for (const auto& device : wanted.stonith)
         for (const auto& [node, own] : device.node_params) {
             const auto settings = settings_for(device, node);
             const auto hit = own.empty() ? "" : node_hit_with(now, settings);
-            // If that node keeps the same settings, they do not select the machine.
-            if (hit.empty() || settings_for(device, hit) == settings) continue;
-            checking::add_warning(found, own.front().where, "stonith_node_param",
-                                  fmt::format("these settings of {0} were seen to switch {1} off. If they still do, "
-                                              "packages can run twice: correct them, or test them ({2})",
-                                              node, hit, command_to_test(now, device.name, node)));
+            // If that node keeps the same settings, they do not select the machine. If it goes, its place is free.
+            if (hit.empty() || settings_for(device, hit) == settings || node_named(wanted, hit) == nullptr) continue;
+            found.push_back(
+                {device.name, node, own.front().where,
+                 fmt::format(
+                     "these settings of {0} were seen to switch {1} off. So fencing device {2} fences nobody by "
+                     "itself until you correct them (hactl edit), or test them ({3}). Move the packages away "
+                     "from {1} before that test",
+                     node, hit, device.name, command_to_test(now, device.name, node))});
         }
     return found;
+}
+
+problems against_swapped_targets(const state& now, const cluster_config& wanted) {
+    problems found;
+    for (auto& item : swapped_targets(now, wanted))
+        checking::add_warning(found, item.where, "stonith_node_param", std::move(item.text));
+    return found;
+}
+
+void doubt_fences_side_by_side(state& now, node_id booting) {
+    auto is_off = [&now](node_id id) {
+        return confirmed_fence(now, id) != nullptr && now.nodes.at(id).status == node_status::fenced;
+    };
+    auto is_other_off = [&](const auto& item) { return item.first != booting && is_off(item.first); };
+    if (!is_off(booting) || std::none_of(now.fences.begin(), now.fences.end(), is_other_off)) return;
+    for (auto& [target, fence] : now.fences)
+        if (is_off(target) && !fence.request.reason.starts_with(asked_for) && !is_blind(fence.request))
+            fence.request.reason += not_heard;
 }
 
 std::string actor_with_device(const std::string& actor, const std::string& device) {

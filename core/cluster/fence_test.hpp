@@ -43,8 +43,19 @@ namespace mainstay::cluster {
 // The last fence of this node has shown that the device switches this very machine.
 [[nodiscard]] bool has_hit(const state& now, node_id target);
 
-// Warns where a node would get the address or outlet by which another node was seen to be switched off.
+// A node that would get the address or outlet by which another node was seen to be switched off.
+struct swapped_target {
+    std::string device;
+    std::string node;
+    source_position where;
+    std::string text;
+};
+[[nodiscard]] std::vector<swapped_target> swapped_targets(const state& now, const cluster_config& wanted);
 [[nodiscard]] problems against_swapped_targets(const state& now, const cluster_config& wanted);
+
+// If two fenced nodes are off together, both boot although their addresses or outlets may be swapped. So these fences
+// are no evidence for has_hit(), unless they were tests.
+void doubt_fences_side_by_side(state& now, node_id booting);
 
 // The alarms for a node that has noticed a sign of its own life after its power-off was confirmed: its machine has not
 // booted, or has reset itself later. Both are empty if there is no such sign.

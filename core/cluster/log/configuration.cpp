@@ -5,6 +5,7 @@
 #include "cluster/change_refusals.hpp"
 #include "cluster/configuration.hpp"
 #include "cluster/failed_starts.hpp"
+#include "cluster/fence_test.hpp"
 #include "cluster/leaving_parts.hpp"
 #include "cluster/log/fold.hpp"
 #include "model/node_changes.hpp"
@@ -189,7 +190,9 @@ void forget_devices(fold& at) {
             return device.probe_interval.count() > 0 &&
                    std::any_of(cluster.nodes.begin(), cluster.nodes.end(), [&](const auto& node) {
                        auto alarm = device_alarm(device.name, node.name);
-                       return entry.first == alarm || entry.first.starts_with(alarm + " for ");
+                       if (!entry.first.starts_with(alarm + " for ")) return entry.first == alarm;
+                       const auto about = entry.first.substr(entry.first.rfind(' ') + 1);
+                       return node_named(cluster, about) != nullptr && device.covers(about);
                    });
         });
     });
@@ -270,6 +273,7 @@ void take_nodes(fold& at, const configure& body) {
 
 void take_configuration(fold& at, const configure& body, configuration parsed) {
     at.state.configuration_text = body.text;
+    const auto swapped = swapped_targets(at.state, parsed.cluster);
     auto former = std::exchange(at.state.config, std::move(parsed));
     at.outcome.configuration_changed = true;
     // Waits use the largest times ever committed, because a node out of reach may still go by them ("Packages").
@@ -279,6 +283,7 @@ void take_configuration(fold& at, const configure& body, configuration parsed) {
     note_leaving_parts(at.state, former, at.index);
     forget_devices(at);
     forget_what_it_did(at.state, former);
+    for (const auto& item : swapped) at.raise(wrong_device_alarm(item.device, item.node), item.text);
     std::set<std::string> kept;
     for (const auto& item : at.state.config.packages) {
         auto names = at.state.instances(item);

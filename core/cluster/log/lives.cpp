@@ -113,6 +113,7 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
         if (id != body.node && other.status == node_status::up && !is_another_up(current, id))
             other.fence_asked_by.clear();
     if (new_machine) fail_fence_test_of(current, body.node, body.when);
+    if (new_machine) doubt_fences_side_by_side(current, body.node);
     bool first = !node.boot;
     node.boot = body.boot;
     node.store = body.store;

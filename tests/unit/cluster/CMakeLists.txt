@@ -4,6 +4,7 @@ add_executable(test_cluster
   describe_test.cpp
   change_refusals_test.cpp
   detach_test.cpp
+  devices_test.cpp
   feature_level_test.cpp
   flags_test.cpp
   fold_test.cpp

@@ -1,0 +1,70 @@
+// What the cluster knows about its fencing devices, and when it forgets that.
+#include "cluster/fence_test.hpp"
+#include "support/small_cluster.hpp"
+
+using namespace mainstay;
+using namespace mainstay::small;
+
+namespace {
+
+std::string with_outlets(const char* of_n1, const char* of_n3) {
+    auto text = configuration_text();
+    return text.insert(text.find("event_name"), std::string("  stonith_node_param n1 outlet ") + of_n1 +
+                                                    "\n  stonith_node_param n2 outlet 2"
+                                                    "\n  stonith_node_param n3 outlet " +
+                                                    of_n3 + '\n');
+}
+
+struct device_lab : cluster_lab {
+    device_lab() : cluster_lab(with_outlets("1", "3")) {}
+
+    void configure(std::string text) {
+        cluster::configure change;
+        change.text = std::move(text);
+        change.ids = {{"n1", n1}, {"n2", n2}};
+        if (change.text.find("node_name n3") != std::string::npos) change.ids.insert(change.ids.end(), {"n3", n3});
+        say(change, "root@n1");
+        INFO(last_outcome.refusal);
+        REQUIRE(last_outcome.accepted);
+    }
+    void fail_over_from(node_id node) {
+        lose(node);
+        ask_fence(node);
+        say(cluster::fence_result{state.fence_ids, cluster::fence_outcome::off_confirmed, "strip", ""});
+    }
+};
+
+}  // namespace
+
+TEST_CASE_METHOD(device_lab, "the alarm of a device about a node goes with that node") {
+    for (const char* from : {"n1 for n3", "n1 for n2"})
+        say(cluster::cluster_event{n1, "strip", cluster::device_event, "alarm", {{"target", from}}});
+    lose(n3);
+    auto text = with_outlets("1", "3");
+    text.erase(text.find("node_name n3"), text.find("stonith_name") - text.find("node_name n3"));
+    configure(text.erase(text.find("  stonith_node_param n3"), 33));
+    CHECK_FALSE(state.alarms.contains(cluster::device_alarm("strip", "n1", "n3")));
+    CHECK(state.alarms.contains(cluster::device_alarm("strip", "n1", "n2")));
+}
+
+TEST_CASE_METHOD(device_lab,
+                 "an outlet that was seen to switch another node off is not trusted until it is corrected") {
+    fail_over_from(n1);
+    boot(n1, {2, 2});
+    REQUIRE(cluster::has_hit(state, n1));
+    configure(with_outlets("3", "1"));
+    CHECK(cluster::is_distrusted(state, "strip"));
+    CHECK_THAT(state.alarms.at(cluster::wrong_device_alarm("strip", "n3")).text,
+               Catch::Matchers::StartsWith("these settings of n3 were seen to switch n1 off"));
+    configure(with_outlets("1", "3"));
+    CHECK_FALSE(cluster::is_distrusted(state, "strip"));
+}
+
+TEST_CASE_METHOD(device_lab, "two failovers side by side verify no outlet, because the two may be swapped") {
+    fail_over_from(n1);
+    fail_over_from(n3);
+    boot(n3, {2, 2});
+    boot(n1, {2, 2});
+    CHECK_FALSE(cluster::has_hit(state, n1));
+    CHECK_FALSE(cluster::has_hit(state, n3));
+}
