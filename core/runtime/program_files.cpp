@@ -201,9 +201,10 @@ program_seen look_at_program(const std::string& path) {
     if (auto address = parse_address(path)) {
         auto here = host_addresses();
         // The address of a package goes with its package.
-        bool there = std::any_of(here.begin(), here.end(),
-                                 [&](const auto& item) { return item.address == *address && !is_of_package(item); });
-        return {there ? program_seen::kind::good : program_seen::kind::missing, 0, false, {}};
+        auto found = std::find_if(here.begin(), here.end(),
+                                  [&](const auto& item) { return item.address == *address && !is_of_package(item); });
+        if (found == here.end()) return {program_seen::kind::missing, 0, false, {}};
+        return {program_seen::kind::good, 0, false, found->label.substr(0, found->label.find(':'))};
     }
     auto writer = guard::other_writer(path);
     auto seen = look_at_file(path, writer.empty());

@@ -70,6 +70,17 @@ class BadMoments(MachinesCase):
         self.on("node2", said.split("without a cluster: ")[1])
         self.on("node2", "systemctl start nginx; systemctl is-active nginx")
 
+    def test_the_removal_of_mainstay_unlocks_no_unit_that_starts_at_boot(self):
+        self.form_as_the_readme_says()
+        self.machines.write("node1", "/root/db.conf", "package_name db\nauto_run no\nresource_name db\n"
+                            "resource_plugin systemd-unit\nresource_param unit postgresql@15-main\n")
+        self.on("node1", "hactl package add db.conf")
+        self.until("node2", "ls /etc/systemd/system/postgresql@15-main.service.d", "lock")
+        said = self.on("node2", "systemctl enable postgresql; apt-get remove -y mainstay")
+        self.assertIn("postgresql@15-main.service stays locked", said)
+        self.refused("node2", "systemctl start postgresql@15-main; systemctl is-active postgresql@15-main")
+        self.on("node2", "systemctl start nginx; systemctl is-active nginx")
+
     def test_the_setup_script_runs_again_on_a_reinstalled_machine(self):
         self.form_as_the_readme_says()
         self.on("node1", "dpkg --purge mainstay; rm -rf /etc/mainstay /var/lib/mainstay; dpkg -i mainstay_0*.deb")

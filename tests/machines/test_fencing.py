@@ -14,8 +14,9 @@ class Fencing(MachinesCase):
         self.on("node1", "tc qdisc add dev eth0 root pfifo limit 0")
         self.until("node1", "grep fences /var/log/mainstay/mainstayd.log", "fences node2")
         self.until("node1", "ss -Hun dport = 623", "623")
-        for node in ("node2", "node1"):
-            self.on(node, "sleep 0.3; tc qdisc del dev eth0 root")
+        # As when a switch restarts: the fence is under way, and the ports come back one after the other.
+        for node, later_s in (("node1", 2), ("node2", 3)):
+            self.on(node, f"sleep {later_s}; tc qdisc del dev eth0 root")  # pace: the length of the outage
         self.until("node1", "grep node2 /var/log/mainstay/mainstayd.log", "fencing node2 cancelled")
         self.until("node1", "hactl status", "2/2 nodes")
         self.on("node2", "test -e /run/same-boot")
@@ -49,10 +50,15 @@ class Fencing(MachinesCase):
         self.on("node1", "hactl node fence node2 --device bmc --yes")
         self.until("node1", "hactl status --json | tr -d ' \\n'", '"verified_with":["bmc"]')
         self.assertIn("settings of node1 were seen to switch node2 off", self.on("node1", SWAP + " 2>&1"))
+        self.assertIn("fences nobody by itself", self.refused("node1", "hactl status --check"))
+        self.on("node1", SWAP)
+        self.assertNotIn("fences nobody", self.on("node1", "hactl status --json"))
 
     def test_the_standby_loses_its_way_to_the_bmcs(self):
         self.form_as_the_readme_says(networks=2)
         self.until("node2", "hactl status", "any one of 2 nodes")
+        self.assertIn("on eth1, and not on eth9",
+                      self.on("node2", "hactl cluster get | sed s/eth1/eth9/ >typo; hactl cluster check typo | tr -s ' \\n' ' '"))
         self.machines.wait("simulate counts the BMC's real time, not its timeout", lambda: 2e6 < json.loads(
             self.on("node2", "hactl simulate --fail-node node1 --json"))["packages"][0]["outage"]["known_us"] < 20e6)
         self.on("node2", "ip link set eth0 down")

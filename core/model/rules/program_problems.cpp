@@ -4,6 +4,7 @@
 
 #include "base/limits.hpp"
 #include "model/mount_path.hpp"
+#include "model/node_changes.hpp"
 #include "model/parts.hpp"
 #include "model/rules/findings.hpp"
 #include "model/rules/root_commands.hpp"
@@ -74,6 +75,22 @@ void judge_address(const named_program& item, const program_looks& looks, proble
     auto text = "no interface of " + node + " has the address " + item.path +
                 " as its own: the others would not reach it there; give it the address first, or mend the line";
     report(found, item, item.required, std::move(text));
+}
+
+// The status and its alarms name a link by its interface. A wrong name would send somebody to the wrong cable.
+void judge_interface(const cluster_config& cluster, const named_program& item, const program_looks& looks,
+                     problems& found) {
+    const auto& node = item.nodes.front();
+    const auto* configured = node_named(cluster, node);
+    const auto* seen = seen_on(looks, node, item);
+    if (configured == nullptr || seen == nullptr || seen->digest.empty()) return;
+    auto is_it = [&item](const std::string& written) { return written.substr(0, written.find('/')) == item.path; };
+    for (const auto& interface : configured->interfaces)
+        if (interface.name.substr(0, interface.name.find(':')) != seen->digest &&
+            std::any_of(interface.heartbeat_ip.begin(), interface.heartbeat_ip.end(), is_it))
+            checking::add_warning(found, item.where, "network_interface",
+                                  node + " has " + item.path + " on " + seen->digest + ", and not on " +
+                                      interface.name + ". The status would name the wrong cable");
 }
 
 void judge_place(const named_program& item, const program_looks& looks, problems& found) {
@@ -321,11 +338,18 @@ problems judge_programs(const configuration& config, const std::vector<named_pro
                    std::find(item.nodes.begin(), item.nodes.end(), node.name) != item.nodes.end();
         });
         if (!asked || look == looks.end() || look->second.silence.empty()) continue;
+        const bool gets_unit = std::any_of(programs.begin(), programs.end(), [&node](const auto& item) {
+            return item.path.starts_with(unit_prefix) &&
+                   std::count(item.new_on.begin(), item.new_on.end(), node.name) > 0;
+        });
         checking::add_warning(
             found, node.where, "node_name",
-            "could not look at the programs of packages on " + node.name + ": " + look->second.silence);
+            "could not look at the programs of packages on " + node.name + ": " + look->second.silence +
+                (gets_unit ? ". If a new unit is enabled there, it runs twice after the next boot of that node" : ""));
     }
     for (const auto& program : programs) judge(program, looks, found);
+    for (const auto& program : programs)
+        if (program.keyword == heartbeat_address) judge_interface(config.cluster, program, looks, found);
     for (const auto& program : programs) judge_foreign_mounts(config, program, found);
     judge_logs_in_programs(programs, found);
     judge_shared_units(config, programs, looks, found);
