@@ -22,6 +22,7 @@ mainstay_fuzz(admin mainstay_runtime)
 mainstay_fuzz(link mainstay_runtime)
 mainstay_fuzz(plugins mainstay_plugin mainstay_plugin_kit)
 mainstay_fuzz(convert mainstay_cluster)
+mainstay_fuzz(units mainstay_units)
 # Single sources, so that hactl and the plugins need not be built with sanitizers.
 target_sources(fuzz_sealed PRIVATE ${PROJECT_SOURCE_DIR}/core/hactl/invitation.cpp)
 file(GLOB converters CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/core/hactl/convert/*.cpp)

@@ -15,7 +15,7 @@ sys.path.insert(0, os.path.join(ROOT, "tests"))
 from runner import sanitized  # noqa: E402
 
 NAMES = ["admin", "datagram", "arbitrator", "link", "plugins", "guard", "sealed", "entries", "snapshot", "sectors",
-         "configuration", "convert"]
+         "configuration", "convert", "units"]
 # The arbitrator syncs each record. That is only fast in memory.
 IN_MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
 
