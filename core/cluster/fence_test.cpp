@@ -70,8 +70,10 @@ std::vector<swapped_target> swapped_targets(const state& now, const cluster_conf
     for (const auto& device : wanted.stonith)
         for (const auto& [node, own] : device.node_params) {
             const auto settings = settings_for(device, node);
-            const auto hit = own.empty() ? "" : node_hit_with(now, settings);
-            // If that node keeps the same settings, they do not select the machine. If it goes, its place is free.
+            // The device has been wrong since, so this change may be the correction.
+            const auto hit = own.empty() || is_distrusted(now, device.name) ? "" : node_hit_with(now, settings);
+            // If that node keeps the same settings, they do not select the machine. If that node is removed, another
+            // machine may get its outlet.
             if (hit.empty() || settings_for(device, hit) == settings || node_named(wanted, hit) == nullptr) continue;
             found.push_back(
                 {device.name, node, own.front().where,

@@ -56,6 +56,9 @@ plugin_instance made(const part& item, const char* plugin, const source_position
     return out;
 }
 
+// After a run_script_timeout no other node is tried. So such a package does not wait for a disk that may never come.
+std::string wait_after_boot(const package_config& package) { return package.run_script_timeout ? "0s" : ""; }
+
 plugin_instance volume_group_instance(const cluster_config& cluster, const package_config& package, const part& item) {
     const auto& storage = package.storage;
     return made(item, "lvm", item_of(package.volume_groups, &volume_group_config::name, item).where,
@@ -63,7 +66,8 @@ plugin_instance volume_group_instance(const cluster_config& cluster, const packa
                  {"cluster", cluster.name},
                  {"activation", storage.activation},
                  {"deactivation_retries", std::to_string(storage.deactivation_retries)},
-                 {"kill_openers", storage.kill_openers ? "yes" : "no"}});
+                 {"kill_openers", storage.kill_openers ? "yes" : "no"},
+                 {"wait_after_boot", wait_after_boot(package)}});
 }
 
 plugin_instance file_system_instance(const cluster_config&, const package_config& package, const part& item) {
@@ -77,7 +81,8 @@ plugin_instance file_system_instance(const cluster_config&, const package_config
                  {"umount_options", mount.umount_options},
                  {"fsck_options", mount.fsck_options},
                  {"mount_retries", std::to_string(package.storage.mount_retries)},
-                 {"umount_retries", std::to_string(package.storage.umount_retries)}});
+                 {"umount_retries", std::to_string(package.storage.umount_retries)},
+                 {"wait_after_boot", wait_after_boot(package)}});
 }
 
 // The address may be in no configuration: a script has added it, or it is on its way out.

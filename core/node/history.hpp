@@ -12,7 +12,7 @@ class kept_history {
 public:
     [[nodiscard]] const std::deque<happened>& all() const { return records_; }
 
-    // `posted`: a machine has said it, and may say it very often. A flood of these pushes out only older ones of them.
+    // `posted`: a service or a plugin has caused the record. A flood of such records pushes out only older ones.
     void add(const happened& record, bool posted);
     void replace(const std::vector<happened>& records);
 

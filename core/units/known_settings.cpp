@@ -19,7 +19,7 @@ constexpr std::string_view judged =
     "StandardInput StandardOutput StateDirectory* StopPropagatedFrom Unit UnsetEnvironment Upholds User Wants What "
     "Where WorkingDirectory";
 
-// These describe a unit, say when it runs, or take rights and resources away from it.
+// These describe a unit, say when it runs, set its share of the resources, or take rights away from it.
 constexpr std::string_view harmless_settings =
     "AccuracySec After Alias Allowed* Also AppArmorProfile Assert* Backlog Before BindIPv6Only BindToDevice BlockIO* "
     "CPUAccounting CPUAffinity CPUQuota* CPUShares CPUWeight CapabilityBoundingSet CollectMode Condition* "
@@ -36,7 +36,7 @@ constexpr std::string_view harmless_settings =
     "TimerSlackNSec TriggerLimit* Type UMask WantedBy Watchdog* X-* "
     "AmbientCapabilities=CAP_NET_BIND_SERVICE Delegate=no FailureAction=none StartLimitAction=none";
 
-// Root has all that these could give.
+// These give rights that root has anyway.
 constexpr std::string_view harmless_for_root =
     "AmbientCapabilities CPUScheduling* Delegate Group KeyringMode LimitNICE LimitRT* SecureBits SupplementaryGroups";
 

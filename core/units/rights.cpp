@@ -180,10 +180,10 @@ public:
         if (found_.doubt.empty() && keeps_root_ && !unread_file_.empty())
             found_.doubt =
                 "a backslash or a value of several lines in " + unread_file_ + " hides who may change what root runs";
-        if (found_.doubt.empty() && !unknown_setting_.empty())
-            found_.doubt = unknown_setting_ + ' ' + std::string(unknown_setting_text);
         if (found_.doubt.empty() && !key_of_code_.empty())
             found_.doubt = key_of_code_ + "= " + std::string(not_plain_text);
+        if (found_.doubt.empty() && !unknown_setting_.empty())
+            found_.doubt = unknown_setting_ + ' ' + std::string(unknown_setting_text);
         // MariaDB's unit makes a directory for its user, for example. No administrator could act on a warning of that.
         if (is_as_shipped_) found_.doubt.clear();
         if (keeps_root_) look_at_environment_files();

@@ -8,7 +8,6 @@
 #include <set>
 #include <thread>
 
-#include "base/network_settles.hpp"
 #include "bmc.hpp"
 #include "common/stonith_parameters.hpp"
 #include "common/text.hpp"
@@ -24,12 +23,13 @@ constexpr std::chrono::milliseconds status_patience = 1500ms;
 constexpr std::chrono::milliseconds switch_patience = 4s;
 constexpr std::chrono::milliseconds long_silence = 250ms;
 constexpr std::chrono::milliseconds time_to_be_heard = 2s;
-constexpr std::chrono::milliseconds time_to_switch = 4s;
+// When a switch has restarted, its ports come back one after the other.
+constexpr std::chrono::milliseconds time_to_be_heard_after_outage = 10s;
 
 // The last time that a BMC was out of reach.
 struct silence {
     clock::time_point ended;
-    bool was_outage = false;  // more than a lost datagram or a busy BMC
+    bool was_outage = false;  // a whole call has found no BMC
 };
 
 // Different spellings of one address give the same text.
@@ -131,15 +131,14 @@ private:
         if (!has_failed && took <= long_silence) return;
         auto& last = out_of_reach_[node];
         const bool goes_on = last.was_outage && clock::now() - last.ended < 1min;
-        last = {clock::now(), goes_on || has_failed || took > status_patience};
+        last = {clock::now(), goes_on || has_failed};
     }
 
     // The network may have been away, and not the node. Mainstay ends this call if it hears the node meanwhile.
     static void let_node_be_heard(const silence& last, clock::time_point deadline) {
         if (clock::now() - last.ended >= 1min) return;
-        const auto left = deadline - clock::now();
-        const clock::duration wanted = last.was_outage ? network_settles : time_to_be_heard;
-        std::this_thread::sleep_for(std::min(wanted, std::max<clock::duration>(left / 2, left - time_to_switch)));
+        const clock::duration wanted = last.was_outage ? time_to_be_heard_after_outage : time_to_be_heard;
+        std::this_thread::sleep_for(std::min(wanted, (deadline - clock::now()) / 2));
     }
 
     sdk::answer probe(bmc& device, clock::time_point deadline) {

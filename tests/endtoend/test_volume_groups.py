@@ -8,6 +8,7 @@ node_name node1
 node_name node2
 vg vg01
 deactivation_retry_count 2
+run_script_timeout 300
 fs_name /dev/vg01/data
   fs_directory /var/lib/misc
   fs_type ext4

@@ -15,7 +15,7 @@ class Fencing(MachinesCase):
         self.until("node1", "grep fences /var/log/mainstay/mainstayd.log", "fences node2")
         self.until("node1", "ss -Hun dport = 623", "623")
         # As when a switch restarts: the fence is under way, and the ports come back one after the other.
-        for node, later_s in (("node1", 2), ("node2", 3)):
+        for node, later_s in (("node1", 5), ("node2", 3)):
             self.on(node, f"sleep {later_s}; tc qdisc del dev eth0 root")  # pace: the length of the outage
         self.until("node1", "grep node2 /var/log/mainstay/mainstayd.log", "fencing node2 cancelled")
         self.until("node1", "hactl status", "2/2 nodes")
@@ -57,8 +57,8 @@ class Fencing(MachinesCase):
     def test_the_standby_loses_its_way_to_the_bmcs(self):
         self.form_as_the_readme_says(networks=2)
         self.until("node2", "hactl status", "any one of 2 nodes")
-        self.assertIn("on eth1, and not on eth9",
-                      self.on("node2", "hactl cluster get | sed s/eth1/eth9/ >typo; hactl cluster check typo | tr -s ' \\n' ' '"))
+        said = self.on("node2", "hactl cluster get | sed s/eth1/eth9/ >typo; hactl cluster check typo")
+        self.assertIn("on eth1, and not on eth9", " ".join(said.split()))
         self.machines.wait("simulate counts the BMC's real time, not its timeout", lambda: 2e6 < json.loads(
             self.on("node2", "hactl simulate --fail-node node1 --json"))["packages"][0]["outage"]["known_us"] < 20e6)
         self.on("node2", "ip link set eth0 down")

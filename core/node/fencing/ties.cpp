@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "base/mutation.hpp"
-#include "base/network_settles.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/tie_preference.hpp"
 #include "node/packages/lease.hpp"
@@ -90,6 +89,21 @@ duration wait_for_turn(const view& now, const consensus::tie_wanted& wanted, con
     return before * tie_delay(now, devices, wanted.kind);
 }
 
+// When a switch has restarted, its ports come back one after the other. So a node whose links are back waits for the
+// others. If they were never cut off, their turn is running already. It has to be over, or both halves would shoot at
+// once. A node whose lease can end has no time for this wait.
+time_point network_settles_at(const view& now, const consensus::tie_wanted& wanted, const device_probes& devices,
+                              time_point links_back) {
+    constexpr duration ports_differ{10'000'000};
+    auto was_heard = [&](node_id id) {
+        return now.heard.find(id) != nullptr && now.heard.find(id)->heard > links_back;
+    };
+    if (links_back == time_point::min() || !lease_is_endless(now) ||
+        std::any_of(wanted.silent.begin(), wanted.silent.end(), was_heard))
+        return time_point::min();
+    return links_back + std::max(ports_differ, now.times.member_timeout + 2 * tie_delay(now, devices, wanted.kind));
+}
+
 // When the leadership is handed on, the election looks like a tie until the other voters have answered.
 void tell_of_tie(turn& now, const consensus::tie_wanted& wanted) {
     auto others = now.state.node_names(wanted.silent);
@@ -161,7 +175,7 @@ bool is_passed_by(const view& now, std::uint64_t version, const std::string& sai
 
 void ties::links_are_back(time_point now) {
     std::erase_if(ties_, [](const auto& attempt) { return attempt.open.empty() && !attempt.fencing; });
-    network_settled_ = now + network_settles;
+    links_back_ = now;
 }
 
 time_point ties::deadline(const view& now) const {
@@ -207,8 +221,7 @@ std::vector<cluster::fence_request> ties::pursue(turn& now, const device_probes&
             found = ties_.end() - 1;
             tell_of_tie(now, wanted);
         }
-        // The port of the other node may come back later than ours. Only a lease without end leaves time for that.
-        const auto from = lease_is_endless(now) ? std::max(found->since, network_settled_) : found->since;
+        const auto from = std::max(found->since, network_settles_at(now, wanted, devices, links_back_));
         found->again = std::max({found->again, from + wait_for_turn(now, wanted, devices, seen.subnets_down()),
                                  half_stands_at(now, wanted)});
         if (!found->open.empty() || found->fencing || leaves_alone(now, *found) || now.at < found->again) continue;

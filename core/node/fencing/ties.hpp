@@ -36,13 +36,13 @@ public:
     // The fence that was begun to break a tie is still wanted.
     [[nodiscard]] bool still_wants(const view& now, node_id target) const;
 
-    MAINSTAY_FIELDS(ties_, network_settled_)
+    MAINSTAY_FIELDS(ties_, links_back_)
 
 private:
     void tell_failed_tie(turn& now, const fence_news& news);
 
     std::vector<tie_attempt> ties_;
-    time_point network_settled_ = time_point::min();
+    time_point links_back_ = time_point::min();
 };
 
 // How long the half without the preferred node waits before it breaks a tie.

@@ -60,6 +60,14 @@ TEST_CASE_METHOD(device_lab,
     CHECK_FALSE(cluster::is_distrusted(state, "strip"));
 }
 
+TEST_CASE_METHOD(device_lab, "the correction of cables that were swapped after a test raises no new alarm") {
+    fail_over_from(n1);
+    boot(n1, {2, 2});
+    state.alarms[cluster::wrong_device_alarm("strip", "n3")] = {"n1 went down while it was to switch n3 off", {}};
+    configure(with_outlets("3", "1"));
+    CHECK_FALSE(cluster::is_distrusted(state, "strip"));
+}
+
 TEST_CASE_METHOD(device_lab, "two failovers side by side verify no outlet, because the two may be swapped") {
     fail_over_from(n1);
     fail_over_from(n3);

@@ -185,7 +185,8 @@ TEST_CASE("lvm: after a boot the start waits for a group that comes late") {
 }
 
 TEST_CASE("lvm: what can't be started says why") {
-    test::host_process none({.file = "lvm", .params = {{"group", "mainstay-no-such"}, {"cluster", "portal"}}});
+    test::host_process none(
+        {.file = "lvm", .params = {{"group", "mainstay-no-such"}, {"cluster", "portal"}, {"wait_after_boot", "0s"}}});
     CHECK_THAT(none.call(verb::start).text, StartsWith("there is no volume group mainstay-no-such on this node"));
     CHECK(none.call(verb::status).outcome == outcome::not_running);
     CHECK(none.call(verb::stop).outcome == outcome::ok);
