@@ -29,15 +29,16 @@ bool package_agrees(const state& value, const package_state& item) {
     return known_or_none(value, item.wish.node) && known_or_none(value, item.wish.avoid);
 }
 
-// Every configured instance has a package_state.
+// Every configured instance has a package_state, and every package_state is of a configured package.
 bool packages_agree(const state& value) {
     for (const auto& config : value.config.packages)
         for (const auto& name : value.instances(config))
             if (!value.packages.contains(name)) return false;
     for (const auto& [name, item] : value.partial_starts)
         if (!value.packages.contains(name) || item.steps.empty()) return false;
-    return std::all_of(value.packages.begin(), value.packages.end(),
-                       [&](const auto& item) { return package_agrees(value, item.second); });
+    return std::all_of(value.packages.begin(), value.packages.end(), [&](const auto& item) {
+        return value.find_package(item.first) != nullptr && package_agrees(value, item.second);
+    });
 }
 
 bool pins_agree(const state& value) {
