@@ -12,6 +12,7 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <fstream>
 #include <string_view>
 
 #include "common/text.hpp"
@@ -75,10 +76,21 @@ unique_fd group_of_package() {
     return unique_fd(path == nullptr ? -1 : ::open(path, O_WRONLY | O_CLOEXEC));
 }
 
-// Not the account `nobody`: its other processes could read this one's memory. Linux distributions give this id to no
-// account. The C library's own calls would wait for the threads of the parent.
-bool give_up_rights() {
-    constexpr long unused_id = 65529;
+// Not the account `nobody`: its other processes could read this one's memory. Linux distributions give these ids to no
+// account, but root may have. Only the local files are read, because a name service can hang.
+long id_without_account() {
+    std::string accounts;
+    for (const char* file : {"/etc/passwd", "/etc/group"}) {
+        std::ifstream in(file);
+        for (std::string line; std::getline(in, line);) accounts += line + '\n';
+    }
+    long id = 65529;
+    while (accounts.find(':' + std::to_string(id) + ':') != std::string::npos && id > 60000) --id;
+    return id;
+}
+
+// The C library's own calls would wait for the threads of the parent.
+bool give_up_rights(long unused_id) {
     return ::syscall(SYS_setgroups, 0, nullptr) == 0 &&
            ::syscall(SYS_setresgid, unused_id, unused_id, unused_id) == 0 &&
            ::syscall(SYS_setresuid, unused_id, unused_id, unused_id) == 0 &&
@@ -92,12 +104,13 @@ bool give_up_rights() {
 }
 
 // Use only calls here that are safe between fork and exec in a process with threads.
-[[noreturn]] void become(const c_list& argv, const c_list& environment, const pipes& fds, const command& what) {
+[[noreturn]] void become(const c_list& argv, const c_list& environment, const pipes& fds, const command& what,
+                         long unused_id) {
     constexpr int given = 3;
     const int failure = ::fcntl(fds.failure[1].get(), F_DUPFD_CLOEXEC, given + 1);
     // In our session, a user's process could join our process group and make the kernel send us SIGHUP.
     ::setsid();
-    if (what.as_nobody && ::geteuid() == 0 && !give_up_rights()) give_up(failure);
+    if (what.as_nobody && ::geteuid() == 0 && !give_up_rights(unused_id)) give_up(failure);
     if (what.dies_with_us) ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     sigset_t none;
     sigemptyset(&none);
@@ -197,10 +210,11 @@ command_end run_command(const command& what) {
     pipes fds;
     if (what.argv.empty() || !make_pipes(fds)) return {command_end::how::not_started, errno, {}};
     const auto group = group_of_package();
+    const long unused_id = what.as_nobody ? id_without_account() : -1;
     const pid_t pid = ::fork();
     if (pid < 0) return {command_end::how::not_started, errno, {}};
     if (pid == 0 && group) (void)!::write(group.get(), "0", 1);
-    if (pid == 0) become(argv, environment, fds, what);
+    if (pid == 0) become(argv, environment, fds, what, unused_id);
     fds.input[1].reset();
     fds.output[1].reset();
     fds.failure[1].reset();

@@ -129,7 +129,12 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: the password is read at each call, and 
                      "#!/bin/sh\ncd " + dir.path() + "\n(echo \"$@\"; env; id -u) >> seen\nexec ./spy.real \"$@\"\n",
                      true);
     test::shell("cd " + dir.path() + "; touch seen; chmod 755 . spy; chmod 666 seen");
-    test::host_process host(config(), &net, [this] { replace_ipmitool(dir / "spy"); });
+    // A user with the same id could read the password from ipmitool.
+    test::write_file(dir / "passwd", "root:x:0:0::/root:/bin/sh\ndirk:x:65529:65528::/:/bin/sh\n");
+    test::host_process host(config(), &net, [this] {
+        replace_ipmitool(dir / "spy");
+        replace_file("/etc/passwd", dir / "passwd");
+    });
     CHECK(host.call(verb::status, "b").outcome == outcome::on);
     test::write_file(key, "xyzzy\n");
     CHECK_THAT(host.call(verb::status, "b").text,
@@ -137,7 +142,7 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: the password is read at each call, and 
     auto seen = test::read_file(dir / "seen");
     CHECK(seen.find("lanplus") != std::string::npos);
     CHECK(seen.find("xyzzy") == std::string::npos);
-    CHECK_THAT(seen, Contains("\n65529\n") && !Contains("\n0\n"));
+    CHECK_THAT(seen, Contains("\n65527\n") && !Contains("\n0\n"));
 }
 
 TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: two nodes with one BMC are refused") {
