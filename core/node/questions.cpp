@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/controls.hpp"
 #include "model/rules/validations.hpp"
 #include "model/value.hpp"
 #include "node/requests.hpp"
@@ -17,6 +18,7 @@ bool is_in_order(const validation_question& asked) {
     constexpr std::size_t path_bytes_max = 512;  // the history would cut a much longer one off
     bool named = asked.path.starts_with('/') && asked.path.size() <= path_bytes_max && is_valid_name(asked.package);
     named = named && std::all_of(asked.asker.begin(), asked.asker.end(), [](char c) { return c > ' ' && c <= '~'; });
+    named = named && without_controls(asked.path) == asked.path;  // it is written into the daemon's log
     return named && std::all_of(asked.environment.begin(), asked.environment.end(),
                                 [](const auto& item) { return is_validation_variable(item.first); });
 }

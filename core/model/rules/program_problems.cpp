@@ -177,6 +177,11 @@ void judge_log(const named_program& item, const program_looks& looks, problems& 
             return checking::add_error(found, item.where, item.keyword,
                                        std::string(folder) + " has this node's own files",
                                        "a file elsewhere, such as in /var/log");
+    // The Debian package makes the second directory a link to the first.
+    for (const char* own : {"/var/log/mainstay/mainstayd.log", "/var/lib/cmcluster/log/mainstayd.log"})
+        if (path.starts_with(own))
+            return report(found, item, !item.in_force,
+                          item.path + " is the log of this node's service; name another file");
     for (const auto& node : item.nodes)
         if (const auto* seen = seen_on(looks, node, item); seen != nullptr && seen->error == EISDIR)
             report(found, item, !item.in_force, item.path + " is a directory on " + node + "; name a file in it");

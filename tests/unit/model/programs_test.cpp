@@ -380,6 +380,12 @@ TEST_CASE("a new log may not be a file of the system") {
     CHECK(lab("package_name web\nscript_log_file /etc/cmcluster/web/log\n").judged().empty());
 }
 
+TEST_CASE("no other name leads a package's output into the daemon's log") {
+    const std::string path = GENERATE("/var/lib/cmcluster/log/mainstayd.log", "/var/log/mainstay/mainstayd.log.1");
+    CHECK_THAT(lab("package_name web\nscript_log_file " + path + "\n").judged().at(0),
+               Catch::Contains("error: script_log_file: " + path + " is the log of this node's service"));
+}
+
 TEST_CASE("a log may not be a script") {
     CHECK_THAT(lab("package_name web\nscript_log_file /opt//s\nexternal_script /opt/s\n").judged().at(0),
                Catch::Contains("error: script_log_file: /opt//s is a program"));

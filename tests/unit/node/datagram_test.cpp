@@ -315,6 +315,7 @@ TEST_CASE("a node can't put the name of another node into the history") {
     CHECK_FALSE(is_dropped(validation_question{"n2", 1, "web", "/s/check", {}}));
     CHECK(is_dropped(validation_question{"n2", 1, "web", std::string(2000, '/') + "s/check", {}}));
     CHECK(is_dropped(validation_question{"n3\nforged", 1, "web", "/s/check", {}}));
+    CHECK(is_dropped(validation_question{"n2", 1, "web", "/s/check\nforged", {}}));
     CHECK(is_dropped(validation_question{"n3", 1, "web", "/s/check", {}}));
 }
 
