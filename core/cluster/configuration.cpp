@@ -18,7 +18,7 @@ result<configuration> parse_canonical(const std::string& text) {
 }
 
 bool complete(state& value, const state* former) {
-    if (!value.formed()) return true;
+    if (!value.formed()) return value.packages.empty();
     if (former != nullptr && former->formed() && former->configuration_text == value.configuration_text) {
         value.config = former->config;
     } else {
