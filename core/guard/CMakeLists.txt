@@ -32,4 +32,5 @@ mainstay_library(guard
   timely_reader.cpp
   watchdog.cpp
   LINK mainstay_paths)
+mainstay_small(mainstay_guard)
 mainstay_program(mainstay-guard main.cpp LINK mainstay_guard)

@@ -14,9 +14,6 @@ namespace mainstay::units {
 
 namespace {
 
-constexpr const char* systemd_name = "org.freedesktop.systemd1";
-constexpr std::uint64_t patience_us = 2'000'000;
-
 // Reads the next value, and adds all texts and all set flags in it. Returns false at the end of a container.
 bool read_words(sd_bus_message* from, word_list& out, const char* word_for_flag = "yes") {
     char type = 0;
@@ -86,8 +83,8 @@ std::optional<settings> read_settings(sd_bus_message* from) {
 // Returns the code of libsystemd.
 int ask_for_default_environment(sd_bus* bus, word_list& out) {
     sd_bus_message* answer = nullptr;
-    int code = sd_bus_get_property(bus, systemd_name, "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager",
-                                   "Environment", nullptr, &answer, "as");
+    int code =
+        sd_bus_get_property(bus, systemd_name, systemd_path, systemd_manager, "Environment", nullptr, &answer, "as");
     if (code >= 0) read_words(answer, out);
     sd_bus_message_unref(answer);
     return code;
@@ -158,30 +155,14 @@ std::optional<settings> ask_for_settings(sd_bus* bus, const std::string& unit) {
     return code < 0 && code != -EBADR ? std::nullopt : out;  // EBADR: this systemd has no such setting
 }
 
-timely_systemd::timely_systemd() : bus_(nullptr, sd_bus_close_unref) {}
-
-// Only root can use the private socket. A user who checks files by hand asks over the system bus.
-bool timely_systemd::connect() {
-    sd_bus* bus = nullptr;
-    bool is_root = ::geteuid() == 0;
-    int code = is_root ? sd_bus_new(&bus) : sd_bus_open_system(&bus);
-    bus_.reset(bus);
-    if (code < 0 || sd_bus_set_method_call_timeout(bus, patience_us) < 0) return false;
-    if (is_root && (sd_bus_set_address(bus, "unix:path=/run/systemd/private") < 0 || sd_bus_start(bus) < 0))
-        return false;
-    // The first call would wait 90 s for this, whatever its own time limit.
-    while (sd_bus_is_ready(bus) <= 0) {
-        code = sd_bus_process(bus, nullptr);
-        if (code < 0 || (code == 0 && sd_bus_wait(bus, patience_us) <= 0)) return false;
-    }
-    return true;
-}
-
 settings timely_systemd::settings_of(const std::string& unit) {
     if (auto found = known_.find(unit); found != known_.end()) return found->second;
     if (silent_ || ::access("/run/systemd/system", F_OK) != 0) return {};
-    auto found = bus_ || connect() ? ask_for_settings(bus_.get(), unit) : std::nullopt;
+    // A user who checks files by hand asks over the system bus.
+    if (!bus_) bus_ = connect_in_time(::geteuid() == 0 ? bus_kind::private_socket : bus_kind::system);
+    auto found = bus_ ? ask_for_settings(bus_.get(), unit) : std::nullopt;
     silent_ = !found;
+    if (found) holder_.hold_if_large(*found);
     return known_[unit] = found.value_or(settings());
 }
 

@@ -3,12 +3,12 @@
 
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-struct sd_bus;
+#include "units/bus.hpp"
+#include "units/holding.hpp"
 
 namespace mainstay::units {
 
@@ -51,15 +51,13 @@ inline constexpr std::size_t units_max = 256;
 // Any user can stall systemd. So this gives up when an answer takes 2 s, and asks nothing after that.
 class timely_systemd {
 public:
-    timely_systemd();
     // Empty if systemd is silent, or does not run on this machine.
     [[nodiscard]] settings settings_of(const std::string& unit);
     [[nodiscard]] bool is_silent() const { return silent_; }
 
 private:
-    [[nodiscard]] bool connect();
-
-    std::unique_ptr<sd_bus, sd_bus* (*)(sd_bus*)> bus_;
+    bus_connection bus_ = no_connection();
+    unit_holder holder_;
     std::map<std::string, settings> known_;
     bool silent_ = false;
 };

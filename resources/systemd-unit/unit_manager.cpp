@@ -27,9 +27,9 @@ namespace {
 
 using clock = std::chrono::steady_clock;
 
-constexpr const char* service = "org.freedesktop.systemd1";
-constexpr const char* root = "/org/freedesktop/systemd1";
-constexpr const char* manager = "org.freedesktop.systemd1.Manager";
+constexpr const char* service = units::systemd_name;
+constexpr const char* root = units::systemd_path;
+constexpr const char* manager = units::systemd_manager;
 constexpr const char* cluster_unit = "mainstay.service";
 constexpr std::chrono::seconds cluster_look_period{1};
 constexpr const char* any = "org.freedesktop.systemd1.Unit";
@@ -280,12 +280,13 @@ bool unit_manager::is_in_memory(const std::string& unit) {
 }
 
 // systemd drops a unit from its memory if that has no job and no process, and no other unit holds it. Then it loads the
-// unit and all its parts again for each single question, which takes minutes for a large target. So we ask only once
-// about such a unit. Returns null for any other unit.
+// unit and all its parts again for each single question, which takes minutes for a large target. So we hold such a
+// unit, or ask only once about it. Returns null for a unit that is in memory.
 const units::settings* unit_manager::if_idle(const std::string& unit) {
     if (is_in_memory(unit)) return nullptr;
     if (auto known = idle_.find(unit); known != idle_.end()) return &known->second;
     auto found = units::ask_for_settings(bus_.get(), unit);
+    if (found) holder_.hold_if_large(*found);
     if (!found || found->one("ActiveState") != "inactive" || is_in_memory(unit)) return nullptr;
     return &(idle_[unit] = std::move(*found));
 }

@@ -11,5 +11,6 @@ mainstay_library(plugin
   user_door.cpp
   LINK mainstay_model mainstay_paths mainstay_sdk Boost::headers ${CMAKE_DL_LIBS})
 
+mainstay_small(mainstay_plugin)
 mainstay_program(mainstay-plugin-host host.cpp host_main.cpp
   LINK mainstay_plugin Threads::Threads)

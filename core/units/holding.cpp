@@ -1,0 +1,23 @@
+#include "units/holding.hpp"
+
+#include <systemd/sd-bus.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "units/settings.hpp"
+
+namespace mainstay::units {
+
+// systemd takes this request only over the system bus, and only from root.
+void unit_holder::hold_if_large(const settings& unit) {
+    constexpr std::size_t few_parts = 3;
+    if (has_failed_ || ::geteuid() != 0 || unit.one("ActiveState") != "inactive" ||
+        unit.all_of({"ConsistsOf", "BoundBy"}).size() <= few_parts)
+        return;
+    if (!bus_) bus_ = connect_in_time(bus_kind::system);
+    has_failed_ = !bus_ || sd_bus_call_method(bus_.get(), systemd_name, systemd_path, systemd_manager, "RefUnit",
+                                              nullptr, nullptr, "s", unit.one("Id").c_str()) == -ETIMEDOUT;
+}
+
+}  // namespace mainstay::units
