@@ -3,8 +3,6 @@
 #include <systemd/sd-bus.h>
 #include <unistd.h>
 
-#include <cerrno>
-
 #include "units/settings.hpp"
 
 namespace mainstay::units {
@@ -16,8 +14,9 @@ void unit_holder::hold_if_large(const settings& unit) {
         unit.all_of({"ConsistsOf", "BoundBy"}).size() <= few_parts)
         return;
     if (!bus_) bus_ = connect_in_time(bus_kind::system);
-    has_failed_ = !bus_ || sd_bus_call_method(bus_.get(), systemd_name, systemd_path, systemd_manager, "RefUnit",
-                                              nullptr, nullptr, "s", unit.one("Id").c_str()) == -ETIMEDOUT;
+    // We read nothing from this connection, so a user's signals can't fill our memory.
+    has_failed_ = !bus_ || sd_bus_call_method_async(bus_.get(), nullptr, systemd_name, systemd_path, systemd_manager,
+                                                    "RefUnit", nullptr, nullptr, "s", unit.one("Id").c_str()) < 0;
 }
 
 }  // namespace mainstay::units

@@ -252,6 +252,10 @@ class SystemdUnit(MachinesCase):
         self.machines.write("node1", "/root/db.conf", DB.replace("postgresql@15-main", "farm.target"))
         self.assertIn("Requisite=nginx.service", self.on("node1", "hactl package add db.conf --wait 100s"))
         self.wait_for_the_lock("node2", workers[-1])
+        # systemd would load the whole target again for each question about one part.
+        self.on("node2", "systemctl log-level debug; hactl cluster check; systemctl log-level info; journalctl --sync")
+        loads = int(self.on("node2", "journalctl _PID=1 | grep -c 'one.service: Collecting'"))
+        self.assertLess(loads, len(workers))
         for file, name in (("/opt/sleep", "/opt/sleep"), ("/etc/systemd/system/job.service", "job.service"),
                            ("/etc/systemd/system/one.service", "one.service")):
             self.on("node2", f"mv {file} /root/away")
