@@ -12,26 +12,28 @@ constexpr std::size_t posted_max = history_max / 4;
 constexpr std::uint64_t snapshot_history = 300;
 
 // Each kind of trace has places of its own. So neither a flapping link nor the commands of a user can push it out.
-enum class trace : std::uint8_t { command, trust, validation, none };
+enum class trace_kind : std::uint8_t { command, trust, validation, none };
 constexpr std::array<std::size_t, 3> places_of_traces{200, 100, 100};
 // A full history lets go of so many at once, except for the traces among them.
 constexpr std::size_t oldest_records = 500;
 
-trace trace_in(const happened& item) {
+trace_kind trace_in(const happened& item) {
     const auto& name = item.event;
     for (const char* each : {"key_changed", "key_offered", "key_given", "configuration_applied", "certified_down"})
-        if (name == each) return trace::trust;
-    if (name == "scripts_validated") return trace::validation;
+        if (name == each) return trace_kind::trust;
+    if (name == "scripts_validated") return trace_kind::validation;
     // Any user with a role can be refused again and again, and a monitor may set its resource every second.
     const bool is_frequent = name == "access_refused" || name == "resource_set";
-    return item.actor.find('@') != std::string::npos && !is_frequent ? trace::command : trace::none;
+    return item.actor.find('@') != std::string::npos && !is_frequent ? trace_kind::command : trace_kind::none;
 }
 
 }  // namespace
 
 void kept_history::add(const happened& record, bool posted) {
     records_.push_back(record);
-    if (posted) posted_.push_back(record.index);
+    // Else an event with a trace's name could take the place of a real trace, and then vanish among the posted ones.
+    const auto kind = trace_in(record);
+    if (posted && kind != trace_kind::trust && kind != trace_kind::validation) posted_.push_back(record.index);
     if (posted_.size() > posted_max) {
         records_.erase(std::lower_bound(records_.begin(), records_.end(), posted_.front(),
                                         [](const auto& item, log_index index) { return item.index < index; }));

@@ -132,3 +132,15 @@ TEST_CASE("no flood pushes a change of the key, a call of a script or a command 
     CHECK(snapshot.size() == 3 + 200 + 300);
     CHECK(snapshot.back().index == log_index{index});
 }
+
+TEST_CASE("posted events with the name of a trace can't take its place and then vanish") {
+    nodes::kept_history history;
+    std::uint64_t index = 0;
+    auto add = [&](int count, const char* event) {
+        while (count-- > 0) history.add({log_index{++index}, {}, "n2", event}, true);
+    };
+    add(100, "scripts_validated");
+    add(5'000, "service_restarted");
+    CHECK(std::count_if(history.all().begin(), history.all().end(),
+                        [](const auto& item) { return item.event == "scripts_validated"; }) == 100);
+}
