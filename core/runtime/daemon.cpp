@@ -331,6 +331,8 @@ private:
             machine_->look();
             keep_admin_socket();
             units_.look(*node_);
+        } else {
+            machine_->look_between();
         }
         parts_timer_.expires_after(look_every);
         parts_timer_.async_wait([this](const boost::system::error_code& error) {

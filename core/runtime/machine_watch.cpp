@@ -16,6 +16,8 @@ namespace mainstay::runtime {
 
 namespace {
 
+constexpr int early_looks_max = 20;
+
 // In nanoseconds; 0 if there is no such file.
 std::int64_t change_time_of(const std::string& file) {
     struct stat info {};
@@ -67,6 +69,24 @@ void machine_watch::look() {
                   is_missing_or_empty(places.state_dir + "/mainstay.db")};
     };
     (void)service_reader_.run(std::move(read), [this, found] { files_ = *found; });
+}
+
+// A node that was off when a package was added has no lock for its unit, and may have started it at boot. So a node
+// that has just joined does not wait for three looks to say so.
+void machine_watch::look_between() {
+    if (early_looks_ == early_looks_max || !around_.core().settled()) return;
+    ++early_looks_;
+    servers_.hurry();
+    ask_about_servers(packages_begun());
+    auto parts = told_.parts;
+    parts.merge(servers_.found());
+    if (parts != told_.parts) tell({std::move(parts)});
+}
+
+// The server of a package that is added now is often still running, and its start deals with that.
+void machine_watch::configuration_changed() {
+    programs_changed_ = true;
+    if (early_looks_ > 0) early_looks_ = early_looks_max;
 }
 
 // An upgrade that comes a second after a mistake must be refused too. So a file that has changed since the last look is
@@ -135,13 +155,17 @@ void machine_watch::look_for_strays(const std::vector<host_address>& here, const
     auto both = now;
     std::erase_if(both, [this](const auto& item) { return !strays_.contains(item.first); });
     strays_ = std::move(now);
+    ask_about_servers(begun);
+    both.merge(servers_.found());
+    tell({std::move(both)});
+}
+
+void machine_watch::ask_about_servers(const std::set<std::string>& begun) {
     std::set<std::string> starting;
     for (const auto& name : begun)
         if (is_starting(name)) starting.insert(name);
-    for (auto& call : servers_.look(config, places_.node, begun, around_.new_request, starting))
+    for (auto& call : servers_.look(around_.core().state().config, places_.node, begun, around_.new_request, starting))
         around_.call(std::move(call));
-    both.merge(servers_.found());
-    tell({std::move(both)});
 }
 
 // A restart of the network takes addresses away. Their plugins are asked at once then, and not after 30 s.

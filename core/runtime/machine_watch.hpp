@@ -33,7 +33,9 @@ public:
 
     // Call it every 5 s.
     void look();
-    void configuration_changed() { programs_changed_ = true; }
+    // Call it twice a second between the looks.
+    void look_between();
+    void configuration_changed();
     // A check of the configuration looks at the programs too, and the status must not contradict it.
     void look_at_programs_now();
     // A package may come and go between two looks. Its halt has ended what the first one saw.
@@ -59,6 +61,7 @@ private:
     [[nodiscard]] bool is_starting(const std::string& package) const;
     void read_mounts_then_look_for_strays(std::vector<host_address> here);
     void look_for_strays(const std::vector<host_address>& here, const mounted_devices& mounted);
+    void ask_about_servers(const std::set<std::string>& begun);
     void look_for_lost_addresses(const std::vector<host_address>& here) const;
     void look_for_missing_programs();
     void tell(node::strays_seen now);
@@ -71,6 +74,7 @@ private:
     beside program_reader_;
     beside service_reader_;
     std::uint64_t looks_ = 0;
+    int early_looks_ = 0;
     bool reads_programs_ = false;
     bool reads_mounts_ = false;
     bool programs_changed_ = false;

@@ -52,9 +52,9 @@ std::vector<node::call_plugin> stray_servers::look(const configuration& config, 
         for (const auto& resource : package.resources)
             if (begun.contains(package.name)) wanted.insert(server_of(resource, own_node));
     std::vector<node::call_plugin> calls;
-    auto ask_if_due = [&](const std::string& instance) {
+    auto ask_if_due = [&, hurries = std::exchange(hurries_, false)](const std::string& instance) {
         auto& item = servers_.at(instance);
-        if (item.call || --item.looks_left > 0) return;
+        if (item.call || (hurries ? item.looks_left > 0 && item.seen != 1 : --item.looks_left > 0)) return;
         item.call = new_request();
         calls.push_back({item.call, instance, "status", {}, stray_patience});
     };

@@ -24,6 +24,9 @@ public:
                                                       const std::set<std::string>& begun,
                                                       const std::function<request_id()>& new_request,
                                                       const std::set<std::string>& starting = {});
+    // The next look() asks only about servers that were never asked about, or were seen once. It does not count as a
+    // look for the others.
+    void hurry() { hurries_ = true; }
     // True when it is the answer to one of these calls.
     bool answered(const node::plugin_answer& item);
     // The package has been halted here, so what was seen of it before is over.
@@ -47,6 +50,7 @@ private:
         int seen = 0;  // times in a row
     };
     std::map<std::string, server> servers_;  // by plugin instance
+    bool hurries_ = false;
 };
 
 }  // namespace mainstay::runtime

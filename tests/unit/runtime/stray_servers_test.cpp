@@ -45,6 +45,19 @@ TEST_CASE("a stray server is seen twice in a row, and stays until it is seen to 
     CHECK(lab.look() == 0);
 }
 
+TEST_CASE("a hurried look asks only until the first answers are sure") {
+    stray_lab lab;
+    const auto outcome = GENERATE(node::call_outcome::ok, node::call_outcome::not_running);
+    for (int i = 0; i < 20; ++i) {
+        lab.servers.hurry();
+        if (lab.look() == 1) lab.servers.answered({request_id{lab.last}, outcome, ""});
+    }
+    const bool runs = outcome == node::call_outcome::ok;
+    CHECK(lab.last == (runs ? 2 : 1));
+    CHECK(lab.servers.found().contains("web") == runs);
+    CHECK(lab.look() == (runs ? 1 : 0));
+}
+
 TEST_CASE("an answer does not count when the package has come meanwhile") {
     stray_lab lab;
     lab.says(node::call_outcome::ok);
