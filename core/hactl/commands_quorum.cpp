@@ -81,13 +81,32 @@ bool promised(const context& c, const json& facts, const std::vector<std::string
     return true;
 }
 
+// Empty unless a device has been wrong, and packages run on a machine that it may hit in the node's place.
+std::string risk_of_wrong_device(const context& c, const std::string& node) {
+    const auto status = ask_daemon(c, "status", json::object()).value_or(json::object());
+    const auto& alarms = member(status, "alarms");
+    auto alarm =
+        std::find_if(alarms.begin(), alarms.end(), [](const json& one) { return is_set(one, "wrong_device"); });
+    std::string others;
+    for (const auto& item : member(status, "packages"))
+        if (auto place = text_of(item, "node"); !place.empty() && place != node)
+            others += (others.empty() ? "" : ", ") + text_of(item, "name") + " on " + place;
+    if (alarm == alarms.end() || others.empty()) return {};
+    return "ALARM  " + text_of(*alarm, "text") + "\nThe device may switch off another machine, and so end " + others +
+           " without a halt.\n";
+}
+
 // A person at a terminal is asked. A script is not.
 bool may_cut_packages(const context& c, const std::string& node, const json& plan) {
     std::string names;
     for (const auto& item : member(plan, "packages"))
         if (text_of(item, "before") == node) names += (names.empty() ? "" : ", ") + text_of(item, "name");
-    if (names.empty() || !may_ask(c)) return true;
-    c.to.err(node + " runs " + names + ", which would lose the power without a halt. For a test, move them first.\n");
+    if (!may_ask(c)) return true;
+    auto risk = risk_of_wrong_device(c, node);
+    if (!names.empty())
+        risk += node + " runs " + names + ", which would lose the power without a halt. For a test, move them first.\n";
+    if (risk.empty()) return true;
+    c.to.err(risk);
     return c.around.ask("Switch " + node + " off? [y/N] ", false).starts_with('y');
 }
 

@@ -196,10 +196,17 @@ std::string fencing_text(const json& status, const console& to, std::int64_t now
     return state == "answers" ? "fencing answers" : "fencing not tried yet";
 }
 
+// A halted cluster runs nothing, so it has nothing to protect.
+bool tells_protection(const json& status) {
+    const auto& faults = member(member(status, "protection"), "faults");
+    return faults.is_array() && !faults.empty() && is_set(member(status, "quorum"), "have") &&
+           !is_set(status, "halted");
+}
+
 std::string protection_text(const json& status, const console& to) {
+    if (!tells_protection(status)) return {};
     const auto& protection = member(status, "protection");
     const auto& faults = member(protection, "faults");
-    if (!faults.is_array() || faults.empty() || !is_set(member(status, "quorum"), "have")) return {};
     auto survived = number_of(protection, "survived").value_or(0);
     auto all = static_cast<std::int64_t>(faults.size());
     auto text = survived == all ? std::string("survives any one fault")
@@ -318,8 +325,8 @@ std::string more_protection(const json& status, bool gaps) {
 }  // namespace
 
 std::string protection_note(const json& status, const console& to) {
+    if (!tells_protection(status)) return {};
     const auto& faults = member(member(status, "protection"), "faults");
-    if (!faults.is_array() || faults.empty() || !is_set(member(status, "quorum"), "have")) return {};
     constexpr std::size_t shown = 3;
     std::size_t open = 0;
     std::string without;

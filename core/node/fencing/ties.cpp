@@ -281,7 +281,7 @@ void ties::fence_ended(turn& now, const fence_news& news) {
             cluster::tie_fence_failed_event,
             "warning",
             {{"target", now.state.node_name(news.node)},
-             {"said", "the fence was given up, but the device had been told, and may still act"}}});
+             {"said", "the fence was given up. If its command has reached the device, that may still act"}}});
     for (auto& attempt : ties_) {
         if (std::count(attempt.wanted.silent.begin(), attempt.wanted.silent.end(), news.node) == 0) continue;
         attempt.fencing = false;

@@ -26,12 +26,14 @@ public:
 
     [[nodiscard]] json all(const policy::standing& standing, const json& packages) const {
         auto alarms = json::array();
-        for (const auto& [subject, item] : state_.alarms)
+        for (const auto& [subject, item] : state_.alarms) {
             // The second is told below, in the words of this moment.
-            if (!is_of_the_absent(subject) && !subject.ends_with(" package_down"))
-                alarms.push_back({{"severity", cluster::is_critical(subject, item) ? "critical" : "warning"},
-                                  {"since", item.since.us},
-                                  {"text", item.text + either_end(subject)}});
+            if (is_of_the_absent(subject) || subject.ends_with(" package_down")) continue;
+            alarms.push_back({{"severity", cluster::is_critical(subject, item) ? "critical" : "warning"},
+                              {"since", item.since.us},
+                              {"text", item.text + either_end(subject)}});
+            if (subject.starts_with(cluster::wrong_device_alarm("", ""))) alarms.back()["wrong_device"] = true;
+        }
         for (const auto& item : packages)
             if (((item["state"] == "waiting" && item["next"].is_null()) || item["state"] == "lost") && is_fresh() &&
                 !cluster::is_away(state_, item["name"]))

@@ -122,6 +122,9 @@ TEST_CASE("what one more fault may be stands in the first lines, as short as it 
               .find("   survives 0 of 4 faults\nProtection: does not survive the loss of node node1 (no node would be "
                     "left), node node2 (no node would be left), node node3 (no node would be "
                     "left), and 1 more (hactl status --json)\n") != std::string::npos);
+    status["halted"] = true;
+    CHECK(render_status(status, plain).find("survive") == std::string::npos);
+    status["halted"] = false;
     status["quorum"]["have"] = false;
     CHECK(render_status(status, plain).find("Protection") == std::string::npos);
 }
