@@ -81,6 +81,15 @@ bool leaves_alone(turn& now, tie_attempt& attempt) {
     return true;
 }
 
+// While a third node is being added, the configuration has no tie-break and no delay for one. The two voters can still
+// tie, so the delay is computed here.
+duration configured_delay(const view& now, consensus::tie_break kind) {
+    if (kind != consensus::tie_break::proof || now.times.tie_break_delay.count() != 0) return now.times.tie_break_delay;
+    auto pair = now.state.config.cluster;
+    pair.tie_break = cluster_config::tie::proof;
+    return timings_of(pair).tie_break_delay;
+}
+
 // The preferred half goes first, then the other half. A single node that clients can't reach comes after both.
 duration wait_for_turn(const view& now, const consensus::tie_wanted& wanted, const device_probes& devices,
                        const std::set<std::string>& down) {
@@ -89,19 +98,17 @@ duration wait_for_turn(const view& now, const consensus::tie_wanted& wanted, con
     return before * tie_delay(now, devices, wanted.kind);
 }
 
-// When a switch has restarted, its ports come back one after the other. So a node whose links are back waits for the
-// others. If they were never cut off, their turn is running already. It has to be over, or both halves would shoot at
-// once. A node whose lease can end has no time for this wait.
-time_point network_settles_at(const view& now, const consensus::tie_wanted& wanted, const device_probes& devices,
-                              time_point links_back) {
+// When a switch has restarted, its ports come back one after the other. So a node whose links are back waits until the
+// others have heard it. If they were never cut off, their turn is running already. We wait until their turn is over, or
+// both halves would shoot at once. The wait is the same on all nodes, so it keeps the order of the turns. A node whose
+// lease can end has no time for this wait.
+time_point network_settles_at(const view& now, const consensus::tie_wanted& wanted, time_point links_back) {
     constexpr duration ports_differ{10'000'000};
-    auto was_heard = [&](node_id id) {
-        return now.heard.find(id) != nullptr && now.heard.find(id)->heard > links_back;
-    };
+    auto has_heard_us = [&](node_id id) { return now.heard.echoed(id, now.self.id, now.self.boot) > links_back; };
     if (links_back == time_point::min() || !lease_is_endless(now) ||
-        std::any_of(wanted.silent.begin(), wanted.silent.end(), was_heard))
+        std::any_of(wanted.silent.begin(), wanted.silent.end(), has_heard_us))
         return time_point::min();
-    return links_back + std::max(ports_differ, now.times.member_timeout + 2 * tie_delay(now, devices, wanted.kind));
+    return links_back + std::max(ports_differ, now.times.member_timeout + 2 * configured_delay(now, wanted.kind));
 }
 
 // When the leadership is handed on, the election looks like a tie until the other voters have answered.
@@ -186,16 +193,9 @@ time_point ties::deadline(const view& now) const {
     return due;
 }
 
-// While a third node is being added, the configuration has no tie-break and no delay for one. The two voters can still
-// tie, so the delay is computed here.
 duration tie_delay(const view& now, const device_probes& devices, consensus::tie_break kind) {
-    if (kind != consensus::tie_break::proof) return now.times.tie_break_delay;
-    auto longest = now.times.tie_break_delay;
-    if (longest.count() == 0) {
-        auto pair = now.state.config.cluster;
-        pair.tie_break = cluster_config::tie::proof;
-        longest = timings_of(pair).tie_break_delay;
-    }
+    const auto longest = configured_delay(now, kind);
+    if (kind != consensus::tie_break::proof) return longest;
     // The other half fences first, if it lives. Unless tie_break_delay is configured, we wait as long as its devices
     // need. If leases have an end, the wait is no longer than they allow for.
     auto needed = devices.time_to_fence(now.state, now.state.config.cluster, now.self.name);
@@ -221,7 +221,7 @@ std::vector<cluster::fence_request> ties::pursue(turn& now, const device_probes&
             found = ties_.end() - 1;
             tell_of_tie(now, wanted);
         }
-        const auto from = std::max(found->since, network_settles_at(now, wanted, devices, links_back_));
+        const auto from = std::max(found->since, network_settles_at(now, wanted, links_back_));
         found->again = std::max({found->again, from + wait_for_turn(now, wanted, devices, seen.subnets_down()),
                                  half_stands_at(now, wanted)});
         if (!found->open.empty() || found->fencing || leaves_alone(now, *found) || now.at < found->again) continue;
@@ -281,7 +281,7 @@ void ties::fence_ended(turn& now, const fence_news& news) {
             cluster::tie_fence_failed_event,
             "warning",
             {{"target", now.state.node_name(news.node)},
-             {"said", "the fence was given up. If its command has reached the device, that may still act"}}});
+             {"said", "the fence was given up. If the device has got the command, it may still switch the node off"}}});
     for (auto& attempt : ties_) {
         if (std::count(attempt.wanted.silent.begin(), attempt.wanted.silent.end(), news.node) == 0) continue;
         attempt.fencing = false;
