@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::string_view asked_for = "asked for by ";
 constexpr std::string_view with_device = " with device ";
+constexpr std::string_view these_settings = "these settings of ";
 constexpr std::string_view not_heard = ", while it was silent or being stopped";
 
 // Null also if the device has been changed since, because the result does not name it any more.
@@ -58,6 +59,14 @@ std::string node_hit_with(const state& now, const std::map<std::string, std::str
     return {};
 }
 
+// An alarm that only a change of the settings has raised does not count.
+bool has_hit_wrong_machine(const state& now, const std::string& device) {
+    const auto subject = wrong_device_alarm(device, "") + ' ';
+    return std::any_of(now.alarms.begin(), now.alarms.end(), [&subject](const auto& item) {
+        return (item.first + ' ').starts_with(subject) && !item.second.text.starts_with(these_settings);
+    });
+}
+
 }  // namespace
 
 std::string command_to_test(const state& now, const std::string& device, const std::string& node) {
@@ -70,18 +79,17 @@ std::vector<swapped_target> swapped_targets(const state& now, const cluster_conf
     for (const auto& device : wanted.stonith)
         for (const auto& [node, own] : device.node_params) {
             const auto settings = settings_for(device, node);
-            // The device has been wrong since, so this change may be the correction.
-            const auto hit = own.empty() || is_distrusted(now, device.name) ? "" : node_hit_with(now, settings);
+            // If the device has hit a wrong machine after its test, this change may be the correction.
+            const auto hit = own.empty() || has_hit_wrong_machine(now, device.name) ? "" : node_hit_with(now, settings);
             // If that node keeps the same settings, they do not select the machine. If that node is removed, another
             // machine may get its outlet.
             if (hit.empty() || settings_for(device, hit) == settings || node_named(wanted, hit) == nullptr) continue;
             found.push_back(
                 {device.name, node, own.front().where,
-                 fmt::format(
-                     "these settings of {0} were seen to switch {1} off. So fencing device {2} fences nobody by "
-                     "itself until you correct them (hactl edit), or test them ({3}). Move the packages away "
-                     "from {1} before that test",
-                     node, hit, device.name, command_to_test(now, device.name, node))});
+                 fmt::format("{4}{0} were seen to switch {1} off. So fencing device {2} fences nobody by "
+                             "itself until you correct them (hactl edit), or test them ({3}). Move the packages away "
+                             "from {1} before that test",
+                             node, hit, device.name, command_to_test(now, device.name, node), these_settings)});
         }
     return found;
 }

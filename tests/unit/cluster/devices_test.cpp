@@ -60,6 +60,17 @@ TEST_CASE_METHOD(device_lab,
     CHECK_FALSE(cluster::is_distrusted(state, "strip"));
 }
 
+TEST_CASE_METHOD(device_lab, "a wrong correction of swapped settings raises the alarm again") {
+    for (auto node : {n1, n2}) {
+        fail_over_from(node);
+        boot(node, {2, 2});
+    }
+    configure(with_outlets("3", "1"));
+    auto text = with_outlets("1", "2");
+    configure(text.replace(text.find("n2 outlet 2"), 11, "n2 outlet 3"));
+    CHECK(state.alarms.contains(cluster::wrong_device_alarm("strip", "n3")));
+}
+
 TEST_CASE_METHOD(device_lab, "the correction of cables that were swapped after a test raises no new alarm") {
     fail_over_from(n1);
     boot(n1, {2, 2});
