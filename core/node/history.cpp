@@ -31,9 +31,9 @@ trace_kind trace_in(const happened& item) {
 
 void kept_history::add(const happened& record, bool posted) {
     records_.push_back(record);
-    // Else an event with a trace's name could take the place of a real trace, and then vanish among the posted ones.
-    const auto kind = trace_in(record);
-    if (posted && kind != trace_kind::trust && kind != trace_kind::validation) posted_.push_back(record.index);
+    // A trace never counts as posted. Otherwise it could take the place of an older trace, and vanish in the next
+    // flood.
+    if (posted && trace_in(record) == trace_kind::none) posted_.push_back(record.index);
     if (posted_.size() > posted_max) {
         records_.erase(std::lower_bound(records_.begin(), records_.end(), posted_.front(),
                                         [](const auto& item, log_index index) { return item.index < index; }));

@@ -12,7 +12,8 @@ class kept_history {
 public:
     [[nodiscard]] const std::deque<happened>& all() const { return records_; }
 
-    // `posted`: a service or a plugin has caused the record. A flood of such records pushes out only older ones.
+    // `posted`: a service or a plugin has caused the record. A flood of such records pushes out only older posted
+    // records.
     void add(const happened& record, bool posted);
     void replace(const std::vector<happened>& records);
 

@@ -133,14 +133,15 @@ TEST_CASE("no flood pushes a change of the key, a call of a script or a command 
     CHECK(snapshot.back().index == log_index{index});
 }
 
-TEST_CASE("posted events with the name of a trace can't take its place and then vanish") {
+TEST_CASE("posted events that look like a trace can't take its place and then vanish") {
     nodes::kept_history history;
     std::uint64_t index = 0;
-    auto add = [&](int count, const char* event) {
-        while (count-- > 0) history.add({log_index{++index}, {}, "n2", event}, true);
+    auto add = [&](int count, const char* actor, const char* event) {
+        while (count-- > 0) history.add({log_index{++index}, {}, actor, event}, true);
     };
-    add(100, "scripts_validated");
-    add(5'000, "service_restarted");
+    add(100, "n2", "scripts_validated");
+    add(200, "root@n2", "anything");
+    add(5'000, "n2", "service_restarted");
     CHECK(std::count_if(history.all().begin(), history.all().end(),
-                        [](const auto& item) { return item.event == "scripts_validated"; }) == 100);
+                        [](const auto& item) { return item.event != "service_restarted"; }) == 300);
 }
