@@ -81,19 +81,27 @@ bool promised(const context& c, const json& facts, const std::vector<std::string
     return true;
 }
 
+bool would_use(const context& c, const json& status, const std::string& node, const std::string& device) {
+    if (!c.given.device.empty()) return device == c.given.device;
+    for (const auto& item : member(status, "nodes"))
+        for (const auto& each : member(item, "stonith"))
+            if (text_of(item, "name") == node && text_of(each, "name") == device) return true;
+    return false;
+}
+
 // Empty unless a device has been wrong, and packages run on a machine that it may hit in the node's place.
 std::string risk_of_wrong_device(const context& c, const std::string& node) {
     const auto status = ask_daemon(c, "status", json::object()).value_or(json::object());
-    const auto& alarms = member(status, "alarms");
-    auto alarm =
-        std::find_if(alarms.begin(), alarms.end(), [](const json& one) { return is_set(one, "wrong_device"); });
     std::string others;
     for (const auto& item : member(status, "packages"))
         if (auto place = text_of(item, "node"); !place.empty() && place != node)
             others += (others.empty() ? "" : ", ") + text_of(item, "name") + " on " + place;
-    if (alarm == alarms.end() || others.empty()) return {};
-    return "ALARM  " + text_of(*alarm, "text") + "\nThe device may switch off another machine, and so end " + others +
-           " without a halt.\n";
+    for (const auto& alarm : member(status, "alarms"))
+        if (!others.empty() && would_use(c, status, node, text_of(alarm, "wrong_device")))
+            return fmt::format(
+                "ALARM  {}\nThe device may switch off another machine. Then {} would lose the power without a halt.\n",
+                text_of(alarm, "text"), others);
+    return {};
 }
 
 // A person at a terminal is asked. A script is not.

@@ -9,6 +9,8 @@ SWAP = "EDITOR='sed -i -e s/0.11/0.12/ -e t -e s/0.12/0.11/' hactl edit --yes"
 class Fencing(MachinesCase):
     def test_the_network_of_nodes_and_bmcs_is_away_for_a_while(self):
         self.form_as_the_readme_says()
+        # On a busy machine the fence must not run out of tries before the first port is back.
+        self.on("node1", "EDITOR=\"sed -i 's/.*user admin/&\\nstonith_tries 10/'\" hactl edit --yes")
         self.until("node1", "hactl status", "any one of 2 nodes")
         self.on("node2", "touch /run/same-boot; tc qdisc add dev eth0 root pfifo limit 0")
         self.on("node1", "tc qdisc add dev eth0 root pfifo limit 0")
@@ -35,7 +37,7 @@ class Fencing(MachinesCase):
         self.assertNotIn("fence", self.on("node2", "hactl simulate"))
         self.runs_on("node1")
         asked = self.refused("node1", "echo n | script -qec 'hactl node fence node2' /dev/null")
-        self.assertIn("and so end web on node1 without a halt", asked)
+        self.assertIn("Then web on node1 would lose the power", asked)
         self.on("node2", "sed -i 's/user admin/&\\nstonith_param cipher 3/' /etc/mainstay/cluster.conf")
         self.assertIn("cipher", self.on("node2", "hactl cluster apply"))
         self.assertIn("fences nobody", self.on("node2", "hactl status --json"))

@@ -32,7 +32,9 @@ public:
             alarms.push_back({{"severity", cluster::is_critical(subject, item) ? "critical" : "warning"},
                               {"since", item.since.us},
                               {"text", item.text + either_end(subject)}});
-            if (subject.starts_with(cluster::wrong_device_alarm("", ""))) alarms.back()["wrong_device"] = true;
+            for (const auto& device : state_.config.cluster.stonith)
+                if ((subject + ' ').starts_with(cluster::wrong_device_alarm(device.name, "") + ' '))
+                    alarms.back()["wrong_device"] = device.name;
         }
         for (const auto& item : packages)
             if (((item["state"] == "waiting" && item["next"].is_null()) || item["state"] == "lost") && is_fresh() &&
