@@ -41,7 +41,6 @@ constexpr std::int64_t strays_per_turn_us = second_us / 10;
 constexpr std::size_t processes_max = 4096;
 constexpr std::size_t unacknowledged_max = 4096;
 constexpr std::ptrdiff_t strays_per_log_max = 128;
-constexpr std::ptrdiff_t locked_strays_max = 16;  // in addition: a pipe can't be closed while it is being read
 constexpr std::size_t messages_per_turn = 65536;
 constexpr std::int64_t backlog_per_turn_us = 10'000;
 constexpr std::uint64_t files_spared = 32;  // to look at processes, to end them, to reset the node
@@ -396,7 +395,8 @@ void guard::begin(const start_process& message, std::int64_t give_up_us) {
     auto path =
         message.log_file.empty() ? options_.log_dir + '/' + file_name(message.label) + ".log" : message.log_file;
     auto file = log_of(path);
-    request.discard_output = strays_of(*file) >= strays_per_log_max + locked_strays_max;
+    // A user could keep the output of each check open, and use up the guard's files.
+    request.discard_output = strays_of(*file) >= strays_per_log_max;
     if (request.discard_output)
         file->write(
             dated("the output of " + message.label + " is dropped: too many former processes still hold theirs"));
@@ -493,14 +493,9 @@ void guard::finish(process& ended) {
     if (unacknowledged_.size() > unacknowledged_max) unacknowledged_.erase(unacknowledged_.begin());
     if (auto trouble = ended.log()->new_trouble(); !trouble.empty())
         log("output of " + ended.what().label + " is lost: " + trouble);
-    // A server that a script left behind keeps its log.
-    auto output = ended.take_kept();
-    if (!output.pipe) return;
-    // A user could keep the output of each check open, and use up the guard's files.
-    if (strays_of(*output.log) < strays_per_log_max || output.reader.is_reading())
-        return strays_.push_back(std::move(output));
-    auto until_closed = hold_in_a_child({output.pipe.get()});
-    output = {};
+    // A server that a script left behind keeps its log. We never close a pipe that still has a writer: a new child of
+    // ours has a copy for a moment, and its close would wait for the pipe's lock, which that writer can hold.
+    if (auto output = ended.take_kept(); output.pipe) strays_.push_back(std::move(output));
 }
 
 std::ptrdiff_t guard::strays_of(const log_file& file) const {

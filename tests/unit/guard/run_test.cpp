@@ -396,3 +396,21 @@ TEST_CASE("many validations that leave their output locked neither stop the guar
     CHECK(g.expect<exited>().tail == "other\n");
     for (auto holder : holders) ::kill(holder, SIGKILL);
 }
+
+// Whoever closes it last would wait for its lock. That can be the reader of another package's output.
+TEST_CASE("the guard closes no output that still has a writer, and gives no more of them to that package") {
+    real_guard g;
+    g.connect();
+    std::vector<pid_t> holders;
+    line_pipe told(g.path("told"));
+    const start_process validation{.label = "validate:web"};
+    for (int i = 0; i < 130; ++i) {
+        g.run("sleep 200 & echo $! >" + told.path(), validation);
+        holders.push_back(std::stoi(told.read_line()));
+        (void)g.expect<exited>();
+    }
+    auto output_of = [](pid_t pid) { return std::filesystem::read_symlink("/proc/" + std::to_string(pid) + "/fd/1"); };
+    CHECK(output_of(holders[127]).string().starts_with("pipe:"));
+    CHECK(output_of(holders[128]) == "/dev/null");
+    for (auto holder : holders) ::kill(holder, SIGKILL);
+}
