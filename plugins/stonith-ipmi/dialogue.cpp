@@ -36,10 +36,10 @@ bool dialogue::may_send(datagram request) {
         awaited_ = type + 1;
         return true;
     }
-    // ipmitool signs, and checks signatures, only when its login has succeeded.
-    if (!welcome_ || !is_signed_command(type)) return false;
-    stage_ = stage::session;
-    return true;
+    // ipmitool signs, and checks signatures, only when its login has succeeded. After some timeouts it goes on without
+    // a login, and would take any datagram for the answer to its command.
+    stage_ = welcome_ && is_signed_command(type) ? stage::session : stage::refused;
+    return has_session();
 }
 
 bool dialogue::may_receive(datagram answer) {

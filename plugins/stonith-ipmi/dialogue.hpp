@@ -28,6 +28,8 @@ public:
 
     [[nodiscard]] bool may_send(datagram request);
     [[nodiscard]] bool may_receive(datagram answer);
+    // Without it, nothing that ipmitool has printed comes from the BMC for sure.
+    [[nodiscard]] bool has_session() const { return stage_ == stage::session; }
 
 private:
     enum class stage { greeting, login, session, refused };

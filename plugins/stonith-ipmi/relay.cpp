@@ -36,8 +36,7 @@ void enter_own_network() {
     (void)::ioctl(udp_socket(AF_INET).get(), SIOCSIFFLAGS, &loopback);
 }
 
-void carry(int client, int bmc, int stop, const guid_check& is_welcome) {
-    dialogue talk(is_welcome);
+void carry(int client, int bmc, int stop, dialogue& talk) {
     std::array<pollfd, 3> wanted{{{client, POLLIN, 0}, {bmc, POLLIN, 0}, {stop, POLLIN, 0}}};
     while (::poll(wanted.data(), wanted.size(), -1) < 0 || wanted[2].revents == 0) {
         packet data{};
@@ -64,11 +63,16 @@ kit::command_end run_with_relay(int bmc, const guid_check& is_welcome, const rel
     auto* address = reinterpret_cast<sockaddr*>(&own);
     if (!stop || ::bind(near.get(), address, length) != 0 || ::getsockname(near.get(), address, &length) != 0)
         return {.code = errno};
-    const std::jthread carrier([&](const std::stop_token& over) {
+    dialogue talk(is_welcome);
+    std::jthread carrier([&](const std::stop_token& over) {
         const std::stop_callback wake(over, [&stop] { ::eventfd_write(stop.get(), 1); });
-        carry(near.get(), bmc, stop.get(), is_welcome);
+        carry(near.get(), bmc, stop.get(), talk);
     });
-    return client(std::to_string(ntohs(own.sin_port)));
+    auto end = client(std::to_string(ntohs(own.sin_port)));
+    carrier.request_stop();
+    carrier.join();
+    if (end.exited_with(0) && !talk.has_session()) return {.what = kit::command_end::how::timed_out};
+    return end;
 }
 
 }  // namespace

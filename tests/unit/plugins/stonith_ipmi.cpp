@@ -205,6 +205,13 @@ while True:
     CHECK(host.call(verb::status, "b").outcome == outcome::unknown);
 }
 
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a power state that has come without a login proves nothing") {
+    // The real ipmitool prints this if its logins time out for 16 s, and then any datagram comes.
+    test::write_file(dir / "fooled", "#!/bin/sh\necho Chassis Power is off\n", true);
+    test::host_process host(config(), &net, [this] { replace_ipmitool(dir / "fooled"); });
+    CHECK_THAT(host.call(verb::status, "b").text, Contains("timed out"));
+}
+
 TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a probe whose session is taken over can't switch the machine") {
     // While the file `strict` is there, the BMC seems to refuse unsigned sessions. With `attack`, somebody takes the
     // signatures out of our session, and uses it himself when the login is through.
