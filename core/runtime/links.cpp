@@ -17,6 +17,7 @@
 #include "model/timing.hpp"
 #include "node/peers/wire.hpp"
 #include "runtime/clock.hpp"
+#include "runtime/link_share.hpp"
 #include "runtime/plugin/heartbeat_link.hpp"
 #include "runtime/punctual.hpp"
 
@@ -108,6 +109,7 @@ struct links::link {
     time_point quiet_since = never;     // nothing comes over it from nodes that other links reach
     bool dead = false;
     time_point rests_until = time_point::min();
+    link_share share;
     time_point in_vain_since = time_point{};
     int in_vain = 0;  // it woke the thread so often since then, and gave nothing
     bool told_in_vain = false;
@@ -170,6 +172,7 @@ struct links::worker {
     void everywhere(const std::string& to, frame_kind frame, bytes body);
     void beats_every(duration period, time_point now);
     void send_beat(const bytes& published, duration waited, time_point now, bool all);
+    void serve(link& ready, time_point now);
     void woken_by(link& by, bool has_given, time_point now);
     bool read(link& from, time_point now);
     void note_unreadable(link& from, time_point now);
@@ -383,7 +386,7 @@ void links::run() {
         }
         now = boot_now();
         for (std::size_t i = 0; i < me.list.size(); ++i)
-            if (fds[i + 1].revents != 0) me.woken_by(*me.list[i], me.read(*me.list[i], now), now);
+            if (fds[i + 1].revents != 0) me.serve(*me.list[i], now);
         if (!me.arrived.empty()) me.tell.received(std::exchange(me.arrived, {}));
     }
 }
@@ -607,6 +610,13 @@ void links::worker::probe(link& on) {
         put(on, static_cast<std::uint32_t>(i), send_kind::log,
             sealing.seal(frame_kind::ping, std::move(body), on.names[i]));
     }
+}
+
+void links::worker::serve(link& ready, time_point now) {
+    const auto begin = boot_now();
+    const bool has_given = read(ready, now);
+    if (auto again = ready.share.spend(begin, boot_now(), list.size()); again > begin) ready.rests_until = again;
+    woken_by(ready, has_given, now);
 }
 
 // A plugin whose descriptor is always ready and gives nothing must not take this thread, which comes before all others.

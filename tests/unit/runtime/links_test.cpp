@@ -5,6 +5,7 @@
 #include <future>
 
 #include "runtime/admin/link_hints.hpp"
+#include "runtime/link_share.hpp"
 #include "support/link_peer.hpp"
 
 using namespace mainstay;
@@ -75,4 +76,16 @@ TEST_CASE("a heartbeat thread that hangs is a fault of this node, until it goes 
     CHECK(comes_to(true));
     go_on.set_value();
     CHECK(comes_to(false));
+}
+
+TEST_CASE("a flood on all links leaves time for the rest of the daemon, and an only link never rests") {
+    using namespace std::chrono_literals;
+    std::vector<std::pair<runtime::link_share, time_point>> links(GENERATE(1U, 2U, 4U));
+    duration idle{};
+    for (time_point now{}; now < time_point{1s}; now += 1ms) {
+        auto next = std::min_element(links.begin(), links.end(), [](auto& a, auto& b) { return a.second < b.second; });
+        if (next->second > now) idle += 1ms;
+        if (next->second <= now) next->second = next->first.spend(now, now + 1ms, links.size());
+    }
+    CHECK((links.size() == 1 ? idle == 0ms : idle >= 900ms / static_cast<int>(links.size() + 1)));
 }
