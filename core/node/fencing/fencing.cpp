@@ -116,17 +116,21 @@ void fencing::tell_of_device(turn& now, const std::string& device, const std::st
     auto alarm = cluster::device_alarm(device, now.self.name, about);
     auto found = troubles.find(alarm);
     bool fails = found != troubles.end();
-    if (now.state.alarms.contains(alarm) == fails) return void(devices_told_.erase(alarm));
+    // A wrong "off" is told once, also when the alarm stands already for another reason.
+    const auto& lives = devices_.all().at(device).lives;
+    const bool is_wrong = fails && !lives.empty() && (about.empty() || about == lives);
+    if (!fails) devices_told_.erase(alarm + " lives");
+    const bool is_newly_wrong = is_wrong && devices_told_.emplace(alarm + " lives", true).second;
+    if (now.state.alarms.contains(alarm) == fails && !is_newly_wrong) return void(devices_told_.erase(alarm));
     // The report is on its way already.
     auto told = devices_told_.find(alarm);
-    if (told != devices_told_.end() && told->second == fails) return;
+    if (told != devices_told_.end() && told->second == fails && !is_newly_wrong) return;
     devices_told_[alarm] = fails;
     string_pairs details{{"target", cluster::asked_by(now.self.name, about)},
                          {"said", fails ? found->second : std::string()}};
     if (!fails && !about.empty() && devices_.all().at(device).fails_for_all()) details.emplace_back("now", "for all");
     if (!fails && about.empty() && devices_.all().at(device).works == false) details.emplace_back("now", "for some");
-    const auto& lives = devices_.all().at(device).lives;
-    if (fails && !lives.empty() && (about.empty() || about == lives)) details.emplace_back("lives", lives);
+    if (is_wrong) details.emplace_back("lives", lives);
     now.submit(cluster::cluster_event{now.self.id, device, cluster::device_event, fails ? "alarm" : "info",
                                       std::move(details)});
 }
