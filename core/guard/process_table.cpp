@@ -123,8 +123,11 @@ bool all_threads_ended(const std::string& proc, pid_t pid, const strangers& crow
 std::vector<process_info> read_processes(const std::string& proc, const std::vector<pid_t>& pids,
                                          const strangers& crowds, bool& blind) {
     auto all = read_states(proc, pids, crowds, blind);
+    // Any user can make thousands of such processes, and each costs five times as much as another. The rest count as
+    // alive, which is nearly always true, and safe.
+    int checks_left = 128;
     for (auto& each : all)
-        if (!blind && each.first_thread_ended && each.has_threads)
+        if (!blind && each.first_thread_ended && each.has_threads && checks_left-- > 0)
             each.zombie = all_threads_ended(proc, each.pid, crowds, blind);
     return all;
 }

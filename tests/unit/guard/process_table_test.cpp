@@ -224,6 +224,19 @@ TEST_CASE("a process whose first thread has ended is alive while another thread 
     CHECK(info.zombie);
 }
 
+TEST_CASE("one look reads the threads of only so many processes whose first thread has ended") {
+    made_up_proc proc;
+    for (int pid = 100; pid < 400; ++pid) {
+        const auto directory = proc.path() + '/' + std::to_string(pid);
+        std::filesystem::create_directories(directory + "/task/1");
+        for (const char* file : {"/status", "/task/1/status"})
+            std::ofstream(directory + file) << "State:\tZ (zombie)\nPid:\t" << pid << "\nNSsid:\t1\nThreads:\t2\n";
+    }
+    const auto all = process_table(proc.path(), 10).look_at_states().value();
+    CHECK(all.size() == 300);
+    CHECK(std::count_if(all.begin(), all.end(), [](const auto& each) { return each.zombie; }) == 128);
+}
+
 TEST_CASE("new processes with a copied mark below a user's systemd do not hold a halt up; one that stays does") {
     constexpr pid_t unused = 1 << 24;  // above all real pids
     auto ends_with = [](const std::string& group, bool new_ones) {
