@@ -20,8 +20,15 @@ void fencing::fencer_answered(turn& now, const plugin_answer& answer) {
         now.state, answer, [&](const auto& request) { return still_to_fence(now, request); }, now.at, now.out);
 }
 
+// A device that says "off" is asked again after twice T. Only a node that has lived since the first answer shows that
+// the device is wrong. Beats that somebody has held back don't show that.
 void fencing::device_answered(const view& now, const plugin_answer& answer) {
-    devices_.answered(now.state, answer, heard_nodes(now), {now.at, now.wall});
+    auto alive = heard_nodes(now);
+    std::erase_if(alive, [&now](const std::string& name) {
+        const auto* known = now.heard.find(now.state.find_node(name));
+        return known == nullptr || known->clock.lived_until() <= now.at - 2 * now.times.member_timeout;
+    });
+    devices_.answered(now.state, answer, alive, {now.at, now.wall});
 }
 
 void fencing::finish_turn(turn& now) {
