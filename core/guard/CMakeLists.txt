@@ -15,6 +15,8 @@ mainstay_library(guard
   keeper.cpp
   launch.cpp
   log_file.cpp
+  lookout.cpp
+  orphans.cpp
   package_end.cpp
   package_groups.cpp
   pipe_reader.cpp

@@ -17,9 +17,10 @@ constexpr std::size_t named_max = 5'000;  // the answer must fit into one messag
 
 }  // namespace
 
-clearing::clearing(const std::string& guard, clear_package asked, std::int64_t now_us)
+clearing::clearing(const std::string& guard, clear_package asked, std::int64_t now_us, lookout::moment since)
     : mark_(asked.part.empty() ? package_mark(guard, asked.package) : part_mark(guard, asked.package, asked.part)),
       asked_(std::move(asked)),
+      since_(since),
       due_us_(now_us),
       next_phase_us_(now_us + leaving_us) {}
 
@@ -34,10 +35,13 @@ bool clearing::step(std::int64_t now_us, const std::vector<process_info>& all, c
     if (signal != 0) told_.insert(living_.begin(), living_.end());
     if (living_.empty() && group_is_populated) living_[0] = "a process in its control group";
     if (gone && !group_is_populated) return true;
-    if (now_us < next_phase_us_) return false;
-    if (kills()) return true;
+    // A look may be slow. So the time of a phase begins with its first signal, and only a look that has begun after
+    // that time may say that processes survive.
+    if (!next_phase_us_) next_phase_us_ = now_us + (kills() ? killing_us : ending_us);
+    if (now_us < *next_phase_us_) return false;
+    if (kills()) return std::exchange(overdue_, true);
     phase_ = phase_ == phase::leaving ? phase::ending : phase::killing;
-    next_phase_us_ = now_us + (phase_ == phase::ending ? ending_us : killing_us);
+    next_phase_us_.reset();
     due_us_ = now_us;
     return false;
 }

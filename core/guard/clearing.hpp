@@ -4,11 +4,13 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "guard/lookout.hpp"
 #include "guard/process_tree.hpp"
 #include "guard/protocol.hpp"
 
@@ -17,7 +19,7 @@ namespace mainstay::guard {
 class clearing {
 public:
     // `guard` is the first part of all marks.
-    clearing(const std::string& guard, clear_package asked, std::int64_t now_us);
+    clearing(const std::string& guard, clear_package asked, std::int64_t now_us, lookout::moment since = 0);
 
     // Returns true when the work is over: no process is left, or the remaining ones do not end.
     bool step(std::int64_t now_us, const std::vector<process_info>& all, const std::set<pid_t>& group,
@@ -26,7 +28,8 @@ public:
     [[nodiscard]] std::int64_t next_due_us() const { return due_us_; }
     void look_later(std::int64_t at_us) { due_us_ = at_us; }
     [[nodiscard]] const clear_package& asked() const { return asked_; }
-    [[nodiscard]] package_cleared result() const;  // once it is over
+    [[nodiscard]] lookout::moment since() const { return since_; }  // earlier looks do not count
+    [[nodiscard]] package_cleared result() const;                   // once it is over
 
 private:
     // First the processes get time to obey the halt script. Then they get SIGTERM, then SIGKILL.
@@ -38,8 +41,10 @@ private:
     ending_tree tree_;
     std::map<pid_t, std::string> told_;    // the processes that were told to end, described in words
     std::map<pid_t, std::string> living_;  // the processes that were alive at the last look
+    lookout::moment since_;
     std::int64_t due_us_;
-    std::int64_t next_phase_us_;
+    std::optional<std::int64_t> next_phase_us_;
+    bool overdue_ = false;
 };
 
 }  // namespace mainstay::guard

@@ -63,14 +63,14 @@ bool guard::take_over_former() {
 void guard::take_over_kept(kept& all) {
     identity_ = all.identity;
     detached_ = true;
-    table_.take_over();
+    looks_.take_over();
     for (std::size_t i = 0; i < all.outputs.size(); ++i) {
         if (i >= all.processes.size()) {
             strays_.push_back(std::move(all.outputs[i]));
             continue;
         }
         const auto& item = all.processes[i];
-        processes_[item.request] = std::make_unique<process>(item, std::move(all.outputs[i]), table_);
+        processes_[item.request] = std::make_unique<process>(item, std::move(all.outputs[i]), looks_);
     }
     log("took over " + std::to_string(processes_.size()) + " processes of detached packages");
 }

@@ -32,7 +32,6 @@ namespace {
 constexpr std::int64_t back_off_first_us = 100'000;
 constexpr std::int64_t back_off_max_us = 5 * second_us;
 constexpr std::int64_t healthy_after_us = 60 * second_us;
-constexpr std::int64_t collect_after_us = second_us / 2;
 constexpr std::int64_t deaf_grace_us = 2 * second_us;
 constexpr std::int64_t shutdown_grace_us = 10 * second_us;
 constexpr std::int64_t room_patience_us = 15 * second_us;
@@ -126,8 +125,9 @@ bool guard::prepare() {
     timer_.reset(::timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC));
     // What double-forks away from us comes back to us.
     bool reaper = ::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) == 0;
-    if (!signals_ || !timer_ || !reaper) log(std::string("can't set up: ") + std::strerror(errno));
-    if (!signals_ || !timer_ || !reaper || !take_over_former()) return false;
+    bool is_set_up = signals_ && timer_ && reaper && looks_.start();
+    if (!is_set_up) log(std::string("can't set up: ") + std::strerror(errno));
+    if (!is_set_up || !take_over_former()) return false;
     groups_.open(identity_);
     return true;
 }
@@ -149,7 +149,7 @@ std::int64_t guard::next_due_us() const {
 }
 
 void guard::wait_for_something() {
-    std::vector<pollfd> polls{{signals_.get(), POLLIN, 0}, {timer_.get(), POLLIN, 0}};
+    std::vector<pollfd> polls{{signals_.get(), POLLIN, 0}, {timer_.get(), POLLIN, 0}, {looks_.fd(), POLLIN, 0}};
     if (daemon_.channel && !daemon_.channel->closed()) {
         short wanted = daemon_.channel->wants_write() ? POLLIN | POLLOUT : POLLIN;
         polls.push_back({daemon_.channel->fd(), wanted, 0});
@@ -177,7 +177,9 @@ void guard::wait_for_something() {
 
 void guard::turn() {
     now_us_ = boot_time_us();
-    table_.forget_shared_look();
+    looks_.begin_turn();
+    if (looks_.came_late()) use_late_look();
+    if (!looks_.is_under_way()) no_look_us_ = now_us_;
     read_signals();
     if (daemon_.running) watch_daemon();
     step_processes();
@@ -251,7 +253,7 @@ void guard::start_daemon() {
     daemon_.channel = std::make_unique<daemon_channel>(std::move(ours));
     log("mainstayd started, process " + std::to_string(child->pid));
     daemon_.running = std::make_unique<process>(std::move(what), std::move(*child), std::string(),
-                                                log_of(options_.log_dir + "/mainstayd.log"), table_, now_us_);
+                                                log_of(options_.log_dir + "/mainstayd.log"), looks_, now_us_);
 }
 
 void guard::watch_daemon() {
@@ -288,8 +290,8 @@ void guard::watch_daemon() {
 }
 
 void guard::daemon_died() {
-    daemon_.running->collect();
     daemon_.running.reset();
+    collect_orphans();
     daemon_.channel.reset();
     starts_waiting_.clear();
     daemon_.said_hello = daemon_.ready = daemon_.is_replaced = false;
@@ -408,7 +410,7 @@ void guard::begin(const start_process& message, std::int64_t give_up_us) {
     }
     if (!child) return refuse(child.error().message);
     processes_[message.request] =
-        std::make_unique<process>(message, std::move(*child), std::move(mark), std::move(file), table_, now_us_);
+        std::make_unique<process>(message, std::move(*child), std::move(mark), std::move(file), looks_, now_us_);
     if (detached_ && !message.package.empty()) keep_record();
 }
 
@@ -430,29 +432,6 @@ void guard::handle(const arm_watchdog& message) {
     if (watchdog_.is_open() || message.path.empty()) tell(watchdog_is{watchdog_.timeout(), watchdog_.trouble()});
 }
 
-void guard::handle(const end_call& message) {
-    calls_ending_.emplace(message.call, ending_tree{});
-    calls_due_us_ = now_us_;
-}
-
-void guard::end_calls() {
-    if (calls_ending_.empty() || now_us_ < calls_due_us_) return;
-    calls_due_us_ = now_us_ + look_again_us;
-    auto seen = look_at_processes();
-    if (!seen) return;
-    const auto& all = *seen;
-    for (auto entry = calls_ending_.begin(); entry != calls_ending_.end();) {
-        auto members = call_members_of(all, 0, {call_mark(identity_, std::to_string(entry->first.value))});
-        bool gone = entry->second.is_gone(all, std::move(members), SIGKILL);
-        if (gone) {
-            // A script that asks with kill -0 takes a zombie for alive.
-            collect_orphans();
-            tell(call_ended{entry->first});
-        }
-        entry = gone ? calls_ending_.erase(entry) : std::next(entry);
-    }
-}
-
 void guard::handle(const reset_node& message) { end_node("mainstayd asked: " + message.reason); }
 
 void guard::handle(const shut_down& message) {
@@ -466,6 +445,9 @@ void guard::handle(const shut_down& message) {
 
 void guard::step_processes() {
     bool look_at_all = std::exchange(child_changed_, false);
+    bool any_over = false;
+    bool record_is_old = false;
+    std::vector<exited> results;
     for (auto entry = processes_.begin(); entry != processes_.end();) {
         auto& process = *entry->second;
         auto news = look_at_all || !process.is_quiet(now_us_, ready_) ? process.step(now_us_) : process::news::none;
@@ -474,28 +456,33 @@ void guard::step_processes() {
             news = process.step(now_us_);
         }
         if (news == process::news::start_failed) tell(start_failed{entry->first, process.failure()});
-        if (news == process::news::exited) finish(process);
+        if (news == process::news::exited) results.push_back(finish(process));
         bool over = news == process::news::start_failed || news == process::news::exited;
-        if (over) process.collect();
-        bool recorded = detached_ && !process.what().package.empty();
+        any_over = any_over || over;
+        record_is_old = record_is_old || (over && detached_ && !process.what().package.empty());
         entry = over ? processes_.erase(entry) : std::next(entry);
-        if (over && recorded) keep_record();
     }
+    // A server that is started again takes a zombie of its own for alive: PostgreSQL does not start beside one.
+    if (any_over) collect_orphans();
+    for (auto& result : results) tell_end(std::move(result));
+    if (record_is_old) keep_record();
 }
 
-void guard::finish(process& ended) {
-    auto result = ended.result();
-    // A server that is started again takes a zombie of its own for alive: PostgreSQL does not start beside one.
-    if (!ended.what().package.empty()) collect_orphans();
+void guard::tell_end(exited result) {
     tell(result);
     unacknowledged_[result.request] = std::move(result);
     // Requests are numbered upwards, so the first one is the oldest.
     if (unacknowledged_.size() > unacknowledged_max) unacknowledged_.erase(unacknowledged_.begin());
+}
+
+exited guard::finish(process& ended) {
+    auto result = ended.result();
     if (auto trouble = ended.log()->new_trouble(); !trouble.empty())
         log("output of " + ended.what().label + " is lost: " + trouble);
     // A server that a script left behind keeps its log. We never close a pipe that still has a writer: a new child of
     // ours has a copy for a moment, and its close would wait for the pipe's lock, which that writer can hold.
     if (auto output = ended.take_kept(); output.pipe) strays_.push_back(std::move(output));
+    return result;
 }
 
 std::ptrdiff_t guard::strays_of(const log_file& file) const {
@@ -521,22 +508,6 @@ void guard::close_strays() {
     strays_.clear();
 }
 
-// Orphans of our processes are our children now; somebody has to collect them.
-void guard::collect_orphans() {
-    collect_us_ = never_us;
-    std::set<pid_t> own{resetter_.pid()};
-    if (daemon_.running) own.insert(daemon_.running->pid());
-    for (const auto& [request, process] : processes_) own.insert(process->pid());
-    auto all = table_.shared_look(false);
-    if (!all) collect_us_ = now_us_ + collect_after_us;
-    if (!all) return;
-    for (const auto& process : *all) {
-        if (process.parent != ::getpid()) continue;
-        if (process.has_threads) collect_threads(process.pid);
-        if (process.zombie && !own.contains(process.pid)) ::waitpid(process.pid, nullptr, WNOHANG);
-    }
-}
-
 // Nobody stops a daemon by a signal on purpose and wants the machine to be fenced for it.
 void guard::continue_daemon() {
     if (!daemon_.running || !ending_.empty()) return;
@@ -557,7 +528,7 @@ void guard::read_signals() {
     signalfd_siginfo info{};
     while (::read(signals_.get(), &info, sizeof info) == static_cast<ssize_t>(sizeof info)) {
         if (info.ssi_signo == SIGCHLD) {
-            collect_us_ = std::min(collect_us_, now_us_ + collect_after_us);
+            collect_soon();
             child_changed_ = true;
             continue_daemon();
         } else if (const auto* sender = sent_by(static_cast<pid_t>(info.ssi_pid)); sender != nullptr) {
@@ -619,6 +590,7 @@ void guard::try_reset() {
         exit_code_ = 1;
         return;
     }
+    if (looks_.came_late()) (void)kill_packages();
     if (!resetter_.is_over(now_us_) || now_us_ < reset_again_us_) return;
     if (!resetter_.outcome().empty()) log(resetter_.outcome());
     reset_again_us_ = now_us_ + second_us;
@@ -660,7 +632,7 @@ void guard::step_shutdown() {
     // A tracer or a broken device can hold a killed process for ever. That must not hold up the machine's shutdown.
     if (impatient && !detached_) shutdown_ends_us_ = std::min(shutdown_ends_us_, now_us_ + shutdown_grace_us);
     if (now_us_ >= shutdown_ends_us_) {
-        log("processes of packages go on after SIGKILL, and the service stops without waiting for them");
+        log("processes of packages were not seen to end after SIGKILL, and the service stops without waiting for them");
         exit_code_ = 1;
         return;
     }

@@ -92,16 +92,20 @@ private:
     void tell(const from_guard& message, unique_fd attached = {});
 
     void step_processes();
-    void finish(process& ended);
+    [[nodiscard]] exited finish(process& ended);
+    void tell_end(exited result);
     void end_calls();
     void clear_packages();
-    [[nodiscard]] std::optional<std::vector<process_info>> look_at_processes();
+    void use_late_look();
+    // Null if no look can be had now.
+    [[nodiscard]] std::shared_ptr<const std::vector<process_info>> look_at_processes(lookout::moment since);
     [[nodiscard]] std::ptrdiff_t strays_of(const log_file& file) const;
     void read_strays();
     void close_strays();
     void read_signals();
     [[nodiscard]] const process* sent_by(pid_t sender) const;  // null unless a package has started the sender
     void collect_orphans();
+    void collect_soon();
     void continue_daemon();
 
     [[nodiscard]] bool lease_has_ended() const;
@@ -143,7 +147,10 @@ private:
     std::unique_ptr<log_file> own_log_;
     std::uint64_t lines_lost_ = 0;  // on the way to the journal
 
-    process_table table_;
+    lookout looks_;
+    lookout::moment all_end_since_ = 0;  // when the guard began to kill all packages; 0 = it has not
+    std::int64_t no_look_us_ = 0;        // the last turn that began without a look under way
+    std::int64_t tell_slow_look_us_ = 0;
     daemon_state daemon_;
     std::map<request_id, std::unique_ptr<process>> processes_;
     std::map<request_id, exited> unacknowledged_;
@@ -151,7 +158,7 @@ private:
     // These starts wait until the machine has room for another process. Each has a time at which it gives up.
     std::map<request_id, std::pair<start_process, std::int64_t>> starts_waiting_;
     std::int64_t starts_due_us_ = 0;
-    std::map<request_id, ending_tree> calls_ending_;
+    std::map<request_id, std::pair<ending_tree, lookout::moment>> calls_ending_;
     std::int64_t calls_due_us_ = 0;
     std::map<request_id, clearing> clearings_;
     package_groups groups_;

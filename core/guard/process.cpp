@@ -25,24 +25,28 @@ bool is_readable(int fd) {
 
 }  // namespace
 
-process::process(start_process what, launched child, std::string mark, std::shared_ptr<log_file> log,
-                 process_table& table, std::int64_t now_us)
-    : table_(table), what_(std::move(what)), child_(std::move(child)), mark_(std::move(mark)), log_(std::move(log)) {
-    table_.forget_shared_look();
+process::process(start_process what, launched child, std::string mark, std::shared_ptr<log_file> log, lookout& looks,
+                 std::int64_t now_us)
+    : looks_(looks),
+      since_(looks.advance()),
+      what_(std::move(what)),
+      child_(std::move(child)),
+      mark_(std::move(mark)),
+      log_(std::move(log)) {
     due_us_ = what_.timeout ? now_us + what_.timeout->count() : never_us;
     // Only the first message needs them, and a guard with many processes must stay small.
     what_.argv.resize(1);
     what_.environment.clear();
 }
 
-process::process(const kept_process& known, kept_output output, process_table& table)
-    : table_(table),
+process::process(const kept_process& known, kept_output output, lookout& looks)
+    : looks_(looks),
+      since_(looks.advance()),
       mark_(known.mark),
       log_(std::move(output.log)),
       phase_(phase::running),
       adopted_(true),
       start_(known.start) {
-    table_.forget_shared_look();
     what_.request = known.request;
     what_.label = known.label;
     what_.package = known.package;
@@ -144,9 +148,9 @@ void process::wake_su(std::int64_t now_us) {
     bool stopped = may_be_su_ && !ended_ && !adopted_ && !what_.package.empty() &&
                    ::waitid(P_PID, static_cast<id_t>(child_.pid), &info, WSTOPPED | WNOHANG | WNOWAIT) == 0 &&
                    info.si_pid != 0;
-    if (stopped && wake_us_ != never_us && now_us < wake_us_) return;
+    if (stopped && wake_us_ != never_us && now_us < wake_us_ && !looks_.came_late()) return;
     wake_us_ = stopped ? now_us + second_us : never_us;
-    auto all = stopped ? table_.shared_look(false) : nullptr;
+    auto all = stopped ? looks_.look(since_).all : nullptr;
     if (!all) return;
     auto is_own_su = [this](const process_info& other) { return other.pid == child_.pid && is_su(other); };
     auto is_server = [this](const process_info& other) { return other.parent == child_.pid && !other.zombie; };
@@ -155,7 +159,7 @@ void process::wake_su(std::int64_t now_us) {
 }
 
 bool process::tree_is_gone(int signal) {
-    auto seen = table_.shared_look(true);
+    auto seen = looks_.look(since_).all;
     if (!seen) return false;
     if (whole_tree_ || !ends_call_) return tree_.is_gone(*seen, members_of(*seen, child_.pid, mark_), signal);
     auto all = *seen;
@@ -179,19 +183,35 @@ void process::end(std::int64_t now_us, duration grace, bool whole_tree) {
     phase_ = phase::ending;
     due_us_ = std::min(kill_at_us_, now_us + look_again_us);
     if (!first) return;
-    if (whole_tree_) {
-        (void)tree_is_gone(SIGTERM);
-    } else if (!ended_) {
-        // A plugin host: what it is at ends with it, and without a word of it. The first look is for who
+    ends_call_ = !whole_tree_ && !ended_;
+    since_ = looks_.now();
+    untold_since_us_ = now_us;
+    // A plugin host must not go on with its call, nor exit, before we know its children.
+    if (!tell_to_end(now_us) && ends_call_) signal(SIGSTOP);
+}
+
+// Returns false while the look is awaited. The time to end begins only with the signal.
+bool process::tell_to_end(std::int64_t now_us) {
+    if (!untold_since_us_) return true;
+    due_us_ = now_us + look_again_us;
+    if ((whole_tree_ || ends_call_) && looks_.look(since_).is_awaited) return false;
+    kill_at_us_ += now_us - *untold_since_us_;
+    untold_since_us_.reset();
+    due_us_ = std::min(kill_at_us_, due_us_);
+    if (ends_call_) {
+        // A plugin host: what it is at ends with it, and without a word of it. The first step is for who
         // its children are, the second signals them.
-        ends_call_ = true;
         (void)tree_is_gone(0);
         signal(SIGKILL);
         (void)tree_is_gone(SIGKILL);
+    } else if (whole_tree_) {
+        (void)tree_is_gone(SIGTERM);
     }
+    return true;
 }
 
 void process::kill_now(std::int64_t now_us) {
+    untold_since_us_.reset();
     phase_ = phase::killing;
     due_us_ = now_us + look_again_us;
     whole_tree_ = true;
@@ -223,8 +243,20 @@ bool process::gives_up(std::int64_t now_us) {
     constexpr std::int64_t patience_us = 60 * second_us;
     if (!what_.ends_whole || phase_ != phase::killing) return false;
     give_up_us_ = std::min(give_up_us_, now_us + patience_us);
-    timed_out_ = timed_out_ || now_us >= give_up_us_;
-    return now_us >= give_up_us_;
+    // Slow looks may have used the time up. Then the first one kills, and the next may see processes still dying.
+    constexpr int looks_max = 2;
+    if (now_us < give_up_us_ || looks_.is_under_way() || ++looks_overdue_ <= looks_max) return false;
+    timed_out_ = true;
+    return true;
+}
+
+void process::step_killing(std::int64_t now_us) {
+    due_us_ = now_us + kill_again_us;
+    if (whole_tree_) (void)tree_is_gone(SIGKILL);
+    if (gives_up(now_us)) ended_unseen("it survives SIGKILL");
+    if (ended_ || adopted_ || is_readable(child_.handle.get())) return;
+    collect_threads(child_.pid);
+    if (has_ended(child_.pid) && !is_readable(child_.handle.get())) ended_unseen(by_tracer);
 }
 
 process::news process::step(std::int64_t now_us) {
@@ -239,11 +271,13 @@ process::news process::step(std::int64_t now_us) {
         if (phase_ == phase::starting) phase_ = phase::running;
         return news::started;
     }
+    if (!tell_to_end(now_us)) return news::none;
     if (ended_) {
         if (!is_over(now_us) && !gives_up(now_us)) return news::none;
         return has_last_output(now_us) ? news::exited : news::none;
     }
-    if (now_us < due_us_) return news::none;
+    const bool needs_look = phase_ == phase::ending || phase_ == phase::killing;
+    if (now_us < due_us_ && !(needs_look && looks_.came_late())) return news::none;
     switch (phase_) {
         case phase::starting:
         case phase::running:
@@ -263,12 +297,7 @@ process::news process::step(std::int64_t now_us) {
             }
             break;
         case phase::killing:
-            due_us_ = now_us + kill_again_us;
-            if (whole_tree_) (void)tree_is_gone(SIGKILL);
-            if (gives_up(now_us)) ended_unseen("it survives SIGKILL");
-            if (ended_ || adopted_ || is_readable(child_.handle.get())) break;
-            collect_threads(child_.pid);
-            if (has_ended(child_.pid) && !is_readable(child_.handle.get())) ended_unseen(by_tracer);
+            step_killing(now_us);
             break;
     }
     return news::none;
@@ -277,9 +306,5 @@ process::news process::step(std::int64_t now_us) {
 std::string process::failure() const { return what_.argv.front() + ": " + exec_error_text(exec_errno_); }
 
 exited process::result() const { return {what_.request, exit_code_, signal_, timed_out_, tail_.text()}; }
-
-void process::collect() {
-    if (!adopted_ && child_.pid != 0) ::waitpid(child_.pid, nullptr, 0);
-}
 
 }  // namespace mainstay::guard

@@ -12,7 +12,7 @@
 #include "guard/keeper.hpp"
 #include "guard/launch.hpp"
 #include "guard/log_file.hpp"
-#include "guard/process_table.hpp"
+#include "guard/lookout.hpp"
 #include "guard/protocol.hpp"
 #include "guard/times.hpp"
 
@@ -29,11 +29,11 @@ public:
     // The news that the guard must report after a step.
     enum class news { none, started, start_failed, exited };
 
-    process(start_process what, launched child, std::string mark, std::shared_ptr<log_file> log, process_table& table,
+    process(start_process what, launched child, std::string mark, std::shared_ptr<log_file> log, lookout& looks,
             std::int64_t now_us);
 
     // Adopts a process that a former guard has started. It is not our child, so we learn that it ends but not how.
-    process(const kept_process& known, kept_output output, process_table& table);
+    process(const kept_process& known, kept_output output, lookout& looks);
     // Returns the description and the output pipe of the process, for the next guard.
     [[nodiscard]] kept_process keep() const;
     [[nodiscard]] kept_output take_kept() { return {std::move(child_.output), log_, std::move(reader_)}; }
@@ -60,8 +60,6 @@ public:
     // Reads all that the process has written until now.
     void read_all_output();
     [[nodiscard]] const std::shared_ptr<log_file>& log() const { return log_; }
-    // Reaps the dead process. Its pid may be reused from then on.
-    void collect();
 
 private:
     enum class phase { starting, running, ending, killing };
@@ -73,12 +71,15 @@ private:
     [[nodiscard]] bool read_exec_result();
     void look_at_end();
     void wake_su(std::int64_t now_us);
+    [[nodiscard]] bool tell_to_end(std::int64_t now_us);
+    void step_killing(std::int64_t now_us);
     // False while members of the tree live.
     [[nodiscard]] bool tree_is_gone(int signal);
     [[nodiscard]] bool is_over(std::int64_t now_us);
     [[nodiscard]] bool gives_up(std::int64_t now_us);
 
-    process_table& table_;
+    lookout& looks_;
+    lookout::moment since_;  // earlier looks tell nothing of what is asked now
     start_process what_;
     launched child_;
     std::string mark_;
@@ -95,12 +96,14 @@ private:
     bool may_be_su_ = true;
     std::uint64_t start_ = 0;  // start time of an adopted process, whose pid may have been reused
     bool timed_out_ = false;
+    int looks_overdue_ = 0;
     int exit_code_ = 0;
     int signal_ = 0;
     int exec_errno_ = 0;
     std::int64_t due_us_;
     std::int64_t wake_us_ = never_us;  // the process is stopped; look at it again at this time
     std::int64_t kill_at_us_ = 0;
+    std::optional<std::int64_t> untold_since_us_;  // it is to end, but the look at its tree has not come
     std::int64_t output_until_us_ = never_us;
     std::int64_t give_up_us_ = never_us;
 };

@@ -111,9 +111,10 @@ std::vector<process_info> read_states(const std::string& directory, const std::v
 
 // A thread that is missing now may have started another one that is not in the list, so it counts as alive.
 bool all_threads_ended(const std::string& proc, pid_t pid, const strangers& crowds, bool& blind) {
+    constexpr std::size_t threads_max = 256;  // more would take too long to read, and count as alive
     auto tasks = path_of(proc, pid, "task");
     auto threads = numbers_in(tasks);
-    if (!threads) return false;
+    if (!threads || threads->size() > threads_max) return false;
     auto seen = read_states(tasks, *threads, crowds, blind);
     auto is_dead = [](const process_info& thread) { return thread.first_thread_ended; };
     return seen.size() == threads->size() && std::all_of(seen.begin(), seen.end(), is_dead) &&
@@ -305,11 +306,7 @@ std::vector<process_info*> process_table::ours(std::vector<process_info>& all, b
     };
     for (const auto& process : all)
         if (process.parent != 0 && !known.contains(process.parent) && may_be_ours(process.pid)) own.insert(process.pid);
-    for (bool grew = true; grew;) {
-        grew = false;
-        for (const auto& process : all)
-            if (own.contains(process.parent) && own.insert(process.pid).second) grew = true;
-    }
+    add_descendants(all, own);
     std::vector<process_info*> out;
     for (auto& process : all)
         if (own.count(process.pid) != 0) out.push_back(&process);
@@ -368,14 +365,6 @@ std::optional<std::vector<process_info>> process_table::look() {
     for (auto& process : *all)
         if (auto found = places.find(process.pid); found != places.end()) keep_marks_that_fit(found->second, process);
     return all;
-}
-
-process_table::snapshot process_table::shared_look(bool with_marks) {
-    if (shared_ && (shared_has_marks_ || !with_marks)) return *shared_;
-    auto all = with_marks ? look() : look_at_states();
-    shared_has_marks_ = with_marks;
-    shared_ = all ? std::make_shared<const std::vector<process_info>>(std::move(*all)) : nullptr;
-    return *shared_;
 }
 
 bool signal_process(const process_info& process, int signal) {

@@ -4,7 +4,6 @@
 
 #include <unistd.h>
 
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -30,13 +29,6 @@ public:
     // Like look(), but without marks, which is cheaper.
     [[nodiscard]] std::optional<std::vector<process_info>> look_at_states() const;
 
-    // A look takes long on a busy machine, and hundreds of services may end at once. So all who ask in one turn of the
-    // guard share one look. The result is null if the look has failed. It may have marks that were not asked for.
-    using snapshot = std::shared_ptr<const std::vector<process_info>>;
-    [[nodiscard]] snapshot shared_look(bool with_marks);
-    // Called when a turn begins, and when a process is started.
-    void forget_shared_look() { shared_.reset(); }
-
 private:
     [[nodiscard]] std::vector<process_info*> ours(std::vector<process_info>& all, bool& blind) const;
     void keep_ended_alive(std::vector<process_info>& all, const std::set<pid_t>& ended_before);
@@ -45,8 +37,6 @@ private:
     pid_t root_;
     bool took_over_ = false;
     std::set<pid_t> zombies_;  // our children that the last look found dead
-    std::optional<snapshot> shared_;
-    bool shared_has_marks_ = false;
     environments environments_;
 };
 

@@ -18,6 +18,25 @@ namespace {
 constexpr int looks_max = 2;
 constexpr int kills_enough = 25;
 
+// The processes that belong to a tree if the first one does: pairs of (first, other).
+using ties = std::multimap<pid_t, pid_t>;
+
+// A user can make a chain of many thousand processes, so no process may be visited once for each generation.
+void follow(const ties& next, std::set<pid_t>& members) {
+    for (std::vector<pid_t> open(members.begin(), members.end()); !open.empty();) {
+        auto [tie, end] = next.equal_range(open.back());
+        for (open.pop_back(); tie != end; ++tie)
+            if (members.insert(tie->second).second) open.push_back(tie->second);
+    }
+}
+
+std::vector<process_info> living_of(const std::vector<process_info>& all, const std::set<pid_t>& members) {
+    std::vector<process_info> out;
+    for (const auto& process : all)
+        if (!process.zombie && members.contains(process.pid)) out.push_back(process);
+    return out;
+}
+
 }  // namespace
 
 bool is_su(const process_info& process) { return process.name == "su" || process.name == "runuser"; }
@@ -49,61 +68,55 @@ bool is_of_a_package(std::string_view guard, const process_info& process) {
     return is_package_mark(guard, process.mark) || brand_fits(process.brand, brand_of(std::string(guard) + '/'));
 }
 
+void add_descendants(const std::vector<process_info>& all, std::set<pid_t>& members) {
+    if (members.empty()) return;
+    ties children;
+    for (const auto& process : all) children.emplace(process.parent, process.pid);
+    follow(children, members);
+}
+
 std::vector<process_info> members_of(const std::vector<process_info>& all, pid_t root, std::string_view mark) {
     std::set<pid_t> members;
     auto brand = brand_of(mark);
-    for (bool grew = true; grew;) {
-        grew = false;
-        for (const auto& process : all) {
-            bool led = root != 0 && (process.pid == root || process.group == root || process.session == root);
-            bool marked = (!mark.empty() && process.mark == mark) || brand_fits(process.brand, brand);
-            bool own = led || marked || members.count(process.parent) != 0;
-            if (own && members.insert(process.pid).second) grew = true;
-        }
-    }
-    std::vector<process_info> out;
     for (const auto& process : all) {
-        if (members.count(process.pid) != 0 && !process.zombie) out.push_back(process);
+        bool led = root != 0 && (process.pid == root || process.group == root || process.session == root);
+        if (led || (!mark.empty() && process.mark == mark) || brand_fits(process.brand, brand))
+            members.insert(process.pid);
     }
-    return out;
+    add_descendants(all, members);
+    return living_of(all, members);
 }
 
 std::vector<process_info> marked_members_of(const std::vector<process_info>& all, std::string_view mark_begin,
                                             const std::set<pid_t>& group) {
     std::set<pid_t> members;
     auto brand = brand_of(mark_begin);
-    for (bool grew = true; grew;) {
-        grew = false;
-        for (const auto& process : all) {
-            bool marked = process.mark.substr(0, mark_begin.size()) == mark_begin || group.count(process.pid) != 0 ||
-                          brand_fits(process.brand, brand);
-            // Another mark is another one's, whoever started it.
-            bool inherits = process.mark.empty() && process.brand == 0 && members.count(process.parent) != 0;
-            if (!process.zombie && (marked || inherits) && members.insert(process.pid).second) grew = true;
-        }
+    for (const auto& process : all) {
+        bool marked =
+            process.mark.starts_with(mark_begin) || group.contains(process.pid) || brand_fits(process.brand, brand);
+        if (marked && !process.zombie) members.insert(process.pid);
     }
-    std::vector<process_info> out;
+    if (members.empty()) return {};
+    ties heirs;
+    // Another mark is another one's, whoever started it.
     for (const auto& process : all)
-        if (members.count(process.pid) != 0) out.push_back(process);
-    return out;
+        if (!process.zombie && process.mark.empty() && process.brand == 0) heirs.emplace(process.parent, process.pid);
+    follow(heirs, members);
+    return living_of(all, members);
 }
 
 std::vector<process_info> call_members_of(const std::vector<process_info>& all, pid_t root,
                                           const std::set<std::string>& calls) {
     std::set<pid_t> members;
-    for (bool grew = true; grew;) {
-        grew = false;
-        for (const auto& process : all) {
-            bool own = (root != 0 && process.parent == root) || calls.count(process.call) != 0 ||
-                       members.count(process.parent) != 0 || members.count(process.group) != 0;
-            if (own && process.pid != root && members.insert(process.pid).second) grew = true;
-        }
-    }
-    std::vector<process_info> out;
+    ties next;
     for (const auto& process : all) {
-        if (members.count(process.pid) != 0 && !process.zombie) out.push_back(process);
+        if (process.pid == root) continue;
+        if ((root != 0 && process.parent == root) || calls.contains(process.call)) members.insert(process.pid);
+        next.emplace(process.parent, process.pid);
+        next.emplace(process.group, process.pid);
     }
-    return out;
+    follow(next, members);
+    return living_of(all, members);
 }
 
 void kill_groups(const std::vector<process_info>& all, const std::vector<process_info>& members) {
@@ -113,6 +126,7 @@ void kill_groups(const std::vector<process_info>& all, const std::vector<process
         pids.insert(member.pid);
         if (member.parent == ::getpid() && member.group > 1) child_in[member.group] = member.pid;
     }
+    if (child_in.empty()) return;
     std::set<pid_t> seen;
     for (const auto& other : all) {
         seen.insert(other.pid);
@@ -135,20 +149,20 @@ bool ending_tree::is_gone(const std::vector<process_info>& all, std::vector<proc
     }
     // A dying process loses its environment and its parent before its files: who was a member stays
     // one until it is a zombie or gone.
-    for (const auto& other : all) {
-        auto same = [&other](const process_info& member) {
-            return member.pid == other.pid && member.session == other.session;
-        };
-        bool known = std::any_of(members_.begin(), members_.end(), same);
-        bool listed = std::any_of(now.begin(), now.end(), same);
-        if (known && !listed && !other.zombie) now.push_back(other);
-    }
+    std::map<pid_t, pid_t> former;  // with their sessions
+    for (const auto& member : members_) former[member.pid] = member.session;
+    for (const auto& member : now) former.erase(member.pid);
+    for (const auto& other : all)
+        if (auto found = former.find(other.pid);
+            found != former.end() && found->second == other.session && !other.zombie)
+            now.push_back(other);
     members_ = std::move(now);
+    std::set<pid_t> parents;
+    for (const auto& member : members_) parents.insert(member.parent);
     missed_some_ = false;
     for (const auto& member : members_) {
         // It ends with its child. Told to end, it would kill that child after 2 s, whatever time the halt allows.
-        auto is_its_child = [&member](const process_info& other) { return other.parent == member.pid; };
-        if (signal != SIGKILL && is_su(member) && std::any_of(members_.begin(), members_.end(), is_its_child)) continue;
+        if (signal != SIGKILL && is_su(member) && parents.contains(member.pid)) continue;
         // SIGTERM once: some take a second one for impatience.
         bool wanted = signal == SIGKILL || (signal != 0 && !told_.contains(member.pid));
         if (!wanted) continue;

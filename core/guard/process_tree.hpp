@@ -45,6 +45,8 @@ struct process_info {
 // Makes a mark from MAINSTAY_CALL, which a plugin host sets for the processes of a call. Each guard's marks differ.
 [[nodiscard]] std::string call_mark(std::string_view guard, std::string_view call);
 
+void add_descendants(const std::vector<process_info>& all, std::set<pid_t>& members);
+
 // Returns the living (not zombie) members of the tree of `root`, which led its own session. `root` may be gone. Pass 0
 // if its pid may have been reused; then only the mark counts.
 [[nodiscard]] std::vector<process_info> members_of(const std::vector<process_info>& all, pid_t root,

@@ -13,6 +13,7 @@ add_executable(test_guard
   process_tree_test.cpp
   real_guard.cpp
   run_test.cpp
+  slow_look_test.cpp
   watchdog_test.cpp)
 target_link_libraries(test_guard PRIVATE mainstay_guard mainstay_test_options)
 add_dependencies(test_guard mainstay-guard guard_fake_daemon)

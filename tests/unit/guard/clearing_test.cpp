@@ -26,11 +26,6 @@ namespace {
 constexpr std::int64_t second = 1'000'000;
 constexpr pid_t nobody = 1 << 29;  // above what the kernel gives away: no signal reaches anybody
 
-// Leaves a server that has its own session, and ends well.
-std::string leaves_server(const line_pipe& pids) {
-    return "setsid sh -c 'echo $$ > " + pids.path() + "; exec sleep 1000' > /dev/null 2>&1 &";
-}
-
 std::string whole(const std::string& path) {
     std::ifstream file(path);
     return {std::istreambuf_iterator<char>(file), {}};
@@ -274,6 +269,29 @@ TEST_CASE("what does not end by SIGKILL is named") {
     CHECK(item.result().ended.empty());
     auto stuck = std::to_string(nobody) + " stuck";
     CHECK(item.result().living == std::vector<std::string>{stuck, std::to_string(nobody + 1) + " child"});
+}
+
+TEST_CASE("slow looks leave the time to obey each signal") {
+    clearing item("g", {request_id{7}, "web"}, 0);
+    const std::vector<process_info> all{{.pid = nobody, .name = "server", .mark = "g/web/3"}};
+    CHECK_FALSE(item.step(20 * second, all, {}));
+    CHECK_FALSE(item.step(40 * second, all, {}));  // SIGTERM
+    CHECK_FALSE(item.kills());
+    CHECK_FALSE(item.step(60 * second, all, {}));
+    CHECK_FALSE(item.step(80 * second, all, {}));   // SIGKILL
+    CHECK_FALSE(item.step(100 * second, all, {}));  // this look began just after it
+    CHECK(item.step(120 * second, {}, {}));
+    CHECK(item.result().living.empty());
+}
+
+TEST_CASE("a long chain of processes is followed, in whatever order their numbers are") {
+    constexpr pid_t length = 50'000;
+    std::vector<process_info> all;
+    for (pid_t pid = nobody; pid < nobody + length; ++pid) all.push_back({.pid = pid, .parent = pid + 1});
+    all.back().mark = "g/web/3";
+    CHECK(members_of(all, 0, "g/web/3").size() == length);
+    CHECK(marked_members_of(all, "g/web/", {}).size() == length);
+    CHECK(call_members_of(all, nobody + length, {}).size() == length);
 }
 
 TEST_CASE("what loses its mark in dying and does not end is named") {

@@ -15,26 +15,6 @@ using namespace mainstay;
 using namespace mainstay::guard;
 using namespace mainstay::guard::testing;
 
-namespace {
-
-// A reset command that tells the test instead.
-struct reset_script {
-    reset_script() {
-        char name[] = "/tmp/mainstay-reset-XXXXXX";
-        REQUIRE(::mkdtemp(name) != nullptr);
-        directory = name;
-        called.emplace(directory + "/called");
-        std::ofstream(path()) << "#!/bin/sh\necho \"$1\" > " << called->path() << '\n';
-        ::chmod(path().c_str(), 0755);
-    }
-    ~reset_script() { std::filesystem::remove_all(directory); }
-    [[nodiscard]] std::string path() const { return directory + "/reset"; }
-    std::string directory;
-    std::optional<line_pipe> called;
-};
-
-}  // namespace
-
 TEST_CASE("a lease that ends with packages ends the packages and the node") {
     reset_script reset;
     real_guard g({"--reset-command", reset.path()});

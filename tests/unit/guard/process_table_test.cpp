@@ -1,6 +1,7 @@
 // Whose marks are read, and that nobody can hold up the one who reads them.
 #include "guard/process_table.hpp"
 
+#include <poll.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -9,6 +10,8 @@
 #include <csignal>
 #include <filesystem>
 #include <fstream>
+
+#include "guard/lookout.hpp"
 
 using namespace mainstay::guard;
 
@@ -205,15 +208,37 @@ TEST_CASE("all who ask in one turn share one look") {
     made_up_proc proc;
     proc.add(10, 0, "");
     proc.add(11, 10, "MAINSTAY_PROCESS=g/web/7");
-    process_table table(proc.path(), 10);
-    CHECK(of(*table.shared_look(false), 11).mark.empty());
-    auto first = table.shared_look(true);
+    lookout looks(process_table(proc.path(), 10), std::chrono::minutes(1));
+    REQUIRE(looks.start());
+    auto first = looks.look(0).all;
     CHECK(of(*first, 11).mark == "g/web/7");
     proc.add(12, 10, "");
-    CHECK(table.shared_look(true) == first);
-    CHECK(table.shared_look(false) == first);
-    table.forget_shared_look();
-    CHECK(table.shared_look(true)->size() == 3);
+    CHECK(looks.look(0).all == first);
+    looks.begin_turn();
+    CHECK(looks.look(0).all->size() == 3);
+    proc.add(13, 10, "");
+    CHECK(looks.look(looks.advance()).all->size() == 4);
+}
+
+TEST_CASE("a late look serves only those who asked before it began") {
+    made_up_proc proc;
+    proc.add(10, 0, "");
+    proc.hold(10, "limits");
+    lookout looks(process_table(proc.path(), 10), std::chrono::milliseconds(1));
+    REQUIRE(looks.start());
+    const auto before = looks.now();
+    CHECK(looks.look(before).is_awaited);
+    const auto after = looks.advance();
+    looks.begin_turn();
+    CHECK(looks.is_under_way());
+    std::ofstream(proc.path() + "/10/limits").close();  // ends the waiting
+    pollfd answer{looks.fd(), POLLIN, 0};
+    REQUIRE(::poll(&answer, 1, 60'000) == 1);
+    looks.begin_turn();
+    CHECK(looks.came_late());
+    CHECK(looks.look(after).is_awaited);
+    CHECK(looks.look(before).all->size() == 1);
+    CHECK_FALSE(looks.is_under_way());
 }
 
 TEST_CASE("a process whose first thread has ended is alive while another thread runs") {

@@ -194,6 +194,21 @@ bool line_pipe::is_empty() {
     return ::poll(&one, 1, 0) == 0;
 }
 
+reset_script::reset_script() {
+    char name[] = "/tmp/mainstay-reset-XXXXXX";
+    REQUIRE(::mkdtemp(name) != nullptr);
+    directory = name;
+    called.emplace(directory + "/called");
+    std::ofstream(path()) << "#!/bin/sh\necho \"$1\" > " << called->path() << '\n';
+    ::chmod(path().c_str(), 0755);
+}
+
+reset_script::~reset_script() { std::filesystem::remove_all(directory); }
+
+std::string leaves_server(const line_pipe& pids) {
+    return "setsid sh -c 'echo $$ > " + pids.path() + "; exec sleep 1000' > /dev/null 2>&1 &";
+}
+
 bool is_alive(pid_t pid) {
     auto all = process_table().look_at_states();
     REQUIRE(all);

@@ -79,6 +79,17 @@ private:
     unique_fd fd_;
 };
 
+// A reset command that tells the test instead.
+struct reset_script {
+    reset_script();
+    ~reset_script();
+    [[nodiscard]] std::string path() const { return directory + "/reset"; }
+    std::string directory;
+    std::optional<line_pipe> called;
+};
+
+// A command that leaves a server with its own session, and ends well.
+[[nodiscard]] std::string leaves_server(const line_pipe& pids);
 [[nodiscard]] bool is_alive(pid_t pid);
 // Waits for it, for what was killed but may still be busy dying.
 [[nodiscard]] bool is_dead_soon(pid_t pid);

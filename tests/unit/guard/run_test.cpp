@@ -327,22 +327,23 @@ TEST_CASE("a journal that takes nothing does not hold up the guard") {
 
 TEST_CASE("a service that survives SIGKILL is told as timed out after a minute") {
     real_guard g;
-    process_table table;
+    lookout looks(process_table(), limit);
+    REQUIRE(looks.start());
     start_process what{.package = "web", .argv = {"/bin/sleep", "100"}, .ends_whole = true};
     auto child = launch({.argv = what.argv});
     REQUIRE(child);
     auto pid = child->pid;
     pollfd exec{child->exec_error.get(), POLLIN, 0};
     REQUIRE(::poll(&exec, 1, 60'000) == 1);
-    process service(what, std::move(*child), "mark", std::make_shared<log_file>(g.path("log")), table, 0);
+    process service(what, std::move(*child), "mark", std::make_shared<log_file>(g.path("log")), looks, 0);
     REQUIRE(service.step(0) == process::news::started);
     REQUIRE(::ptrace(PTRACE_SEIZE, pid, nullptr, PTRACE_O_TRACEEXIT) == 0);
     service.kill_now(0);
     int status = 0;
     REQUIRE(::waitpid(pid, &status, __WALL) == pid);
     REQUIRE(WIFSTOPPED(status));
-    for (std::int64_t second : {1, 30, 60, 61}) CHECK(service.step(second * second_us) == process::news::none);
-    CHECK(service.step(62 * second_us) == process::news::exited);
+    for (std::int64_t second : {1, 30, 60, 61, 62, 63}) CHECK(service.step(second * second_us) == process::news::none);
+    CHECK(service.step(64 * second_us) == process::news::exited);
     CHECK(service.result().timed_out);
     ::ptrace(PTRACE_CONT, pid, nullptr, nullptr);
     ::waitpid(pid, nullptr, __WALL);

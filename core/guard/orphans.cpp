@@ -1,0 +1,49 @@
+// Reaps the guard's children: the processes that it has started, and the orphans of those.
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <set>
+
+#include "guard/guard.hpp"
+#include "guard/times.hpp"
+
+namespace mainstay::guard {
+
+namespace {
+
+// Needs no look at the processes. Returns false if some may be left: the kernel names only the first ended child, so
+// one that has to stay hides the others. Each call passes all living children, so many ended ones would take too long.
+bool collect_unseen(const std::set<pid_t>& staying) {
+    constexpr int children_max = 64;
+    for (int i = 0; i < children_max; ++i) {
+        siginfo_t info{};
+        if (::waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT | __WALL) != 0 || info.si_pid == 0) return true;
+        if (staying.contains(info.si_pid) || ::waitpid(info.si_pid, nullptr, WNOHANG | __WALL) <= 0) return false;
+    }
+    return false;
+}
+
+}  // namespace
+
+void guard::collect_soon() { collect_us_ = std::min(collect_us_, now_us_ + second_us / 2); }
+
+void guard::collect_orphans() {
+    collect_us_ = never_us;
+    // The turn in which the look comes does it.
+    if (looks_.is_under_way()) return;
+    // While their zombies are there, nobody else gets their numbers.
+    std::set<pid_t> staying{resetter_.pid()};
+    if (daemon_.running) staying.insert(daemon_.running->pid());
+    for (const auto& [request, process] : processes_) staying.insert(process->pid());
+    if (collect_unseen(staying)) return;
+    auto all = looks_.look(0).all;
+    if (!all || looks_.came_late()) collect_soon();
+    if (!all) return;
+    for (const auto& process : *all) {
+        if (process.parent != ::getpid()) continue;
+        if (process.has_threads) collect_threads(process.pid);
+        if (!staying.contains(process.pid)) ::waitpid(process.pid, nullptr, WNOHANG);
+    }
+}
+
+}  // namespace mainstay::guard
