@@ -75,6 +75,8 @@ constexpr std::array kinds{
     event_kind{"key_given", severity::info,
                "a machine has shown the token of an invitation, and has got the cluster's key"},
     event_kind{"access_refused", severity::warning, "a user has asked for a change that their role does not allow"},
+    event_kind{"command_given_up", severity::info,
+               "a command has timed out; if it has not taken effect yet, it never will"},
     event_kind{"voters_changed", severity::info, "the set of nodes that have a vote has changed"},
     event_kind{"tie_broken", severity::alarm, "half of the voters go on alone, by a tie-break"},
     event_kind{"certified_down", severity::alarm, "an administrator has promised that a node is off"},

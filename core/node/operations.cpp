@@ -65,8 +65,8 @@ std::string changes_since(const std::deque<happened>& history, log_index entry) 
     constexpr std::size_t shown_max = 3;
     // No decision depends on these events.
     static const std::set<std::string_view> idle{
-        "refused",        "notified",       "notify_failed",  "feature_level",   "service_restarted",
-        "restarts_reset", "voters_changed", "leader_changed", "parts_looked_at", "service_excused"};
+        "refused",        "notified",       "notify_failed",   "feature_level",   "service_restarted", "restarts_reset",
+        "voters_changed", "leader_changed", "parts_looked_at", "service_excused", "command_given_up"};
     std::string text;
     std::size_t found = 0;
     for (const auto& item : history) {

@@ -94,9 +94,13 @@ void requests::snapshot_loaded(turn& now) {
     close_up_to(mark->second.serial);
 }
 
+// Somebody may have kept a copy of a command that timed out. Once a newer entry of ours is in the log, it can't count.
 void requests::expire(turn& now) {
-    for (auto serial : operations_.expire(now.at, static_cast<bool>(now.raft.leader()), now.out))
-        submissions_.withdraw(serial);
+    for (auto serial : operations_.expire(now.at, static_cast<bool>(now.raft.leader()), now.out)) {
+        if (!submissions_.withdraw(serial) || !now.state.formed()) continue;
+        submissions_.withdraw(given_up_);
+        given_up_ = submit(now, cluster::cluster_event{now.self.id, "", "command_given_up", "info", {}}, now.self.name);
+    }
 }
 
 time_point requests::deadline() const {

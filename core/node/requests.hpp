@@ -48,7 +48,7 @@ public:
     // Submits the commands that were held back and need not wait any more.
     void release_held(turn& now, const std::function<std::string()>& waits_for);
 
-    MAINSTAY_FIELDS(submissions_, submit_again_, submitted_to_, open_, operations_, held_, posted_)
+    MAINSTAY_FIELDS(submissions_, submit_again_, submitted_to_, open_, operations_, held_, posted_, given_up_)
 
 private:
     void close_up_to(std::uint64_t serial);
@@ -62,6 +62,7 @@ private:
     operations operations_;
     std::vector<held_call> held_;
     posted_events posted_;
+    std::uint64_t given_up_ = 0;  // the serial of the last `command_given_up`
 };
 
 }  // namespace mainstay::node

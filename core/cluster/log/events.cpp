@@ -271,6 +271,9 @@ void describe(story& told, const cluster_event& body) {
     if (body.event == "access_refused")
         return told.say(body.event, body.severity,
                         detail_of(body, "user") + " was not allowed " + detail_of(body, "said"));
+    if (body.event == "command_given_up" && body.source.empty())
+        return told.say(body.event, body.severity,
+                        "a command on " + told.node(body.node) + " has timed out, and can't take effect from now on");
     if (body.event == "key_given")
         return told.say(body.event, body.severity,
                         "node " + told.node(body.node) + " gives the cluster's key to " + detail_of(body, "to"));
