@@ -55,7 +55,11 @@ std::string against_restarts(const std::string& instance, const package_state& i
         auto count = item.restarts.find(service.name);
         if (service.by_script()) continue;  // its script says how often
         bool fresh = std::count(coming.begin(), coming.end(), part_of(service)) > 0;
-        if (fresh) continue;
+        // A restart while a change waits may be counted above the limit. That must not block other changes.
+        auto has_same_limit = [&](const auto& was) {
+            return was.name == service.name && was.restart_max == service.restart_max;
+        };
+        if (fresh || std::any_of(from.services.begin(), from.services.end(), has_same_limit)) continue;
         if (count != item.restarts.end() && service.restart_max && count->second > *service.restart_max)
             return std::to_string(count->second) + " restarts of service " + service.name +
                    " have been counted, more than its new service_restart: hactl package reset-restarts " +

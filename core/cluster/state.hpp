@@ -277,7 +277,9 @@ inline constexpr const char* lived_on_event = "lived_on";
 // A heartbeat link over which a node hears nobody, while it hears them over others.
 inline constexpr const char* link_event = "link_down";
 [[nodiscard]] std::string link_alarm(const std::string& link, const std::string& node);
-// Names the parts that were added to the running package and did not start, or is empty. A start on another node would
+// The storage, scripts and addresses that an active package should have, and lacks.
+[[nodiscard]] std::vector<std::string> parts_not_added(const state& current, const std::string& instance);
+// Names a part that was added to the running package and did not start, or is empty. A start on another node would
 // fail because of them.
 [[nodiscard]] std::string failed_to_add(const state& current, const std::string& instance);
 // Names the address that the start waits for because another machine has it, or is empty.

@@ -110,11 +110,15 @@ std::string failed_packages(const context& c, const one_change& change, bool sta
             continue;
         auto state = text_of(package, "state");
         auto ran = generations.find(instance);
-        if (state != "running" && is_set(package, "switching") && !member(package, "disabled_on").empty()) {
+        if (state != "running" && state != "detached" && is_set(package, "switching") &&
+            !member(package, "disabled_on").empty()) {
             out += fmt::format(
                 ". Package {0} does not run now: see hactl explain {1}. After a repair: hactl package enable {1} "
                 "--all-nodes",
                 instance, name);
+        } else if (ran != generations.end() && state == "detached") {
+            out += fmt::format(". Nobody has seen how package {} takes the change, because its node is detached now",
+                               instance);
         } else if (ran != generations.end() && (state != "running" || ran->second != member(package, "generation"))) {
             out += fmt::format(". Package {} has not kept running: see hactl explain {}", instance, name);
         }

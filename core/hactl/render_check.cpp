@@ -48,6 +48,8 @@ health health_of(const json& status) {
         auto state = text_of(package, "state", "unknown");
         auto name = "package " + text_of(package, "name");
         bool on_demand = text_of(member(package, "switching_by"), "reason") == "auto_run no";
+        // The instance of a multi-node package waits for its own node, which has a line of its own.
+        if (state == "waiting" && is_set(package, "node_is_away")) continue;
         // During a move, a package that has a node waits for its turn.
         bool is_stuck = state == "waiting" && (!moves || text_of(package, "next").empty());
         is_stuck = is_stuck || (state == "starting" && !member(package, "not_added").empty());

@@ -239,7 +239,8 @@ private:
             {{"said", !stranded  ? std::string()
                       : unproven ? "nothing proves yet that " + state_.node_name(item.now->owner) + " is dead"
                                  : plan_->reason(item)},
-             {"lost", stranded && unproven ? state_.node_name(item.now->owner) : std::string()}}});
+             {"lost", stranded && unproven ? state_.node_name(item.now->owner) : std::string()},
+             {"wanted", missed ? "yes" : "no"}}});
     }
 
     // Finds the packages that must halt, then those that must halt because of them, and so on.

@@ -72,7 +72,9 @@ std::string stray_text(const cluster_event& body) {
 // The package may still run and serve on a lost node; nothing is known of it.
 std::string package_down_text(const cluster_event& body) {
     auto lost = detail_of(body, "lost");
-    if (body.severity != "alarm") return "package " + body.source + " can run again";
+    if (body.severity != "alarm")
+        return "package " + body.source +
+               (detail_of(body, "wanted") == "no" ? " is not meant to start now, so its alarm ends" : " can run again");
     return "package " + body.source + (lost.empty() ? " is down: " : " is on " + lost + ", which is lost: ") +
            detail_of(body, "said");
 }

@@ -135,10 +135,19 @@ bool fails_changed_check(const state& current, const std::string& instance) {
     });
 }
 
+std::vector<std::string> parts_not_added(const state& current, const std::string& instance) {
+    std::vector<std::string> all;
+    for (const char* event : {"storage_not_added", "script_not_started", "address_not_added"})
+        for (auto& part : parts_warned_of(current, instance, event)) all.push_back(std::move(part));
+    return all;
+}
+
 std::string failed_to_add(const state& current, const std::string& instance) {
-    for (const char* event : {"storage_not_added", "script_not_started", "service_not_started"})
-        if (auto parts = parts_warned_of(current, instance, event); !parts.empty()) return parts.front();
-    return {};
+    auto parts = parts_not_added(current, instance);
+    // A start that waits for its address has added nothing.
+    if (!parts.empty() && !waits_for_address(current, instance).empty()) return {};
+    if (parts.empty()) parts = parts_warned_of(current, instance, "service_not_started");
+    return parts.empty() ? std::string() : parts.front();
 }
 
 std::string waits_for_address(const state& current, const std::string& instance) {

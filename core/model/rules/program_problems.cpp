@@ -344,7 +344,7 @@ problems judge_programs(const configuration& config, const std::vector<named_pro
         });
         if (!asked || look == looks.end() || look->second.silence.empty()) continue;
         const bool gets_unit = std::any_of(programs.begin(), programs.end(), [&node](const auto& item) {
-            return item.path.starts_with(unit_prefix) &&
+            return item.path.starts_with(unit_prefix) && !item.of_init_script &&
                    std::count(item.new_on.begin(), item.new_on.end(), node.name) > 0;
         });
         checking::add_warning(

@@ -411,6 +411,41 @@ std::vector<named_program> units_left_behind(const configuration& in_force, cons
     return units;
 }
 
+std::vector<named_program> units_of_init_scripts(const configuration& in_force, const configuration& wanted) {
+    // One script may serve several servers, and then its arguments say which.
+    auto unit_of = [](const plugin_instance& item, source_position& where) {
+        constexpr std::string_view folder = "/etc/init.d/";
+        const auto path = item.plugin == "init-script" ? plain_path(init_script_of(item, where)) : "";
+        auto is_arguments = [](const auto& param) { return param.name == "arguments"; };
+        if (!path.starts_with(folder) || std::any_of(item.params.begin(), item.params.end(), is_arguments))
+            return std::string();
+        return std::string(unit_prefix) + path.substr(folder.size()) + ".service";
+    };
+    auto is_known = [&](const std::string& unit, const std::string& node) {
+        source_position ignored;
+        for (const auto& package : in_force.packages)
+            for (const auto& item : package.resources)
+                if (package.may_run_on(node) && unit_of(item, ignored) == unit) return true;
+        return false;
+    };
+    std::vector<named_program> out;
+    for (const auto& package : wanted.packages)
+        for (const auto& item : package.resources) {
+            named_program asked{"", package.name, "resource_param", item.where, {}};
+            asked.path = unit_of(item, asked.where);
+            if (asked.path.empty() || package.everywhere()) continue;
+            for (const auto& node : wanted.cluster.nodes) {
+                if (!package.may_run_on(node.name)) continue;
+                asked.nodes.push_back(node.name);
+                if (!is_known(asked.path, node.name)) asked.new_on.push_back(node.name);
+            }
+            asked.required = !asked.new_on.empty();
+            asked.of_init_script = true;
+            out.push_back(std::move(asked));
+        }
+    return out;
+}
+
 std::map<std::string, std::vector<std::string>> where_to_look(const std::vector<named_program>& programs) {
     std::map<std::string, std::set<std::string>> wanted;
     for (const auto& program : programs)

@@ -91,9 +91,10 @@ struct named_program {
     bool needed = false;     // the start fails without it, and no earlier script could provide it
     // For a unit or a disk that only one node may use: the nodes on which no package in force has it.
     std::vector<std::string> new_on;
-    bool by_user = false;   // only a service_user runs it, so it may belong to anybody
-    bool goes = false;      // the change takes this script out and calls it once more, or this unit off `nodes`
-    bool own_path = false;  // its line sets PATH, so a node can't tell which interpreter it would get
+    bool by_user = false;         // only a service_user runs it, so it may belong to anybody
+    bool goes = false;            // the change takes this script out and calls it once more, or this unit off `nodes`
+    bool own_path = false;        // its line sets PATH, so a node can't tell which interpreter it would get
+    bool of_init_script = false;  // a unit that the package does not name: it is the same server as its init script
 };
 
 // Returns the script of an init-script resource, as the plugin resolves it, and sets `where` to its line. Empty = none.
@@ -127,6 +128,11 @@ void spare_unchanged(std::vector<named_program>& programs, const configuration& 
 
 // Asks about the units on the nodes that leave the list of their package. Their locks go with this change.
 [[nodiscard]] std::vector<named_program> units_left_behind(const configuration& in_force, const configuration& wanted);
+
+// Asks about the units that have the name of a failover package's script in /etc/init.d. systemd knows whether such a
+// server runs, so the script need not be called.
+[[nodiscard]] std::vector<named_program> units_of_init_scripts(const configuration& in_force,
+                                                               const configuration& wanted);
 
 // By node: the paths to look at, each once.
 [[nodiscard]] std::map<std::string, std::vector<std::string>> where_to_look(const std::vector<named_program>& programs);

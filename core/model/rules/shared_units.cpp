@@ -75,12 +75,16 @@ void judge_alias(const named_program& item, const unit_names& names, problems& f
 }
 
 // /etc/init.d/nginx and nginx.service are one server. The lock of the unit does not stop the script.
-void judge_init_scripts(const std::vector<named_program>& programs,
+void judge_init_scripts(const std::vector<named_program>& programs, const program_looks& looks,
                         const std::map<std::string, const named_program*>& owners, problems& found) {
     constexpr std::string_view folder = "/etc/init.d/";
     for (const auto& item : programs) {
         if (item.keyword != "resource_param" || !item.path.starts_with(folder)) continue;
-        auto owner = owners.find(item.path.substr(folder.size()) + ".service");
+        const auto unit = item.path.substr(folder.size()) + ".service";
+        auto owner = owners.find(unit);
+        // /etc/init.d/postgresql starts postgresql@15-main.service too.
+        for (const auto& part : names_of_unit({.path = std::string(unit_prefix) + unit}, looks).parts)
+            if (owner == owners.end()) owner = owners.find(part);
         if (owner == owners.end() || owner->second->package == item.package) continue;
         auto text = fmt::format(
             "{} and {} of package {} are the same server, which could then run on two nodes: give it "
@@ -124,14 +128,14 @@ void judge_shared_units(const configuration& config, const std::vector<named_pro
     std::vector<std::pair<const named_program*, unit_names>> units;
     std::map<std::string, const named_program*> owners;
     for (const auto& item : programs) {
-        if (!item.path.starts_with(unit_prefix) || item.goes) continue;
+        if (!item.path.starts_with(unit_prefix) || item.goes || item.of_init_script) continue;
         for (const auto& name : units.emplace_back(&item, names_of_unit(item, looks)).second.own)
             owners.emplace(name, &item);
         judge_alias(item, units.back().second, found);
     }
     for (const auto& [item, names] : units)
         for (const auto& name : names.parts) owners.emplace(name, item);
-    judge_init_scripts(programs, owners, found);
+    judge_init_scripts(programs, looks, owners, found);
     judge_equal_init_scripts(programs, looks, found);
     for (const auto& [item, names] : units)
         for (const auto& name : names.all) {

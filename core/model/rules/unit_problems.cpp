@@ -158,9 +158,23 @@ void judge_unit_left_behind(const named_program& item, const program_looks& look
                        seen->writer);
 }
 
+void judge_unit_of_init_script(const named_program& item, const program_looks& looks, problems& found) {
+    std::vector<std::string> active;
+    for (const auto& node : item.new_on)
+        if (const auto* seen = seen_on(looks, node, item); seen != nullptr && seen->script) active.push_back(node);
+    if (active.empty()) return;
+    const auto unit = item.path.substr(unit_prefix.size());
+    report(
+        found, item, true,
+        "the server of this init script runs already on " + listed(active) + ", as " + unit +
+            " or a part of it. So it could run on two nodes at once; if no package has it, run there: systemctl stop " +
+            unit);
+}
+
 }  // namespace
 
 void judge_unit(const named_program& item, const program_looks& looks, problems& found) {
+    if (item.of_init_script) return judge_unit_of_init_script(item, looks, found);
     if (item.goes) return judge_unit_left_behind(item, looks, found);
     if (names_unit_of_the_machine(item, looks))
         return checking::add_error(found, item.where, item.keyword,

@@ -227,7 +227,7 @@ std::optional<log_index> health::finished_check() {
 
 // The next look that finds the part well takes the former daemon's warning back.
 void health::resume(const situation& now, const cluster::state& known) {
-    for (const char* event : {"resource_in_doubt", "resource_down"})
+    for (const char* event : {"resource_in_doubt", "resource_down", "address_not_added"})
         for (const auto& name : cluster::parts_warned_of(known, now.config.name, event)) seen_[name].doubt = event;
 }
 

@@ -235,6 +235,7 @@ void packages::finish_turn(turn& now) {
     for (auto& [name, item] : runners_) {
         due = due || now.at >= item.deadline();  // this turn may have set a timer that is due at once
         item.tick(now.at, now.out);
+        due = due || item.has_news();
     }
     record_phases(now);
     due_ = conditions_.deadline(now.at);

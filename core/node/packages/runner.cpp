@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/service_warnings.hpp"
 #include "model/syntax/changes.hpp"
 
 namespace mainstay::node {
@@ -409,7 +410,8 @@ void runner::tell_if_slow(time_point at) {
     // The end of a service has a time limit. But the package must not pass for well while a wanted service is missing.
     auto missing = first != nullptr && now_.runs() ? service_that_waits(now_) : "";
     if (first != nullptr && about(first->what.kind).how == run_as::process && missing.empty()) first = nullptr;
-    if (auto request = first != nullptr ? first->request : request_id{}; request != slow_step_) {
+    if (auto request = first != nullptr ? first->request : request_id{};
+        request != slow_step_ || (slow_told_ && !request)) {
         slow_step_ = request;
         slow_at_ = request ? at + (missing.empty() ? worth_a_word : without_a_service) : never;
         if (std::exchange(slow_told_, false) && waits) now_.tell("step_over", "it goes on", "step");
@@ -513,6 +515,9 @@ void runner::resume_asking(const cluster::state& known) {
     if (!now_.behind || now_.halt_asked) return;
     services_.resume_asking(now_, known);
     health_.resume(now_, known);
+    // The runner before this one can't take its warning back any more, so tell_if_slow() does it.
+    for (const char* event : {"change_takes_long", "start_takes_long"})
+        if (!cluster::parts_warned_of(known, now_.config.name, event).empty()) slow_told_ = true;
 }
 
 void runner::caught_up(time_point at, effects& out) {

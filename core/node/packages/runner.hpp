@@ -90,7 +90,10 @@ public:
     [[nodiscard]] std::vector<living_process> living() const { return services_.living(now_); }
     [[nodiscard]] bool has_failed() const { return now_.failed; }
     [[nodiscard]] bool is_behind() const { return now_.behind; }
-    [[nodiscard]] bool is_changing() const { return !under_way_.empty() || record_ != record_stage::stored; }
+    [[nodiscard]] bool has_news() const { return !now_.news.empty(); }
+    [[nodiscard]] bool is_changing() const {
+        return !under_way_.empty() || record_ != record_stage::stored || slow_told_ || has_news();
+    }
     [[nodiscard]] bool is_unsettled(time_point at) const {
         return now_.runs() && (repairs() || services_.are_unsettled(at));
     }

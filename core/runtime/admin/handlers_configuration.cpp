@@ -309,6 +309,8 @@ void parse_candidate(const shared_candidate& c, const result<plugin_list>& insta
         for (auto& item : disks_of(now->config, out.checked.config)) out.programs.push_back(std::move(item));
         spare_unchanged(out.programs, now->config, out.checked.config);
         for (auto& item : units_left_behind(now->config, out.checked.config)) out.programs.push_back(std::move(item));
+        for (auto& item : units_of_init_scripts(now->config, out.checked.config))
+            out.programs.push_back(std::move(item));
         for (auto& item : against_handing_over(*now, out.checked.config)) {
             if (item.severity == problem::level::error) out.checked.canonical.clear();
             out.checked.found.push_back(std::move(item));

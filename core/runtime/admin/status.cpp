@@ -421,9 +421,8 @@ private:
         out["next"] = next ? json(state_.node_name(next)) : json(nullptr);
         out["addresses"] = json::array();
         for (const auto& address : config.addresses) out["addresses"].push_back(address.address);
-        for (const char* event : {"script_not_started", "storage_not_added", "address_not_added"})
-            for (auto& part : cluster::parts_warned_of(state_, instance, event))
-                out["not_added"].push_back(std::move(part));
+        for (auto& part : cluster::parts_not_added(state_, instance)) out["not_added"].push_back(std::move(part));
+        if (cluster::is_away(state_, instance)) out["node_is_away"] = true;
         out["start_took_us"] = item.start_took ? json(item.start_took->count()) : json(nullptr);
         out["halt_took_us"] = item.halt_took ? json(item.halt_took->count()) : json(nullptr);
         out["generation"] = item.generation.value;

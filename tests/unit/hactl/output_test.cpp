@@ -35,6 +35,10 @@ TEST_CASE("the health of a cluster, and what it is busy with") {
     auto waits = status;
     waits["packages"][0]["next_is_unfit"] = true;
     CHECK(health_of(waits).level == health::warning);
+    auto halted = status;
+    halted["nodes"].push_back({{"name", "n2"}, {"state", "halted"}});
+    halted["packages"].push_back({{"name", "all@n2"}, {"state", "waiting"}, {"node_is_away", true}});
+    CHECK(health_of(halted).level == health::warning);
     auto moves = status;
     moves["packages"].push_back({{"name", "app"}, {"state", "waiting"}, {"next", "n1"}});
     CHECK(health_of(moves).level == health::critical);

@@ -417,6 +417,28 @@ TEST_CASE("a unit may not run already on a node that is added to its package") {
     CHECK_THAT(more.judged()[0], Catch::Contains("x.service runs already on n2,"));
 }
 
+TEST_CASE("a new init script may not run already as a unit, nor start the unit of another package") {
+    const std::string script =
+        "package_name t\nresource_name r\nresource_plugin init-script\nresource_param script pg\n";
+    const std::string unit =
+        "package_name db\nresource_name r\nresource_plugin systemd-unit\nresource_param unit pg@a\n";
+    auto judged = [](const std::string& in_force, const std::string& wanted, bool runs) {
+        lab all(wanted);
+        for (auto& item : units_of_init_scripts(parsed(in_force), all.config)) all.programs.push_back(item);
+        for (auto& [node, look] : all.looks) {
+            look.seen["unit:pg@a.service"] = {.what = kind::good, .digest = "pg@a.service "};
+            look.seen["unit:pg.service"] = {
+                .what = kind::good, .script = runs && node == "n2", .digest = "pg.service Part=pg@a.service "};
+        }
+        return all.judged();
+    };
+    CHECK(judged("", script, false).empty());
+    CHECK_THAT(judged("", script, true).at(0), Catch::Contains("error") && Catch::Contains("runs already on n2"));
+    CHECK(judged(script, script, true).empty());
+    CHECK_THAT(judged(unit, script + unit, false).at(0),
+               Catch::Contains("pg@a.service of package db are the same server"));
+}
+
 TEST_CASE("a service_user may own its program, unless root runs that too") {
     const std::string by_user = "package_name p\nservice_name a\nservice_user app\nservice_cmd /s/his\n";
     bool root_too = GENERATE(false, true);

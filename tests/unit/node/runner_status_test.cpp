@@ -109,6 +109,18 @@ TEST_CASE("a new daemon takes back the doubt of the former one") {
     CHECK(lab.told() == "resource_seen_again: disk");
 }
 
+TEST_CASE("a new daemon takes back the warning of a slow change that is over") {
+    status_lab lab;
+    cluster::state known;
+    known.alarms["part " + lab.item.config().name + "/step"].text = "package web on n1: change takes long: it waits";
+    lab.item.adopt({}, runner_phase::running, lab.out, true);
+    lab.item.resume_asking(known);
+    CHECK(lab.item.is_changing());  // a detach would leave the warning behind
+    lab.item.tick(lab.now, lab.out);
+    CHECK(lab.told() == "step_over: it goes on");
+    CHECK_FALSE(lab.item.is_changing());
+}
+
 TEST_CASE("who can't tell fails nothing, and is told of once") {
     status_lab lab;
     lab.up();

@@ -7,6 +7,7 @@
 #include "model/rules/unit_lacks.hpp"
 #include "policy/decide.hpp"
 #include "policy/next_nodes.hpp"
+#include "policy/start_in_doubt.hpp"
 #include "policy_lab.hpp"
 
 using namespace mainstay;
@@ -609,6 +610,16 @@ TEST_CASE("what a check prints is not taken for the words of Mainstay") {
     CHECK_FALSE(cluster::says_never_passed(warning));
     CHECK(cluster::failed_to_add(s.lab.state, "web").empty());
     CHECK(s.told() == before);
+}
+
+TEST_CASE("a package that runs without an added address is not said to survive, and is not moved") {
+    situation s(text(two_strips));
+    const auto before = s.told();
+    const cluster::cluster_event conflict{
+        n1, "", "address_not_added", "alarm", {{"package", "web"}, {"part", "address 10.0.0.9"}, {"said", "in use"}}};
+    REQUIRE(s.lab.say(conflict).accepted);
+    CHECK(s.told() != before);
+    CHECK(policy::start_in_doubt(s.lab.state, "web") == "web");
 }
 
 TEST_CASE("a device that was never seen to work is no protection") {
