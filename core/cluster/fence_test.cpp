@@ -61,9 +61,8 @@ std::string node_hit_with(const state& now, const std::map<std::string, std::str
 
 // An alarm that only a change of the settings has raised does not count.
 bool has_hit_wrong_machine(const state& now, const std::string& device) {
-    const auto subject = wrong_device_alarm(device, "") + ' ';
-    return std::any_of(now.alarms.begin(), now.alarms.end(), [&subject](const auto& item) {
-        return (item.first + ' ').starts_with(subject) && !item.second.text.starts_with(these_settings);
+    return std::any_of(now.alarms.begin(), now.alarms.end(), [&device](const auto& item) {
+        return is_wrong_device_alarm(item.first, device) && !item.second.text.starts_with(these_settings);
     });
 }
 

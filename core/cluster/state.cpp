@@ -266,10 +266,13 @@ std::string wrong_device_alarm(const std::string& device, const std::string& nod
     return "wrong_device " + device + (node.empty() ? "" : " " + node);  // older snapshots name no node
 }
 
+bool is_wrong_device_alarm(const std::string& subject, const std::string& device) {
+    return (subject + ' ').starts_with(wrong_device_alarm(device, "") + ' ');
+}
+
 bool is_distrusted(const state& current, const std::string& device) {
-    auto name = wrong_device_alarm(device, "");
-    auto found = current.alarms.lower_bound(name);
-    return found != current.alarms.end() && (found->first + ' ').starts_with(name + ' ');
+    auto found = current.alarms.lower_bound(wrong_device_alarm(device, ""));
+    return found != current.alarms.end() && is_wrong_device_alarm(found->first, device);
 }
 
 bool fences_in_vain(const state& current, const stonith_device& device) {

@@ -261,6 +261,7 @@ inline constexpr const char* lived_on_event = "lived_on";
 // The alarm for a device that said "off" of a living machine. Swapped cables look like that. So the next fence by this
 // device may hit another healthy machine, and proves nothing.
 [[nodiscard]] std::string wrong_device_alarm(const std::string& device, const std::string& node);
+[[nodiscard]] bool is_wrong_device_alarm(const std::string& subject, const std::string& device);
 // The device was wrong about some node, and has not switched that node off since.
 [[nodiscard]] bool is_distrusted(const state& current, const std::string& device);
 // The node is detached and not heard, so nothing is known of its packages.

@@ -138,6 +138,7 @@ std::int64_t guard::next_due_us() const {
     if (daemon_.running) due = std::min({due, daemon_.running->next_due_us(), daemon_.kill_us});
     for (const auto& [request, process] : processes_) due = std::min(due, process->next_due_us());
     if (!calls_ending_.empty()) due = std::min(due, calls_due_us_);
+    if (!unswept_.empty()) due = std::min(due, sweep_us_);
     if (!starts_waiting_.empty()) due = std::min(due, starts_due_us_);
     for (const auto& [request, item] : clearings_) due = std::min(due, item.next_due_us());
     if (lease_packages_ && ending_.empty()) due = std::min(due, to_us(lease_end_));
@@ -179,13 +180,13 @@ void guard::turn() {
     now_us_ = boot_time_us();
     looks_.begin_turn();
     if (looks_.came_late()) use_late_look();
-    if (!looks_.is_under_way()) no_look_us_ = now_us_;
     read_signals();
     if (daemon_.running) watch_daemon();
     step_processes();
     begin_waiting();
     end_calls();
     clear_packages();
+    sweep();
     read_strays();
     if (now_us_ >= collect_us_) collect_orphans();
     // After the messages: a renewal that is already here counts.
@@ -359,10 +360,12 @@ std::string guard::mark_of(const start_process& message) const {
         return part_mark(identity_, message.package, message.label) + std::to_string(request);
     auto mark = process_mark(identity_, message.package, request);
     if (!message.ends_whole) return mark;
-    static_assert(processes_max < brand_slots);
+    static_assert(processes_max + unswept_max < brand_slots);
     std::bitset<brand_slots> taken;
     for (const auto& item : processes_)
         if (auto slot = slot_of(item.second->mark())) taken.set(*slot);
+    for (const auto& item : unswept_)
+        if (auto slot = slot_of(item.first)) taken.set(*slot);
     while (taken.test(request % brand_slots)) ++request;
     return with_slot(mark, request % brand_slots);
 }
@@ -477,6 +480,7 @@ void guard::tell_end(exited result) {
 
 exited guard::finish(process& ended) {
     auto result = ended.result();
+    if (ended.is_unswept()) sweep_later(ended);
     if (auto trouble = ended.log()->new_trouble(); !trouble.empty())
         log("output of " + ended.what().label + " is lost: " + trouble);
     // A server that a script left behind keeps its log. We never close a pipe that still has a writer: a new child of
@@ -590,7 +594,8 @@ void guard::try_reset() {
         exit_code_ = 1;
         return;
     }
-    if (looks_.came_late()) (void)kill_packages();
+    // A late look is there for this turn only.
+    if (looks_.came_late() && !kill_packages()) reset_again_us_ -= look_again_us;
     if (!resetter_.is_over(now_us_) || now_us_ < reset_again_us_) return;
     if (!resetter_.outcome().empty()) log(resetter_.outcome());
     reset_again_us_ = now_us_ + second_us;

@@ -48,6 +48,8 @@ public:
     [[nodiscard]] int run();
 
 private:
+    static constexpr std::size_t unswept_max = 256;
+
     // The state of the daemon. `running` is empty between its death and the next start.
     struct daemon_state {
         std::unique_ptr<process> running;
@@ -106,6 +108,8 @@ private:
     [[nodiscard]] const process* sent_by(pid_t sender) const;  // null unless a package has started the sender
     void collect_orphans();
     void collect_soon();
+    void sweep_later(const process& check);
+    void sweep();
     void continue_daemon();
 
     [[nodiscard]] bool lease_has_ended() const;
@@ -149,12 +153,14 @@ private:
 
     lookout looks_;
     lookout::moment all_end_since_ = 0;  // when the guard began to kill all packages; 0 = it has not
-    std::int64_t no_look_us_ = 0;        // the last turn that began without a look under way
     std::int64_t tell_slow_look_us_ = 0;
     daemon_state daemon_;
     std::map<request_id, std::unique_ptr<process>> processes_;
     std::map<request_id, exited> unacknowledged_;
     std::vector<kept_output> strays_;
+    // The marks of checks that have ended while looks were slow.
+    std::deque<std::pair<std::string, lookout::moment>> unswept_;
+    std::int64_t sweep_us_ = 0;
     // These starts wait until the machine has room for another process. Each has a time at which it gives up.
     std::map<request_id, std::pair<start_process, std::int64_t>> starts_waiting_;
     std::int64_t starts_due_us_ = 0;

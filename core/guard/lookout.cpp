@@ -9,6 +9,8 @@
 #include <utility>
 
 #include "guard/beside.hpp"
+#include "guard/launch.hpp"
+#include "guard/times.hpp"
 #include "guard/unique_fd.hpp"
 
 namespace mainstay::guard {
@@ -67,19 +69,24 @@ void lookout::begin_turn() {
     seen_.reset();
     patience_left_ = patience_;
     late_ = under_way_ && take_result({});
+    if (!late_) return;
+    was_late_ = true;
+    took_us_ = boot_time_us() - begun_us_;
+    // The thread has a high priority, and a machine may have only one processor. Its services need time too.
+    rest_until_us_ = boot_time_us() + std::min(took_us_ / 2, second_us);
 }
 
 lookout::sight lookout::look(moment since) {
     if (seen_ && begun_ >= (late_ ? since : now_)) return *seen_;
-    if (late_ || under_way_) return {.is_awaited = true};
+    if (late_ || under_way_ || boot_time_us() < rest_until_us_) return {.is_awaited = true};
     seen_.reset();
     begun_ = now_;
+    begun_us_ = boot_time_us();
     under_way_ = true;
     ::eventfd_write(worker_->asked.get(), 1);
-    const auto begin = std::chrono::steady_clock::now();
     const bool came = take_result(patience_left_);
-    const auto waited = std::chrono::ceil<std::chrono::milliseconds>(std::chrono::steady_clock::now() - begin);
-    patience_left_ -= std::min(waited, patience_left_);
+    patience_left_ -= std::min(std::chrono::milliseconds((boot_time_us() - begun_us_) / 1000), patience_left_);
+    if (came) was_late_ = false;
     return came ? *seen_ : sight{.is_awaited = true};
 }
 

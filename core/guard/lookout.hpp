@@ -41,6 +41,10 @@ public:
     [[nodiscard]] bool came_late() const { return late_; }
     // No child may be reaped meanwhile: see process_table::keep_ended_alive.
     [[nodiscard]] bool is_under_way() const { return under_way_; }
+    // The last look was late. Who can do without a look should not ask for one then.
+    [[nodiscard]] bool is_slow() const { return under_way_ || was_late_; }
+    // How long the last late look took.
+    [[nodiscard]] std::int64_t took_us() const { return took_us_; }
 
     [[nodiscard]] moment now() const { return now_; }
     // Called after an event that no earlier look can know of. Returns the new now().
@@ -61,6 +65,10 @@ private:
     std::optional<sight> seen_;  // its result, until the turn ends
     bool under_way_ = false;
     bool late_ = false;
+    bool was_late_ = false;
+    std::int64_t begun_us_ = 0;
+    std::int64_t took_us_ = 0;
+    std::int64_t rest_until_us_ = 0;
 };
 
 }  // namespace mainstay::guard

@@ -1,4 +1,6 @@
-// Reaps the guard's children: the processes that it has started, and the orphans of those.
+// Reaps the guard's children: the processes that it has started, and the orphans of those. Ends what checks have
+// left behind.
+#include <signal.h>
 #include <sys/wait.h>
 
 #include <algorithm>
@@ -44,6 +46,27 @@ void guard::collect_orphans() {
         if (process.has_threads) collect_threads(process.pid);
         if (!staying.contains(process.pid)) ::waitpid(process.pid, nullptr, WNOHANG);
     }
+}
+
+// What is dropped here ends with its package at the latest.
+void guard::sweep_later(const process& check) {
+    unswept_.emplace_back(check.mark(), looks_.now());
+    if (unswept_.size() > unswept_max) unswept_.pop_front();
+}
+
+// Checks come every second. Slow looks for them must not keep a processor busy.
+void guard::sweep() {
+    constexpr int pause_factor = 20;
+    if (!looks_.came_late() && (unswept_.empty() || now_us_ < sweep_us_)) return;
+    const auto all = looks_.look(0).all;
+    sweep_us_ =
+        now_us_ + second_us + (looks_.came_late() ? std::min(looks_.took_us() * pause_factor, 120 * second_us) : 0);
+    if (!all) return;
+    std::erase_if(unswept_, [&](const auto& item) {
+        const auto left = members_of(*all, 0, item.first);
+        for (const auto& process : left) signal_process(process, SIGKILL);
+        return left.empty() && !looks_.look(item.second).is_awaited;
+    });
 }
 
 }  // namespace mainstay::guard

@@ -25,7 +25,7 @@ void guard::use_late_look() {
     child_changed_ = true;
     calls_due_us_ = collect_us_ = now_us_;
     for (auto& [request, item] : clearings_) item.look_later(now_us_);
-    const auto seconds = (now_us_ - no_look_us_) / second_us;
+    const auto seconds = looks_.took_us() / second_us;
     const auto all = looks_.look(0).all;
     if (!all || seconds == 0 || now_us_ < tell_slow_look_us_) return;
     tell_slow_look_us_ = now_us_ + 600 * second_us;

@@ -158,7 +158,18 @@ void process::wake_su(std::int64_t now_us) {
     if (may_be_su_ && std::none_of(all->begin(), all->end(), is_server)) signal(SIGCONT);
 }
 
+// A check whose result comes late counts as failed. So it never waits for a slow look.
+bool process::does_without_look() {
+    unswept_ = unswept_ || (is_check(what_.label) && (looks_.is_slow() || looks_.look(since_).is_awaited));
+    return unswept_;
+}
+
 bool process::tree_is_gone(int signal) {
+    if (does_without_look()) {
+        // Our child is not reaped yet, so the number of its group is still its own.
+        if (!adopted_ && child_.pid != 0) ::kill(-child_.pid, signal);
+        return true;
+    }
     auto seen = looks_.look(since_).all;
     if (!seen) return false;
     if (whole_tree_ || !ends_call_) return tree_.is_gone(*seen, members_of(*seen, child_.pid, mark_), signal);
@@ -181,20 +192,21 @@ void process::end(std::int64_t now_us, duration grace, bool whole_tree) {
     kill_at_us_ = first ? kill_at : std::min(kill_at, kill_at_us_);
     whole_tree_ = whole_tree_ || whole_tree;
     phase_ = phase::ending;
-    due_us_ = std::min(kill_at_us_, now_us + look_again_us);
+    if (!untold_since_us_) due_us_ = std::min(kill_at_us_, now_us + look_again_us);
     if (!first) return;
     ends_call_ = !whole_tree_ && !ended_;
     since_ = looks_.now();
     untold_since_us_ = now_us;
     // A plugin host must not go on with its call, nor exit, before we know its children.
-    if (!tell_to_end(now_us) && ends_call_) signal(SIGSTOP);
+    if (ends_call_) signal(SIGSTOP);
+    if (!tell_to_end(now_us) && ends_call_) since_ = looks_.advance();
 }
 
 // Returns false while the look is awaited. The time to end begins only with the signal.
 bool process::tell_to_end(std::int64_t now_us) {
     if (!untold_since_us_) return true;
     due_us_ = now_us + look_again_us;
-    if ((whole_tree_ || ends_call_) && looks_.look(since_).is_awaited) return false;
+    if ((whole_tree_ || ends_call_) && !does_without_look() && looks_.look(since_).is_awaited) return false;
     kill_at_us_ += now_us - *untold_since_us_;
     untold_since_us_.reset();
     due_us_ = std::min(kill_at_us_, due_us_);
@@ -245,8 +257,15 @@ bool process::gives_up(std::int64_t now_us) {
     give_up_us_ = std::min(give_up_us_, now_us + patience_us);
     // Slow looks may have used the time up. Then the first one kills, and the next may see processes still dying.
     constexpr int looks_max = 2;
-    if (now_us < give_up_us_ || looks_.is_under_way() || ++looks_overdue_ <= looks_max) return false;
+    if (now_us < give_up_us_ || looks_.look(since_).is_awaited || ++looks_overdue_ <= looks_max) return false;
     timed_out_ = true;
+    return true;
+}
+
+// What a script has stopped is reaped before its end is told, and no child is reaped while a look is under way.
+bool process::waits_for_reaping(std::int64_t now_us) {
+    if (what_.package.empty() || is_check(what_.label) || is_validation(what_) || !looks_.is_under_way()) return false;
+    due_us_ = now_us + look_again_us;
     return true;
 }
 
@@ -273,7 +292,7 @@ process::news process::step(std::int64_t now_us) {
     }
     if (!tell_to_end(now_us)) return news::none;
     if (ended_) {
-        if (!is_over(now_us) && !gives_up(now_us)) return news::none;
+        if ((!is_over(now_us) && !gives_up(now_us)) || waits_for_reaping(now_us)) return news::none;
         return has_last_output(now_us) ? news::exited : news::none;
     }
     const bool needs_look = phase_ == phase::ending || phase_ == phase::killing;

@@ -53,6 +53,8 @@ public:
 
     [[nodiscard]] const start_process& what() const { return what_; }
     [[nodiscard]] const std::string& mark() const { return mark_; }
+    // After exited: nobody has looked whether this check has left processes behind.
+    [[nodiscard]] bool is_unswept() const { return unswept_; }
     [[nodiscard]] pid_t pid() const { return child_.pid; }
     [[nodiscard]] std::string failure() const;  // after start_failed
     [[nodiscard]] exited result() const;        // after exited
@@ -71,6 +73,8 @@ private:
     [[nodiscard]] bool read_exec_result();
     void look_at_end();
     void wake_su(std::int64_t now_us);
+    [[nodiscard]] bool does_without_look();
+    [[nodiscard]] bool waits_for_reaping(std::int64_t now_us);
     [[nodiscard]] bool tell_to_end(std::int64_t now_us);
     void step_killing(std::int64_t now_us);
     // False while members of the tree live.
@@ -93,6 +97,7 @@ private:
     std::set<std::string> calls_;  // the marks of such calls
     bool ended_ = false;
     bool adopted_ = false;
+    bool unswept_ = false;
     bool may_be_su_ = true;
     std::uint64_t start_ = 0;  // start time of an adopted process, whose pid may have been reused
     bool timed_out_ = false;

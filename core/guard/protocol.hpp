@@ -53,6 +53,11 @@ struct start_process {
                     ends_whole, serves)
 };
 
+// True for the label of a command that asks a service whether it is ready, or well.
+[[nodiscard]] inline bool is_check(const std::string& label) {
+    return label.starts_with("check:") || label.starts_with("ready:");
+}
+
 // SIGTERM, then SIGKILL after `grace`. Its end arrives as `exited`. Nothing happens when the
 // process is gone.
 struct kill_process {

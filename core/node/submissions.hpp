@@ -16,11 +16,8 @@ public:
     // This serial shows in the log. So that command is not repeated any more, nor are older ones, which can't count
     // after it. True if one of them was large.
     bool counted(std::uint64_t serial);
-    // Stops repeating it. A copy may still be on its way. Returns true if no newer command waits that would shut it
-    // out.
-    bool withdraw(std::uint64_t serial) {
-        return waiting_.erase(serial) > 0 && waiting_.upper_bound(serial) == waiting_.end();
-    }
+    // Stops repeating it; a copy may still be on its way. Returns false if it does not wait any more.
+    bool withdraw(std::uint64_t serial) { return waiting_.erase(serial) > 0; }
     [[nodiscard]] bool has_given(std::uint64_t serial) const { return serial < next_serial_; }
     [[nodiscard]] bool empty() const { return waiting_.empty(); }
     [[nodiscard]] std::size_t size() const { return waiting_.size(); }

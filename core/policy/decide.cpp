@@ -240,7 +240,7 @@ private:
                       : unproven ? "nothing proves yet that " + state_.node_name(item.now->owner) + " is dead"
                                  : plan_->reason(item)},
              {"lost", stranded && unproven ? state_.node_name(item.now->owner) : std::string()},
-             {"wanted", missed ? "yes" : "no"}}});
+             {"wanted", missed || (item.wanted && item.where && !unproven) ? "yes" : "no"}}});
     }
 
     // Finds the packages that must halt, then those that must halt because of them, and so on.

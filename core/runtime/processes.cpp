@@ -83,7 +83,7 @@ void processes::run(const node::run_process& item) {
     out.environment = item.environment;
     out.log_file = item.log_file;
     out.timeout = item.timeout;
-    out.ends_whole = item.service || item.label.starts_with("check:") || item.label.starts_with("ready:");
+    out.ends_whole = item.service || guard::is_check(item.label);
     if (!client_.send(out))
         tell_exit({item.request, 127, false, "its command and environment are too large for a process"});
 }

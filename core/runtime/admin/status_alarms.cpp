@@ -33,8 +33,7 @@ public:
                               {"since", item.since.us},
                               {"text", item.text + either_end(subject)}});
             for (const auto& device : state_.config.cluster.stonith)
-                if ((subject + ' ').starts_with(cluster::wrong_device_alarm(device.name, "") + ' '))
-                    alarms.back()["wrong_device"] = device.name;
+                if (cluster::is_wrong_device_alarm(subject, device.name)) alarms.back()["wrong_device"] = device.name;
         }
         for (const auto& item : packages)
             if (((item["state"] == "waiting" && item["next"].is_null()) || item["state"] == "lost") && is_fresh() &&

@@ -44,7 +44,7 @@ public:
     void let_through_slowly() {
         opener_ = std::jthread([this](const std::stop_token& stop) {
             while (!stop.stop_requested()) {
-                std::this_thread::sleep_for(400ms);
+                std::this_thread::sleep_for(400ms);  // pace: the slowness that is tested
                 const unique_fd writer(::open(pipe_.c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
             }
         });
@@ -55,6 +55,8 @@ private:
     std::string file_;
     std::jthread opener_;
 };
+
+start_process a_check() { return {.label = "check:db", .package = "db", .ends_whole = true}; }
 
 pid_t pid_from(line_pipe& pids) { return static_cast<pid_t>(std::stol(pids.read_line())); }
 
@@ -71,7 +73,7 @@ TEST_CASE("while a look is under way the guard answers and runs checks, and the 
     look_gate gate(g);
     g.send(clear_package{request_id{70}, "web"});
     for (int i = 0; i < 3; ++i) {
-        g.run("echo well", {.label = "check", .package = "db"});
+        g.run("echo well", a_check());
         CHECK(g.expect<exited>().tail == "well\n");
         g.send(are_you_there{});
         g.expect<here>();
@@ -81,6 +83,21 @@ TEST_CASE("while a look is under way the guard answers and runs checks, and the 
     CHECK(told.ended == std::vector<std::string>{std::to_string(left) + " sleep"});
     CHECK(told.living.empty());
     CHECK(::kill(left, 0) != 0);  // reaped too
+}
+
+TEST_CASE("a check is told of without a look, and what it has left is ended when one comes") {
+    if (!has_own_mounts()) return;
+    real_guard g;
+    g.connect();
+    line_pipe pids(g.path("pids"));
+    look_gate gate(g);
+    auto check = g.run(leaves_server(pids) + " exec sleep 1000", a_check());
+    auto left = pid_from(pids);
+    g.send(kill_process{check, duration{0}, true});
+    CHECK(g.expect<exited>().request == check);
+    CHECK(::kill(left, 0) == 0);
+    gate.let_through_slowly();
+    CHECK(is_dead_soon(left));
 }
 
 TEST_CASE("a look that does not come does not hold up the reset at the end of the lease") {
@@ -106,8 +123,7 @@ TEST_CASE("a service gets SIGTERM before SIGKILL, although the look takes longer
     (void)said.read_line();
     look_gate gate(g);
     g.send(kill_process{service, 1s, true});
-    start_process longer{.label = "check", .package = "db"};
-    g.run("sleep 2", longer);
+    g.run("sleep 2", a_check());
     CHECK(g.expect<exited>().exit_code == 0);
     gate.let_through_slowly();
     CHECK(said.read_line() == "told");
