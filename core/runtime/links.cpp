@@ -66,6 +66,7 @@ struct loss_window {
 
 struct peer_record {
     time_point heard = time_point::min();
+    time_point beat = time_point::min();
     time_point unreadable = time_point::min();  // the newest datagram that the key does not fit
     time_point told = time_point::min();        // in the log
     time_point told_behind = time_point::min();
@@ -190,7 +191,9 @@ struct links::worker {
     void put(link& on, const std::string& peer, send_kind kind, const bytes& sealed);
     void ping(time_point now);
     void probe(link& on);
-    [[nodiscard]] static bool has_brought(const link& on, const std::string& peer, time_point now);
+    [[nodiscard]] static bool has_brought(const link& on, const std::string& peer, time_point now,
+                                          time_point peer_record::*what = &peer_record::heard);
+    [[nodiscard]] time_point peer_record::*sign_of_life(const std::string& peer, time_point now) const;
     [[nodiscard]] bool is_dead(link& item, time_point now) const;
     void tell_faults(time_point at);
     [[nodiscard]] std::vector<link_status> status(time_point now) const;
@@ -723,7 +726,10 @@ void links::worker::take(link& from, const seals::opened& item, time_point now) 
         if (std::exchange(peer.session, item.session) != item.session) peer.beats = {};  // a restart is no loss
         peer.counter = item.counter;
         peer.heard = now;
-        if (item.kind == frame_kind::beat) peer.beats.count(now);
+        if (item.kind == frame_kind::beat) {
+            peer.beat = now;
+            peer.beats.count(now);
+        }
         if (!data) return control(from, item, now);
     }
     if (data && item.first_copy) arrived.push_back({from.config.name, item.body, item.sender, now});
@@ -747,10 +753,16 @@ void links::worker::control(link& from, const seals::opened& item, time_point no
     }
 }
 
-bool links::worker::has_brought(const link& on, const std::string& peer, time_point now) {
+bool links::worker::has_brought(const link& on, const std::string& peer, time_point now,
+                                time_point peer_record::*what) {
     auto found = on.peers.find(peer);
-    return found != on.peers.end() && found->second.heard != time_point::min() &&
-           now - found->second.heard <= 4 * on.beat_period + duration{1'000'000};
+    return found != on.peers.end() && found->second.*what >= now - 4 * on.beat_period - duration{1'000'000};
+}
+
+// A link that passes only pings would not keep the peer alive. So where beats are due, only beats count.
+time_point peer_record::*links::worker::sign_of_life(const std::string& peer, time_point now) const {
+    auto beats = [&](const auto& on) { return has_brought(*on, peer, now, &peer_record::beat); };
+    return std::any_of(list.begin(), list.end(), beats) ? &peer_record::beat : &peer_record::heard;
 }
 
 // Nothing fails while another link works; the next fault would cut the node off. Of who is heard nowhere a link says
@@ -761,7 +773,7 @@ bool links::worker::is_dead(link& item, time_point now) const {
     bool elsewhere = false;
     for (const auto& peer : item.names) {
         if (peer == name) continue;
-        here = here || has_brought(item, peer, now);
+        here = here || has_brought(item, peer, now, sign_of_life(peer, now));
         elsewhere = elsewhere ||
                     std::any_of(list.begin(), list.end(), [&](const auto& on) { return has_brought(*on, peer, now); });
     }
@@ -817,10 +829,12 @@ std::vector<link_status> links::worker::status(time_point now) const {
             status.name = peer;
             status.loss_percent = 100;
             if (found != item->peers.end()) {
-                status.heard = found->second.heard;
+                const auto sign = sign_of_life(peer, now);
+                status.heard = found->second.*sign;
                 status.unreadable = found->second.unreadable;
                 status.round_trip = found->second.round_trip;
-                status.loss_percent = found->second.beats.percent(now, item->beat_period);
+                if (sign == &peer_record::heard || has_brought(*item, peer, now, sign))
+                    status.loss_percent = found->second.beats.percent(now, item->beat_period);
             }
             one.peers.push_back(std::move(status));
         }

@@ -240,11 +240,17 @@ private:
             return ::sendto(socket.get(), data.data(), data.size(), MSG_NOSIGNAL,
                             reinterpret_cast<const sockaddr*>(&to.address), udp::size_of(to.address));
         };
-        if (!to.own_socket) {
-            if (auto size = by(socket_); size >= 0 || errno != EAGAIN) return size;
-            to.own_socket = sending_socket();
+        // Anybody on any network can give a connected socket an error, by a forged ICMP message. So only the errors of
+        // the common socket are believed.
+        if (to.own_socket) {
+            if (auto size = by(to.own_socket); size >= 0 || errno == EAGAIN) return size;
+            to.own_socket.reset();
         }
-        return by(to.own_socket ? to.own_socket : socket_);
+        if (auto size = by(socket_); size >= 0 || errno != EAGAIN) return size;
+        to.own_socket = sending_socket();
+        auto size = to.own_socket ? by(to.own_socket) : -1;
+        if (size < 0) errno = EAGAIN;
+        return size;
     }
 
     std::string open_socket() {
