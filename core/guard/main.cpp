@@ -20,6 +20,7 @@
 #include "guard/directories.hpp"
 #include "guard/guard.hpp"
 #include "machine/host_name.hpp"
+#include "machine/own_arguments.hpp"
 
 namespace {
 
@@ -132,6 +133,9 @@ int main(int argc, char** argv) {
         std::perror("mainstay-guard: daemon");
         return 1;
     }
+    if (!mainstay::machine::hide_own_arguments())
+        std::fputs("mainstay-guard: this kernel lets any user stall the guard: see \"cmdline\" in security.md\n",
+                   stderr);
     be_punctual();
     return mainstay::guard::guard(std::move(options)).run();
 }

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "machine/host_name.hpp"
+#include "machine/own_arguments.hpp"
 #include "runtime/daemon.hpp"
 #include "runtime/plugin_catalog.hpp"
 
@@ -53,6 +54,7 @@ int run(int argc, char** argv) {
 
 int main(int argc, char** argv) {
     try {
+        (void)mainstay::machine::hide_own_arguments();  // the guard warns if that fails
         return run(argc, argv);
     } catch (const std::exception& error) {
         std::fprintf(stderr, "mainstayd: %s\n", error.what());

@@ -19,8 +19,7 @@ FOREVER = ["python3", "-c", "import signal; signal.pause()", "stand-in"]
 
 def is_running(pid):
     try:
-        with open(f"/proc/{pid}/cmdline") as f:
-            return bool(f.read())  # empty once its memory is gone: dead, perhaps not yet waited for
+        return bool(os.readlink(f"/proc/{pid}/exe"))  # not there once its memory is gone: dead, perhaps not yet waited for
     except OSError:
         return False
 

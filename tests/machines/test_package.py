@@ -73,11 +73,14 @@ class Package(MachinesCase):
         sh("env", f"DESTDIR={self.machines.root('node1')}", "cmake", "--install", f"{PACKAGES}/..", "--strip",
            "--prefix", "/usr/local")
         self.on("node1", "hactl cluster init old")
-        self.assertIn("/usr/local/sbin/mainstayd", self.on("node1", "pgrep -ax mainstayd"))
+        daemon = "readlink /proc/$(pgrep -x mainstayd)/exe"
+        self.assertIn("/usr/local/sbin/mainstayd", self.on("node1", daemon))
         said = self.on("node1", f"! {INSTALL}")
         self.on("node1", "systemctl is-active mainstay; test ! -e /usr/sbin/hactl")
         self.on("node1", "\n".join([*re.findall(r"(?m)^    (\S.*)", said), INSTALL, "systemctl is-enabled mainstay"]))
-        self.assertIn(" /usr/sbin/mainstayd", self.on("node1", "pgrep -ax mainstayd"))
+        self.assertEqual("/usr/sbin/mainstayd", self.on("node1", daemon).strip())
+        # A user who reads their command lines could stall them.
+        self.assertEqual("", self.on("node1", "for p in $(pgrep -x 'mainstayd|mainstay-guard'); do cat /proc/$p/cmdline; done"))
         self.until("node1", "hactl status", "1/1 node")
 
     def test_the_arbitrator_runs_without_root(self):

@@ -318,7 +318,8 @@ class Lab:
         for pid in pids:
             try:
                 with open(f"/proc/{pid}/cmdline") as f:
-                    argv = f.read().split("\0")[:-1]
+                    # The guard and the daemon hide their arguments.
+                    argv = f.read().split("\0")[:-1] or [os.readlink(f"/proc/{pid}/exe").removesuffix(" (deleted)")]
             except OSError:
                 continue
             if argv and (program is None or program in [os.path.basename(a) for a in argv[:3]]):

@@ -15,7 +15,6 @@
 #include <thread>
 
 #include "guard/keeper.hpp"
-#include "guard/process_table.hpp"
 #include "guard/record.hpp"
 #include "real_guard.hpp"
 
@@ -140,17 +139,13 @@ TEST_CASE(
     }
     SECTION("the keeper") {
         end_guard(g);
-        auto all = process_table().look_at_states();
-        REQUIRE(all);
-        for (const auto& process : *all) {
-            std::ifstream name("/proc/" + std::to_string(process.pid) + "/comm");
-            std::string text;
-            bool ours = std::getline(name, text) && text == "mainstay-keeper";
-            std::ifstream line("/proc/" + std::to_string(process.pid) + "/cmdline");
-            std::string words{std::istreambuf_iterator<char>(line), {}};
-            if (ours && words.find(g.path("").substr(0, g.path("").size() - 1)) != std::string::npos)
-                ::kill(process.pid, SIGKILL);
-        }
+        std::ifstream log(g.path("guard.out"));
+        const std::string said{std::istreambuf_iterator<char>(log), {}};
+        const std::string before = "packages to process ";
+        REQUIRE(said.find(before) != std::string::npos);
+        const pid_t left_to = std::stoi(said.substr(said.find(before) + before.size()));
+        REQUIRE(::kill(left_to, SIGKILL) == 0);
+        REQUIRE(is_dead_soon(left_to));
     }
     g.start();
     auto hello = g.connect();

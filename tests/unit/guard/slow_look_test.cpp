@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include <catch2/catch.hpp>
+#include <fstream>
 #include <thread>
 
 #include "real_guard.hpp"
@@ -61,6 +62,14 @@ start_process a_check() { return {.label = "check:db", .package = "db", .ends_wh
 pid_t pid_from(line_pipe& pids) { return static_cast<pid_t>(std::stol(pids.read_line())); }
 
 }  // namespace
+
+TEST_CASE("the guard has no command line by which a user could hold the lock of its memory") {
+    real_guard g;
+    g.connect();
+    std::ifstream line("/proc/" + std::to_string(g.pid()) + "/cmdline");
+    REQUIRE(line);
+    CHECK(line.get() == EOF);
+}
 
 TEST_CASE("while a look is under way the guard answers and runs checks, and the halt goes on when it comes") {
     if (!has_own_mounts()) return;

@@ -174,27 +174,6 @@ TEST_CASE("heartbeat-udp: addresses that can't work are refused") {
     CHECK_THAT(make("c", "10.0.0.1", "10.0.0.2").error().message, Contains("does not serve the node c"));
 }
 
-namespace {
-
-// Tells 10.99.0.1 that a datagram from its port 405 to that same address and port was refused.
-void forge_port_unreachable() {
-    std::array<std::uint8_t, 36> message{3,  3,  0, 0,  0,  0,  0, 0,                 // ICMP
-                                         69, 0,  0, 28, 0,  0,  0, 0, 64, 17,  0, 0,  // the quoted IP header
-                                         10, 99, 0, 1,  10, 99, 0, 1, 1,  149, 1, 149,
-                                         0,  8,  0, 0};  // the quoted UDP header
-    unsigned sum = 0;
-    for (std::size_t i = 0; i < message.size(); i += 2) sum += message.at(i) * 256U + message.at(i + 1);
-    sum = ~((sum & 0xffffU) + (sum >> 16U));
-    message[2] = static_cast<std::uint8_t>(sum >> 8U);
-    message[3] = static_cast<std::uint8_t>(sum);
-    const guard::unique_fd raw(::socket(AF_INET, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMP));
-    const sockaddr_in to{AF_INET, 0, {::inet_addr("10.99.0.1")}, {}};
-    REQUIRE(::sendto(raw.get(), message.data(), message.size(), 0, reinterpret_cast<const sockaddr*>(&to), sizeof to) >
-            0);
-}
-
-}  // namespace
-
 TEST_CASE("heartbeat-udp: what waits for a machine that is off holds up nothing for the others") {
     const test::net_namespace one;
     const test::net_namespace two;
@@ -217,15 +196,50 @@ TEST_CASE("heartbeat-udp: what waits for a machine that is off holds up nothing 
     });
     two.run([&] {
         CHECK(await(*right) == "hello");
-        if (net == "10.99.0.") forge_port_unreachable();
         CHECK(right->send(now(), 0, heartbeat_link::send_kind::beat, "back"));
     });
+    one.run([&] { CHECK(await(*left) == "back"); });
+}
+
+namespace {
+
+// Tells 10.99.0.1 that a datagram from its port 405 to that same address and port was refused.
+void forge_port_unreachable() {
+    std::array<std::uint8_t, 36> message{3,  3,  0, 0,  0,  0,  0, 0,                 // ICMP
+                                         69, 0,  0, 28, 0,  0,  0, 0, 64, 17,  0, 0,  // the quoted IP header
+                                         10, 99, 0, 1,  10, 99, 0, 1, 1,  149, 1, 149,
+                                         0,  8,  0, 0};  // the quoted UDP header
+    unsigned sum = 0;
+    for (std::size_t i = 0; i < message.size(); i += 2) sum += message.at(i) * 256U + message.at(i + 1);
+    sum = ~((sum & 0xffffU) + (sum >> 16U));
+    message[2] = static_cast<std::uint8_t>(sum >> 8U);
+    message[3] = static_cast<std::uint8_t>(sum);
+    const guard::unique_fd raw(::socket(AF_INET, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMP));
+    const sockaddr_in to{AF_INET, 0, {::inet_addr("10.99.0.1")}, {}};
+    REQUIRE(::sendto(raw.get(), message.data(), message.size(), 0, reinterpret_cast<const sockaddr*>(&to), sizeof to) >
+            0);
+}
+
+}  // namespace
+
+TEST_CASE("heartbeat-udp: a forged ICMP message is no fault of this node") {
+    const test::net_namespace one;
+    const test::net_namespace two;
+    test::join(one, two, "ring0");
+    one.shell("ip addr add 10.99.0.1/24 dev ring0");
+    two.shell("ip addr add 10.99.0.3/24 dev ring0");
+    auto left = make("a", "10.99.0.1", "10.99.0.2");
     one.run([&] {
-        CHECK(await(*left) == "back");
-        // The error has reached the socket of one of the peers, and must stop no datagram.
-        for (std::uint32_t peer : {2U, 3U}) (void)left->send(now(), peer, heartbeat_link::send_kind::beat, "lost");
-        CHECK(left->send(now(), 1, heartbeat_link::send_kind::beat, "again"));
-        CHECK_FALSE(left->link_state().local_fault);
+        REQUIRE(left->open(now()).has_value());
+        // The peer is off, so it gets a socket of its own.
+        for (int i = 0; i < 1000; ++i)
+            (void)left->send(now(), 1, heartbeat_link::send_kind::log, std::string(1400, 'x'));
     });
-    two.run([&] { CHECK(await(*right) == "again"); });
+    for (int i = 0; i < 20; ++i) {
+        two.run(forge_port_unreachable);
+        one.run([&] {
+            (void)left->send(now(), 1, heartbeat_link::send_kind::beat, "hello");
+            CHECK(left->link_state().text.empty());
+        });
+    }
 }
