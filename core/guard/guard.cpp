@@ -144,6 +144,7 @@ std::int64_t guard::next_due_us() const {
     if (lease_packages_ && ending_.empty()) due = std::min(due, to_us(lease_end_));
     // While the reset command runs its end wakes us; looking all the time would take the processor from it.
     if (!ending_.empty()) due = std::min(due, resetter_.pid() != 0 ? resetter_.give_up_us() : reset_again_us_);
+    if (!ending_.empty()) due = std::min(due, kill_again_us_);
     due = std::min(due, watchdog_.next_due_us(may_live()));
     if (shutting_down_) due = std::min(due, shutdown_kill_us_);
     return due;
@@ -344,6 +345,7 @@ void guard::handle(const daemon_hello& message) {
     daemon_.said_hello = true;
     tell(answer);
     for (const auto& [request, result] : unacknowledged_) tell(result);
+    told_after_reaping_.clear();
     if (watchdog_.timeout().count() > 0) tell(watchdog_is{watchdog_.timeout(), watchdog_.trouble()});
 }
 
@@ -450,7 +452,6 @@ void guard::step_processes() {
     bool look_at_all = std::exchange(child_changed_, false);
     bool any_over = false;
     bool record_is_old = false;
-    std::vector<exited> results;
     for (auto entry = processes_.begin(); entry != processes_.end();) {
         auto& process = *entry->second;
         auto news = look_at_all || !process.is_quiet(now_us_, ready_) ? process.step(now_us_) : process::news::none;
@@ -459,34 +460,33 @@ void guard::step_processes() {
             news = process.step(now_us_);
         }
         if (news == process::news::start_failed) tell(start_failed{entry->first, process.failure()});
-        if (news == process::news::exited) results.push_back(finish(process));
+        if (news == process::news::exited) finish(process);
         bool over = news == process::news::start_failed || news == process::news::exited;
         any_over = any_over || over;
         record_is_old = record_is_old || (over && detached_ && !process.what().package.empty());
         entry = over ? processes_.erase(entry) : std::next(entry);
     }
-    // A server that is started again takes a zombie of its own for alive: PostgreSQL does not start beside one.
     if (any_over) collect_orphans();
-    for (auto& result : results) tell_end(std::move(result));
     if (record_is_old) keep_record();
 }
 
-void guard::tell_end(exited result) {
-    tell(result);
+void guard::finish(process& ended) {
+    const auto& what = ended.what();
+    auto result = ended.result();
+    // A server that is started again takes a zombie of its own for alive: PostgreSQL does not start beside one.
+    if (what.package.empty() || is_check(what.label) || is_validation(what))
+        tell(result);
+    else
+        told_after_reaping_.push_back(result.request);
     unacknowledged_[result.request] = std::move(result);
     // Requests are numbered upwards, so the first one is the oldest.
     if (unacknowledged_.size() > unacknowledged_max) unacknowledged_.erase(unacknowledged_.begin());
-}
-
-exited guard::finish(process& ended) {
-    auto result = ended.result();
     if (ended.is_unswept()) sweep_later(ended);
     if (auto trouble = ended.log()->new_trouble(); !trouble.empty())
         log("output of " + ended.what().label + " is lost: " + trouble);
     // A server that a script left behind keeps its log. We never close a pipe that still has a writer: a new child of
     // ours has a copy for a moment, and its close would wait for the pipe's lock, which that writer can hold.
     if (auto output = ended.take_kept(); output.pipe) strays_.push_back(std::move(output));
-    return result;
 }
 
 std::ptrdiff_t guard::strays_of(const log_file& file) const {
@@ -582,6 +582,7 @@ void guard::end_node(const std::string& reason) {
     if (!ending_.empty()) return;
     ending_ = reason;
     log("this node ends: " + reason);
+    looks_.stop_resting();
     (void)kill_packages();
     leave_reset_note(options_.state_dir, reason);
     reset_again_us_ = now_us_;
@@ -595,7 +596,7 @@ void guard::try_reset() {
         return;
     }
     // A late look is there for this turn only.
-    if (looks_.came_late() && !kill_packages()) reset_again_us_ -= look_again_us;
+    if ((looks_.came_late() || now_us_ >= kill_again_us_) && !kill_packages()) reset_again_us_ -= look_again_us;
     if (!resetter_.is_over(now_us_) || now_us_ < reset_again_us_) return;
     if (!resetter_.outcome().empty()) log(resetter_.outcome());
     reset_again_us_ = now_us_ + second_us;

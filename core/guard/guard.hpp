@@ -94,8 +94,7 @@ private:
     void tell(const from_guard& message, unique_fd attached = {});
 
     void step_processes();
-    [[nodiscard]] exited finish(process& ended);
-    void tell_end(exited result);
+    void finish(process& ended);
     void end_calls();
     void clear_packages();
     void use_late_look();
@@ -107,6 +106,7 @@ private:
     void read_signals();
     [[nodiscard]] const process* sent_by(pid_t sender) const;  // null unless a package has started the sender
     void collect_orphans();
+    [[nodiscard]] bool reap();
     void collect_soon();
     void sweep_later(const process& check);
     void sweep();
@@ -157,6 +157,7 @@ private:
     daemon_state daemon_;
     std::map<request_id, std::unique_ptr<process>> processes_;
     std::map<request_id, exited> unacknowledged_;
+    std::vector<request_id> told_after_reaping_;  // their ends are in unacknowledged_
     std::vector<kept_output> strays_;
     // The marks of checks that have ended while looks were slow.
     std::deque<std::pair<std::string, lookout::moment>> unswept_;
@@ -178,6 +179,7 @@ private:
     node_resetter resetter_;
     watchdog_keeper watchdog_;
     std::int64_t reset_again_us_ = 0;
+    std::int64_t kill_again_us_ = never_us;  // kill_packages() has had no look
     std::int64_t collect_us_;
     std::int64_t shutdown_kill_us_ = 0;
     std::int64_t shutdown_ends_us_ = never_us;  // the guard exits then, whatever has survived SIGKILL

@@ -78,14 +78,14 @@ void lookout::begin_turn() {
 
 lookout::sight lookout::look(moment since) {
     if (seen_ && begun_ >= (late_ ? since : now_)) return *seen_;
-    if (late_ || under_way_ || boot_time_us() < rest_until_us_) return {.is_awaited = true};
+    if (late_ || under_way_ || (rests_ && boot_time_us() < rest_until_us_)) return {.is_awaited = true};
     seen_.reset();
     begun_ = now_;
     begun_us_ = boot_time_us();
     under_way_ = true;
     ::eventfd_write(worker_->asked.get(), 1);
     const bool came = take_result(patience_left_);
-    patience_left_ -= std::min(std::chrono::milliseconds((boot_time_us() - begun_us_) / 1000), patience_left_);
+    patience_left_ -= std::min(std::chrono::milliseconds((boot_time_us() - begun_us_) / 1000 + 1), patience_left_);
     if (came) was_late_ = false;
     return came ? *seen_ : sight{.is_awaited = true};
 }

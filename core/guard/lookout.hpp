@@ -43,6 +43,8 @@ public:
     [[nodiscard]] bool is_under_way() const { return under_way_; }
     // The last look was late. Who can do without a look should not ask for one then.
     [[nodiscard]] bool is_slow() const { return under_way_ || was_late_; }
+    // The node ends, so no service needs the processor any more.
+    void stop_resting() { rests_ = false; }
     // How long the last late look took.
     [[nodiscard]] std::int64_t took_us() const { return took_us_; }
 
@@ -66,6 +68,7 @@ private:
     bool under_way_ = false;
     bool late_ = false;
     bool was_late_ = false;
+    bool rests_ = true;
     std::int64_t begun_us_ = 0;
     std::int64_t took_us_ = 0;
     std::int64_t rest_until_us_ = 0;

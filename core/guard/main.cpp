@@ -128,14 +128,14 @@ int main(int argc, char** argv) {
     if (options.named_after_host) options.node = mainstay::machine::host_name();
     unique_fd lock;
     if (!take_lock(options, lock)) return 1;
+    if (!mainstay::machine::hide_own_arguments())
+        std::fputs("mainstay-guard: this kernel lets any user stall the guard: see \"cmdline\" in security.md\n",
+                   stderr);
     // flock belongs to the open file, so it stays with us through the fork.
     if (!options.foreground && ::daemon(1, 0) != 0) {
         std::perror("mainstay-guard: daemon");
         return 1;
     }
-    if (!mainstay::machine::hide_own_arguments())
-        std::fputs("mainstay-guard: this kernel lets any user stall the guard: see \"cmdline\" in security.md\n",
-                   stderr);
     be_punctual();
     return mainstay::guard::guard(std::move(options)).run();
 }

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "guard/guard.hpp"
 #include "guard/times.hpp"
@@ -31,21 +32,28 @@ void guard::collect_soon() { collect_us_ = std::min(collect_us_, now_us_ + secon
 
 void guard::collect_orphans() {
     collect_us_ = never_us;
-    // The turn in which the look comes does it.
-    if (looks_.is_under_way()) return;
+    if (!reap()) return;
+    for (auto request : std::exchange(told_after_reaping_, {}))
+        if (auto found = unacknowledged_.find(request); found != unacknowledged_.end()) tell(found->second);
+}
+
+// Returns false if it has to wait for a look. collect_orphans() is then called again.
+bool guard::reap() {
+    if (looks_.is_under_way()) return false;
     // While their zombies are there, nobody else gets their numbers.
     std::set<pid_t> staying{resetter_.pid()};
     if (daemon_.running) staying.insert(daemon_.running->pid());
     for (const auto& [request, process] : processes_) staying.insert(process->pid());
-    if (collect_unseen(staying)) return;
-    auto all = looks_.look(0).all;
+    if (collect_unseen(staying)) return true;
+    auto [all, is_awaited] = looks_.look(0);
     if (!all || looks_.came_late()) collect_soon();
-    if (!all) return;
+    if (!all) return !is_awaited;
     for (const auto& process : *all) {
         if (process.parent != ::getpid()) continue;
         if (process.has_threads) collect_threads(process.pid);
         if (!staying.contains(process.pid)) ::waitpid(process.pid, nullptr, WNOHANG);
     }
+    return true;
 }
 
 // What is dropped here ends with its package at the latest.

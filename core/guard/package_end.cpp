@@ -114,6 +114,7 @@ bool guard::kill_packages() {
     const auto now = looks_.advance();
     if (all_end_since_ == 0) all_end_since_ = now;
     auto all = look_at_processes(all_end_since_);
+    kill_again_us_ = all ? never_us : now_us_ + look_again_us;
     if (!all) return true;
     std::vector<process_info> members;
     for (const auto& process : *all) {

@@ -167,7 +167,7 @@ bool process::does_without_look() {
 bool process::tree_is_gone(int signal) {
     if (does_without_look()) {
         // Our child is not reaped yet, so the number of its group is still its own.
-        if (!adopted_ && child_.pid != 0) ::kill(-child_.pid, signal);
+        if (!adopted_ && child_.pid != 0) ::kill(-child_.pid, ended_ ? SIGKILL : signal);
         return true;
     }
     auto seen = looks_.look(since_).all;
@@ -262,13 +262,6 @@ bool process::gives_up(std::int64_t now_us) {
     return true;
 }
 
-// What a script has stopped is reaped before its end is told, and no child is reaped while a look is under way.
-bool process::waits_for_reaping(std::int64_t now_us) {
-    if (what_.package.empty() || is_check(what_.label) || is_validation(what_) || !looks_.is_under_way()) return false;
-    due_us_ = now_us + look_again_us;
-    return true;
-}
-
 void process::step_killing(std::int64_t now_us) {
     due_us_ = now_us + kill_again_us;
     if (whole_tree_) (void)tree_is_gone(SIGKILL);
@@ -292,7 +285,7 @@ process::news process::step(std::int64_t now_us) {
     }
     if (!tell_to_end(now_us)) return news::none;
     if (ended_) {
-        if ((!is_over(now_us) && !gives_up(now_us)) || waits_for_reaping(now_us)) return news::none;
+        if (!is_over(now_us) && !gives_up(now_us)) return news::none;
         return has_last_output(now_us) ? news::exited : news::none;
     }
     const bool needs_look = phase_ == phase::ending || phase_ == phase::killing;

@@ -74,7 +74,6 @@ private:
     void look_at_end();
     void wake_su(std::int64_t now_us);
     [[nodiscard]] bool does_without_look();
-    [[nodiscard]] bool waits_for_reaping(std::int64_t now_us);
     [[nodiscard]] bool tell_to_end(std::int64_t now_us);
     void step_killing(std::int64_t now_us);
     // False while members of the tree live.

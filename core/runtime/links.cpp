@@ -759,7 +759,7 @@ bool links::worker::has_brought(const link& on, const std::string& peer, time_po
     return found != on.peers.end() && found->second.*what >= now - 4 * on.beat_period - duration{1'000'000};
 }
 
-// A link that passes only pings would not keep the peer alive. So where beats are due, only beats count.
+// A link that passes only pings would not keep the peer alive. So while some link brings its beats, only beats count.
 time_point peer_record::*links::worker::sign_of_life(const std::string& peer, time_point now) const {
     auto beats = [&](const auto& on) { return has_brought(*on, peer, now, &peer_record::beat); };
     return std::any_of(list.begin(), list.end(), beats) ? &peer_record::beat : &peer_record::heard;
@@ -773,7 +773,9 @@ bool links::worker::is_dead(link& item, time_point now) const {
     bool elsewhere = false;
     for (const auto& peer : item.names) {
         if (peer == name) continue;
-        here = here || has_brought(item, peer, now, sign_of_life(peer, now));
+        // A dead link works again only when beats come over it.
+        auto sign = item.dead && is_in_audience(item, peer) ? &peer_record::beat : sign_of_life(peer, now);
+        here = here || has_brought(item, peer, now, sign);
         elsewhere = elsewhere ||
                     std::any_of(list.begin(), list.end(), [&](const auto& on) { return has_brought(*on, peer, now); });
     }
@@ -833,7 +835,7 @@ std::vector<link_status> links::worker::status(time_point now) const {
                 status.heard = found->second.*sign;
                 status.unreadable = found->second.unreadable;
                 status.round_trip = found->second.round_trip;
-                if (sign == &peer_record::heard || has_brought(*item, peer, now, sign))
+                if (has_brought(*item, peer, now, &peer_record::beat) || (sign == &peer_record::heard && !item->dead))
                     status.loss_percent = found->second.beats.percent(now, item->beat_period);
             }
             one.peers.push_back(std::move(status));

@@ -19,7 +19,7 @@ FOREVER = ["python3", "-c", "import signal; signal.pause()", "stand-in"]
 
 def is_running(pid):
     try:
-        return bool(os.readlink(f"/proc/{pid}/exe"))  # not there once its memory is gone: dead, perhaps not yet waited for
+        return bool(os.readlink(f"/proc/{pid}/exe"))  # gone with its memory: dead, perhaps not yet waited for
     except OSError:
         return False
 

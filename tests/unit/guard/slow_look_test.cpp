@@ -100,13 +100,36 @@ TEST_CASE("a check is told of without a look, and what it has left is ended when
     g.connect();
     line_pipe pids(g.path("pids"));
     look_gate gate(g);
-    auto check = g.run(leaves_server(pids) + " exec sleep 1000", a_check());
+    line_pipe more(g.path("more"));
+    const auto deaf = " (trap '' TERM; exec sh -c 'echo $$ > " + more.path() + "; exec sleep 1000') &";
+    auto check = g.run(leaves_server(pids) + deaf + " exec sleep 1000", a_check());
     auto left = pid_from(pids);
-    g.send(kill_process{check, duration{0}, true});
+    auto in_group = pid_from(more);
+    g.send(kill_process{check, 1h, true});
     CHECK(g.expect<exited>().request == check);
-    CHECK(::kill(left, 0) == 0);
+    CHECK(is_dead_soon(in_group));
+    CHECK(is_alive(left));
     gate.let_through_slowly();
     CHECK(is_dead_soon(left));
+}
+
+TEST_CASE("the end of a script is told only when the server that it has stopped is reaped") {
+    if (!has_own_mounts()) return;
+    real_guard g;
+    g.connect();
+    line_pipe pids(g.path("pids"));
+    g.run(leaves_server(pids), {.label = "run_script", .package = "web"});
+    auto server = pid_from(pids);
+    CHECK(g.expect<exited>().exit_code == 0);
+    look_gate gate(g);
+    g.run("true", a_check());  // it begins a look
+    CHECK(g.expect<exited>().exit_code == 0);
+    REQUIRE(::kill(server, SIGKILL) == 0);
+    REQUIRE(is_dead_soon(server));
+    g.run("true", {.label = "halt_script", .package = "web"});
+    gate.let_through_slowly();
+    CHECK(g.expect<exited>().exit_code == 0);
+    CHECK(::kill(server, 0) != 0);
 }
 
 TEST_CASE("a look that does not come does not hold up the reset at the end of the lease") {

@@ -242,4 +242,15 @@ TEST_CASE("heartbeat-udp: a forged ICMP message is no fault of this node") {
             CHECK(left->link_state().text.empty());
         });
     }
+    two.shell("ip addr add 10.99.0.2/24 dev ring0");
+    auto right = make("b", "10.99.0.1", "10.99.0.2");
+    two.run([&] { REQUIRE(right->open(now()).has_value()); });
+    std::array<char, 2048> buffer{};
+    CHECK(test::eventually([&] {
+        two.run(forge_port_unreachable);
+        one.run([&] { (void)left->send(now(), 1, heartbeat_link::send_kind::beat, "through"); });
+        auto got = right->receive(now(), buffer);
+        while (!got.empty() && got != "through") got = right->receive(now(), buffer);
+        return !got.empty();
+    }));
 }
