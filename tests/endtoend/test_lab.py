@@ -166,7 +166,7 @@ class Power(unittest.TestCase):
 
     def test_the_host_is_out_of_reach(self):
         # Asked of the kernel, never tried: a lab that failed here would have changed the host.
-        booted = next(pid for pid, argv in self.lab.processes("node1") if argv[-1] == "stand-in")
+        booted = self.lab.wait_process("node1", None, "stand-in")
         entered = self.lab.run("node1", "grep", "CapBnd", "/proc/self/status").stdout
         with open(f"/proc/{booted}/status") as f:
             for line in (entered, next(row for row in f if row.startswith("CapBnd"))):
