@@ -35,6 +35,15 @@ class DeadPort(MainstayCase):
         self.lab.mend("node1", "eth0")
         self.lab.wait_running("web", "node1")
 
+    def test_pings_alone_do_not_keep_a_link_well(self):
+        self.lab.wait_nodes({n: "running" for n in self.lab.names})
+        # A ping has 79 bytes with its headers.
+        self.lab.run("node3", "nft", "add table ip t; add chain ip t i { type filter hook input priority 0; }; "
+                                     "add rule ip t i iifname eth1 udp dport 405 ip length != 79 drop")
+        self.lab.wait("an alarm tells of the link", lambda: "eth1 of node node3 is down" in self.history(), 60)
+        self.lab.run("node3", "nft", "delete table ip t")
+        self.lab.wait("the alarm ends", lambda: "eth1 of node node3 works again" in self.history(), 60)
+
 
 class OwnLinksDown(NetworkCase):
     """The node that would fence first, because it runs the package, is silent by its own fault: it fences nobody."""
