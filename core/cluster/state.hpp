@@ -281,7 +281,7 @@ inline constexpr const char* link_event = "link_down";
 // The storage, scripts and addresses that an active package should have, and lacks.
 [[nodiscard]] std::vector<std::string> parts_not_added(const state& current, const std::string& instance);
 // Names a part that was added to the running package and did not start, or is empty. A start on another node would
-// fail because of them.
+// fail because of it.
 [[nodiscard]] std::string failed_to_add(const state& current, const std::string& instance);
 // Names the address that the start waits for because another machine has it, or is empty.
 [[nodiscard]] std::string waits_for_address(const state& current, const std::string& instance);

@@ -595,7 +595,8 @@ void guard::try_reset() {
         exit_code_ = 1;
         return;
     }
-    // A late look is there for this turn only.
+    // A late look is there for this turn only. If it shows nothing alive, we don't wait for the next tick: that would
+    // need a new look.
     if ((looks_.came_late() || now_us_ >= kill_again_us_) && !kill_packages()) reset_again_us_ -= look_again_us;
     if (!resetter_.is_over(now_us_) || now_us_ < reset_again_us_) return;
     if (!resetter_.outcome().empty()) log(resetter_.outcome());

@@ -1,7 +1,7 @@
 // mainstay-guard is the parent of mainstayd and of everything that the daemon starts (D9). When the daemon dies, the
 // guard keeps the other processes and starts the daemon again. If the daemon does not renew the lease in time, the
-// guard ends the packages and resets the node. It has one thread and one poll loop, and parses only our daemon's
-// messages.
+// guard ends the packages and resets the node. One poll loop decides everything; other threads only read and write
+// for it. It parses only our daemon's messages.
 #pragma once
 
 #include <deque>

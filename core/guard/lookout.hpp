@@ -41,9 +41,9 @@ public:
     [[nodiscard]] bool came_late() const { return late_; }
     // No child may be reaped meanwhile: see process_table::keep_ended_alive.
     [[nodiscard]] bool is_under_way() const { return under_way_; }
-    // The last look was late. Who can do without a look should not ask for one then.
+    // True while a look is under way, and after a late one. Checks then ask for no look, because it would delay them.
     [[nodiscard]] bool is_slow() const { return under_way_ || was_late_; }
-    // The node ends, so no service needs the processor any more.
+    // After a late look the thread pauses, to leave the processor to the services. This ends those pauses for good.
     void stop_resting() { rests_ = false; }
     // How long the last late look took.
     [[nodiscard]] std::int64_t took_us() const { return took_us_; }

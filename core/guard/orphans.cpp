@@ -56,7 +56,7 @@ bool guard::reap() {
     return true;
 }
 
-// What is dropped here ends with its package at the latest.
+// The list has a limit. If a mark is dropped, the halt of its package ends those processes.
 void guard::sweep_later(const process& check) {
     unswept_.emplace_back(check.mark(), looks_.now());
     if (unswept_.size() > unswept_max) unswept_.pop_front();

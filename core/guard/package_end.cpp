@@ -1,4 +1,4 @@
-// Of a package nothing may run here any more: once it is said to be down, and when this node ends.
+// Ends the processes of a halted package, of a plugin call that was given up, and of all packages when this node ends.
 #include <signal.h>
 
 #include <algorithm>

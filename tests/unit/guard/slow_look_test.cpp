@@ -154,8 +154,8 @@ TEST_CASE("a service gets SIGTERM before SIGKILL, although the look takes longer
               {.label = "service", .package = "web", .ends_whole = true});
     (void)said.read_line();
     look_gate gate(g);
-    g.send(kill_process{service, 1s, true});
-    g.run("sleep 2", a_check());
+    g.send(kill_process{service, 3s, true});
+    g.run("sleep 4", a_check());  // its end tells that the 3 s have passed
     CHECK(g.expect<exited>().exit_code == 0);
     gate.let_through_slowly();
     CHECK(said.read_line() == "told");
