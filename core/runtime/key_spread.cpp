@@ -6,9 +6,10 @@ namespace {
 
 constexpr duration asks_again{500'000};
 constexpr duration patience{15'000'000};  // a serial cable, and a disk that is busy
-// Longer than the other end's patience, so that it does not count on an answer that no longer holds.
+// Longer than the other end's patience, so that it does not count on an answer that no longer holds. The last
+// offer of an earlier change must be too old by then, too.
 constexpr duration holds{30'000'000};
-static_assert(holds > patience);
+static_assert(holds > patience + offer_age_max);
 
 }  // namespace
 

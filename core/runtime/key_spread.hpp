@@ -13,6 +13,9 @@
 
 namespace mainstay::runtime {
 
+// An older offer is not taken. A serial line needs seconds for a ping, its answer and the offer.
+inline constexpr duration offer_age_max{12'000'000};
+
 // The result. If it names no node, all nodes have the key.
 struct key_spread_end {
     std::vector<std::string> missing;  // the nodes that have not taken the key

@@ -48,6 +48,18 @@ void key_talk::tick(time_point now) {
     if (auto end = watching_.ended(now)) out_.tell(key_use_end{std::move(end->missing)});
 }
 
+void key_talk::pong_heard(const seals::opened& pong, time_point asked) {
+    auto& known = dates_[pong.sender];
+    if (asked > known.at) known = {pong.session, pong.counter, asked};
+}
+
+// Somebody may keep the offer of a failed change, and deliver it after a later change. It would replace the key in use.
+bool key_talk::is_fresh(const seals::opened& offer, time_point now) const {
+    auto known = dates_.find(offer.sender);
+    return known != dates_.end() && known->second.session == offer.session && known->second.counter < offer.counter &&
+           known->second.at >= now - offer_age_max;
+}
+
 bool key_talk::take(const seals::opened& item, time_point now) {
     if (item.kind == frame_kind::key_taken) spreading_.taken(item.sender, item.body);
     if (item.kind == frame_kind::key_refused) spreading_.refused(item.body);
@@ -60,7 +72,7 @@ bool key_talk::take(const seals::opened& item, time_point now) {
     }
     auto raw = sealing_.open_from(item.session, item.body);
     auto key = raw ? secret::key_from(*raw) : std::nullopt;
-    if (!key) return false;
+    if (!key || !is_fresh(item, now)) return false;
     if (coming_.takes(item.sender, *key, now))
         out_.tell(key_offered{item.sender, *key});
     else

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <utility>
 #include <variant>
@@ -41,11 +42,22 @@ public:
     // Another node uses the next key already.
     void follow(time_point now);
     void greeted_by(const std::string& node) { watching_.answered(node); }
-    // Takes a frame about keys. Returns false for an offer that this session can't open.
+    // The sender has answered the ping that this node sent at `asked`.
+    void pong_heard(const seals::opened& pong, time_point asked);
+    // Takes a frame about keys. Returns false for an offer that this session can't open, or that may be old. The caller
+    // then pings the sender, so that its next offer counts.
     [[nodiscard]] bool take(const seals::opened& item, time_point now);
     void tick(time_point now);
 
 private:
+    // The frames of `session` after `counter` were sealed later than `at`.
+    struct dated_counter {
+        session_id session{};
+        std::uint64_t counter = 0;
+        time_point at = time_point::min();
+    };
+
+    [[nodiscard]] bool is_fresh(const seals::opened& offer, time_point now) const;
     void use_next(time_point now);
     void drop_next();
 
@@ -55,6 +67,7 @@ private:
     key_spread spreading_;
     key_spread watching_;  // who uses the key that was spread
     next_key coming_;
+    std::map<std::string, dated_counter> dates_;  // by sender
 };
 
 }  // namespace mainstay::runtime

@@ -742,11 +742,15 @@ void links::worker::control(link& from, const seals::opened& item, time_point no
         bytes answer(reinterpret_cast<const char*>(item.session.data()), item.session.size());
         put(from, item.sender, send_kind::log, sealing.seal(frame_kind::pong, answer + body, item.sender));
     } else if (item.kind >= frame_kind::key_offered) {
-        // An offer may be for a former session of this node. Any frame makes the sender forget that one.
+        // An offer may be for a former session of this node. Any frame makes the sender forget that one, and the
+        // answer to a ping dates its next offer.
         if (item.first_copy && !talk.take(item, now)) everywhere(item.sender, frame_kind::ping, with_time(now));
     } else if (item.kind == frame_kind::pong && body.starts_with(own)) {
         auto sent = time_from(std::string_view(body).substr(session_bytes));
-        if (sent >= time_point{} && sent <= now) from.peers[item.sender].round_trip = now - sent;
+        if (sent >= time_point{} && sent <= now) {
+            from.peers[item.sender].round_trip = now - sent;
+            talk.pong_heard(item, sent);
+        }
         auto probed = std::string_view(body).substr(std::min(body.size(), session_bytes + node::send_time_size));
         if (since && probed == with_time(time_point{duration{static_cast<std::int64_t>(since.value)}}))
             reached.insert(item.sender);

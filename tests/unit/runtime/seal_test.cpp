@@ -6,6 +6,7 @@
 #include "model/timing.hpp"
 #include "node/peers/wire.hpp"
 #include "runtime/key_spread.hpp"
+#include "runtime/key_talk.hpp"
 #include "runtime/seal.hpp"
 
 using namespace mainstay;
@@ -309,6 +310,27 @@ TEST_CASE("a withdrawal that was held back does not undo a later offer") {
     CHECK_FALSE(place.is_newest("n1", "session", 7));
     CHECK(place.is_newest("n2", "session", 7));
     CHECK(place.is_newest("n1", "its next session", 1));
+}
+
+TEST_CASE("an offer of a key that was held back is not taken") {
+    pair_of both;
+    both.meet();
+    int offers = 0;
+    key_talk talk("n1", both.n1.sealing, {.tell = [&offers](const key_news&) { ++offers; }});
+    auto from_n2 = [&both](frame_kind kind) {
+        auto key = both.n2.sealing.seal_for("n1", secret::view_of(key_of(2))).value();
+        return both.n1.open(long_form(both.n2.sealing.seal(kind, key))).value();
+    };
+    CHECK_FALSE(talk.take(from_n2(frame_kind::key_offered), now));
+    talk.pong_heard(from_n2(frame_kind::pong), now);
+    const auto held_back = from_n2(frame_kind::key_offered);
+    const auto later = now + std::chrono::seconds(31);
+    CHECK_FALSE(talk.take(held_back, later));
+    talk.pong_heard(from_n2(frame_kind::pong), later);
+    CHECK_FALSE(talk.take(held_back, later));
+    CHECK(offers == 0);
+    CHECK(talk.take(from_n2(frame_kind::key_offered), later));
+    CHECK(offers == 1);
 }
 
 TEST_CASE("questions to sessions that never answer do not grow for ever") {
