@@ -485,7 +485,8 @@ void world::arbitrate(machine& where, const node::call_plugin& item) {
     auto answer = [this, &where, life, request = item.request](call_outcome outcome, std::string text) {
         if (where.daemon_life == life) deliver(where, node::plugin_answer{request, outcome, std::move(text)});
     };
-    auto& box = arbitrators_[item.instance + (other_arbitrator_for_ == where.name ? " of its own" : "")];
+    const auto& reached = redirected_.try_emplace(item.instance, item.instance).first->second;
+    auto& box = arbitrators_[reached + (other_arbitrator_for_ == where.name ? " of its own" : "")];
     if (!box.record.store) box.record.store = store_id{dice_.next() | 1U};
     if (!box.up || no_arbitrator_for_ == where.name) {
         after(item.timeout, [answer] { answer(call_outcome::unknown, "no answer"); });

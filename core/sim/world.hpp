@@ -116,6 +116,8 @@ public:
     }
     // This node reaches arbitrators of its own under the same names.
     void arbitrator_is_another_for(const std::string& node) { other_arbitrator_for_ = node; }
+    // The requests for `name` reach `other`.
+    void arbitrator_leads_to(const std::string& name, const std::string& other) { redirected_[name] = other; }
     // This node reaches no arbitrator; an empty name mends that.
     void arbitrator_out_of_reach(const std::string& of) { no_arbitrator_for_ = of; }
     // From now on every fence takes this long to answer; 0 = the weather decides.
@@ -323,6 +325,7 @@ private:
         bool up = true;
     };
     std::map<std::string, arbitrator> arbitrators_;
+    std::map<std::string, std::string> redirected_;
     std::string no_arbitrator_for_;
     std::string other_arbitrator_for_;
     std::uint64_t next_admin_ = 1;

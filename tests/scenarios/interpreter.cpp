@@ -218,6 +218,7 @@ void interpreter::command(const words& said) {
     if (verb == "arbitrator") {
         if (said.at(2) == "loses-store") return world().arbitrator_loses_store(name);
         if (said.at(2) == "is-another-for") return world().arbitrator_is_another_for(said.at(3));
+        if (said.at(2) == "leads-to") return world().arbitrator_leads_to(name, said.at(3));
         if (said.at(2) == "is-told") return world().arbitrator_is_told(name, std::stoull(said.at(3)));
         return world().arbitrator_up(name, said.at(2) == "up");
     }

@@ -105,6 +105,17 @@ bool arbitrators::misses_named_store(const view& now) const {
            });
 }
 
+// Two names may lead to one arbitrator: by a mistake, or because somebody redirects the requests for a dead one.
+std::string arbitrators::other_with_store(const view& now, const std::string& name, store_id store) const {
+    for (const auto& item : now.state.config.cluster.arbitrators) {
+        auto other = arbitrators_.find(item.name);
+        if (!store || item.name == name || other == arbitrators_.end()) continue;
+        const auto& known = other->second;
+        if (known.store == store && known.trouble.empty() && !known.changed) return item.name;
+    }
+    return {};
+}
+
 void arbitrators::answered(turn& now, const plugin_answer& item) {
     auto asked = arbitrators_asked_.find(item.request);
     if (asked == arbitrators_asked_.end()) return;
@@ -127,7 +138,13 @@ void arbitrators::answered(turn& now, const plugin_answer& item) {
             known.since = now.at;
         return;
     }
-    known.store = store_id{std::strtoull(field_of(item.text, "store").c_str(), nullptr, 16)};
+    const store_id store{std::strtoull(field_of(item.text, "store").c_str(), nullptr, 16)};
+    if (auto twin = other_with_store(now, name, store); !twin.empty()) {
+        known.trouble = "its answers come from arbitrator " + twin + ", so it is no spare. Check its address or device";
+        known.refuses = true;
+        return;
+    }
+    known.store = store;
     known.told = std::max(known.told, version);
     // After a replacement the leader names the new store within seconds. If it does not, it sees another one.
     if (misses_named_store(now)) {

@@ -44,6 +44,7 @@ public:
 
 private:
     [[nodiscard]] bool misses_named_store(const view& now) const;
+    [[nodiscard]] std::string other_with_store(const view& now, const std::string& name, store_id store) const;
 
     std::map<std::string, arbitrator_view> arbitrators_;
     std::map<request_id, std::pair<std::string, std::uint64_t>>
