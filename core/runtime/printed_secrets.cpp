@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 #include <unordered_set>
+#include <utility>
 
 #include "base/controls.hpp"
 #include "model/secrets.hpp"
@@ -59,7 +60,10 @@ void printed_secrets::hide_in(node::input& item) {
             text = text.substr(0, at) + without_controls(without_values(text.substr(at), values_));
         }
     };
-    if (auto* exit = std::get_if<node::process_exited>(&item)) hide(exit->tail);
+    if (auto* exit = std::get_if<node::process_exited>(&item)) {
+        auto shown = without_values(exit->tail, values_);
+        if (shown != exit->tail) exit->as_printed = std::exchange(exit->tail, std::move(shown));
+    }
     if (auto* answer = std::get_if<node::plugin_answer>(&item))
         quoting_.erase(answer->request) > 0 ? hide_in_output(answer->text) : hide(answer->text);
     if (auto* events = std::get_if<node::plugin_events>(&item))

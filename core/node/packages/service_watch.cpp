@@ -5,6 +5,7 @@
 
 #include "base/broken_script.hpp"
 #include "cluster/service_warnings.hpp"
+#include "model/secrets.hpp"
 #include "model/value.hpp"
 #include "node/packages/exit_text.hpp"
 
@@ -121,6 +122,8 @@ void service_watch::command_runs(request_id process, const terms& now, time_poin
 
 service_watch::verdict service_watch::command_ended(const process_exited& item, const terms& now, time_point at) {
     command_ = {};
+    printed_ = how_it_ended(
+        process_exited{{}, item.code, item.timed_out, item.as_printed.empty() ? item.tail : item.as_printed});
     if (is_awaited()) return ready_ended(item, now, at);
     return ready_unproven_ ? trial_ended(item, now, at) : check_ended(item, now, at);
 }
@@ -274,8 +277,13 @@ service_watch::verdict service_watch::check_failed(const std::string& how, const
 
 // ---- the warning in the status -------------------------------------------------------------------
 
+// The output is compared as it was printed. If a hidden password decided whether the history gets a new entry, the user
+// of the service could test guesses.
 void service_watch::warn(const char* event, std::string text) {
-    untold_ = untold_ || standing_.event != event || standing_.text != text;
+    const auto output_at = text.find(before_output);
+    auto compared = output_at == std::string::npos ? text : text.substr(0, output_at) + printed_;
+    untold_ = untold_ || standing_.event != event || compared_ != compared;
+    compared_ = std::move(compared);
     standing_ = {event, std::move(text)};
 }
 

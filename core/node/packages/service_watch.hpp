@@ -64,7 +64,7 @@ public:
 
     MAINSTAY_FIELDS(stage_, was_ready_, command_, asked_at_, due_, awaited_since_, limit_, late_at_, tell_at_, failed_,
                     said_, failure_, standing_, untold_, unproven_, ready_unproven_, last_check_, alike_, changes_,
-                    saw_repair_)
+                    saw_repair_, printed_, compared_)
 
 private:
     enum class stage : std::uint8_t { idle, awaited, ready, ending, count_ };
@@ -94,7 +94,9 @@ private:
     std::uint32_t failed_ = 0;    // commands in a row
     std::string said_;            // by the last ready command
     std::string failure_;
-    word standing_;  // the warning in the status; no event = none
+    word standing_;         // the warning in the status; no event = none
+    std::string printed_;   // by the last command, with passwords: never show it
+    std::string compared_;  // the text of `standing_`, with passwords too
     bool untold_ = false;
     bool saw_repair_ = false;  // when the command began
     bool unproven_ = false;

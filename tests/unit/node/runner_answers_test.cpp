@@ -94,6 +94,21 @@ TEST_CASE("a start waits for the ready command, and says so") {
     }
 }
 
+TEST_CASE("a new entry in the history does not show whether a command has printed a password") {
+    answers_lab lab;
+    lab.begin();
+    auto prints = [&lab](const std::string& shown, const std::string& as_printed) {
+        REQUIRE(lab.item.process_ended({lab.open.at("run ready:s"), 1, false, shown, as_printed}, lab.now, lab.out));
+        lab.pass(100);
+        return lab.told();
+    };
+    CHECK_THAT(prints("(hidden)", ""), Catch::EndsWith("said: (hidden)"));
+    CHECK_THAT(prints("(hidden)", "right guess"), Catch::EndsWith("said: (hidden)"));
+    CHECK(prints("(hidden)", "right guess").empty());
+    CHECK_THAT(prints("wrong guess", ""), Catch::EndsWith("said: wrong guess"));
+    CHECK(prints("wrong guess", "").empty());
+}
+
 TEST_CASE("a restart during the start gets no more time, and no answer of the former process") {
     answers_lab lab(db_package(1));
     lab.begin();

@@ -19,4 +19,9 @@ TEST_CASE("a name that a user has chosen does not confirm the guess of a passwor
     CHECK(shown("db/filesystem /srv", "kept busy by summer0417") == "kept busy by summer0417");
     CHECK(shown("db/filesystem /srv", "exit 1, said: \nsummer0417") == "exit 1, said:  (hidden)");
     CHECK(shown("strip", "no login with summer0417") == "no login with (hidden)");
+
+    node::input check = node::process_exited{.tail = "try summer0417"};
+    secrets.hide_in(check);
+    CHECK(std::get<node::process_exited>(check).tail == "try (hidden)");
+    CHECK(std::get<node::process_exited>(check).as_printed == "try summer0417");
 }
