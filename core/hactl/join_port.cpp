@@ -47,6 +47,7 @@ result<heard_question> hear_question(int fd, const secret::key& token) {
 struct visitor {
     unique_fd socket;
     std::string address;
+    std::chrono::steady_clock::time_point came = std::chrono::steady_clock::now();
     std::future<result<heard_question>> question;
     ~visitor() { ::shutdown(socket.get(), SHUT_RD); }  // ends that thread
 };
@@ -126,7 +127,8 @@ result<unique_fd> listen_for_joins(std::uint16_t port) {
     return fail(fmt::format("TCP port {}: {}", port, std::strerror(errno)));
 }
 
-void serve_joins(int listener, const secret::key& token, const join_handlers& handlers) {
+void serve_joins(int listener, const secret::key& token, const join_handlers& handlers,
+                 std::chrono::milliseconds question_limit) {
     using namespace std::chrono_literals;
     std::list<visitor> visitors;
     for (auto next_look = std::chrono::steady_clock::now();;) {
@@ -136,8 +138,12 @@ void serve_joins(int listener, const secret::key& token, const join_handlers& ha
         }
         pollfd one{listener, POLLIN, 0};
         if (::poll(&one, 1, visitors.empty() ? 1000 : 10) > 0) accept_visitor(listener, token, visitors);
-        visitors.remove_if([&handlers](visitor& item) {
-            if (item.question.wait_for(0s) != std::future_status::ready) return false;
+        visitors.remove_if([&](visitor& item) {
+            if (item.question.wait_for(0s) != std::future_status::ready) {
+                const bool is_late = std::chrono::steady_clock::now() - item.came > question_limit;
+                if (is_late) handlers.turned_away(item.address, "its request has not come in time");
+                return is_late;
+            }
             auto heard = item.question.get();
             if (heard) (void)heard->talk.say(handlers.answer(item.address, heard->text));
             if (!heard) handlers.turned_away(item.address, heard.error().message);
@@ -157,7 +163,8 @@ result<std::string> ask_inviter(const std::string& host, std::uint16_t port, con
     if (heard) return heard;
     return fail(host + " did not let this machine in: " + heard.error().message +
                 ". Is this the token that the newest hactl cluster invite has shown there? It also ends when a machine "
-                "has used it");
+                "has used it. If the token is right, look at hactl status there: this machine may have been added "
+                "already. Then try again");
 }
 
 }  // namespace mainstay::hactl

@@ -1,6 +1,7 @@
 // The TCP port over which a machine joins. Anybody can connect to it, so a client without the token must not block it.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -20,7 +21,10 @@ struct join_handlers {
     std::function<bool()> is_over;  // asked about once a second
 };
 
-void serve_joins(int listener, const secret::key& token, const join_handlers& handlers);
+// A question has to be complete within `question_limit`. Otherwise somebody on the way could pass it on byte by byte,
+// and have a machine added long after its `join` has failed.
+void serve_joins(int listener, const secret::key& token, const join_handlers& handlers,
+                 std::chrono::milliseconds question_limit = std::chrono::seconds(10));
 
 // One question and its answer. The error names the remedy.
 [[nodiscard]] result<std::string> ask_inviter(const std::string& host, std::uint16_t port, const secret::key& token,

@@ -1,7 +1,10 @@
 // What a new machine and one of the cluster say to each other, and what somebody without the token gets.
 #include "hactl/invitation.hpp"
+#include "hactl/join_port.hpp"
 #include "hactl/letting_in.hpp"
+#include "machine/root_port.hpp"
 
+#include <netinet/in.h>
 #include <sodium.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -48,6 +51,24 @@ TEST_CASE("who has the token is answered, and nobody else") {
     CHECK(answer_to(token, token) == "you said let me in");
     CHECK_FALSE(answer_to(token, new_token()));
     CHECK_FALSE(answer_to(token, token, std::string(300'000, 'x')));  // nobody makes the inviter hold megabytes
+}
+
+TEST_CASE("a request that is passed on byte by byte is turned away") {
+    REQUIRE(sodium_init() >= 0);
+    const runtime::unique_fd listener(::socket(AF_INET, SOCK_STREAM, 0));
+    const runtime::unique_fd relay(::socket(AF_INET, SOCK_STREAM, 0));
+    sockaddr_in address{AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
+    socklen_t size = sizeof address;
+    auto* any = reinterpret_cast<sockaddr*>(&address);
+    REQUIRE((::bind(listener.get(), any, size) == 0 && ::listen(listener.get(), 1) == 0));
+    REQUIRE(::getsockname(listener.get(), any, &size) == 0);
+    REQUIRE((machine::bind_as_root(relay.get(), AF_INET) && ::connect(relay.get(), any, size) == 0));
+    std::string why;
+    join_handlers handlers;
+    handlers.turned_away = [&why](const auto&, const auto& text) { why = text; };
+    handlers.is_over = [&] { return !why.empty() || ::send(relay.get(), "x", 1, MSG_NOSIGNAL) != 1; };
+    serve_joins(listener.get(), {}, handlers, std::chrono::milliseconds(200));
+    CHECK(why == "its request has not come in time");
 }
 
 TEST_CASE("a token is read as people write it") {
