@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "arbitrator/service.hpp"
+#include "machine/own_arguments.hpp"
 
 namespace {
 
@@ -151,6 +152,8 @@ int main(int argc, char** argv) {
         }
         *option->second = words[i + 1];
     }
+    if (!mainstay::machine::hide_own_arguments())
+        say("this kernel lets any user stall the arbitrator: see \"cmdline\" in security.md");
     if (sodium_init() < 0) {
         say("libsodium does not start");
         return 1;

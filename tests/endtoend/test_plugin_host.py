@@ -78,6 +78,8 @@ class PluginHost(MainstayCase):
         self.lab.wait("the script hangs in start", lambda: os.path.exists(f"{self.state}/child"))
         hosts = [pid for pid, argv in self.lab.processes("node1", "mainstay-plugin-host")]
         self.assertEqual(len(hosts), 1)
+        with open(f"/proc/{hosts[0]}/cmdline") as f:
+            self.assertEqual(f.read(), "")  # a user who reads it could stall the plugin
         self.lab.kill("node1", "mainstay-plugin-host")
         self.lab.wait("stop was called", lambda: os.path.exists(f"{self.state}/stops"))
         with open(f"{self.state}/stops") as f:

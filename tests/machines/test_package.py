@@ -89,8 +89,9 @@ class Package(MachinesCase):
         self.on("node1", "apt install ./mainstay_*.deb ./mainstay-arbitrator_*.deb\n"
                          "hactl key new /etc/mainstay-arbitrator/portal.key; systemctl start mainstay-arbitrator")
         self.until("node1", "ss -uln", ":5406")
-        self.assertIn(int(self.on("node1", "ps -o uid= $(pidof mainstay-arbitrator)")), range(100, 1000))
-        rights = self.on("node1", "cat /proc/$(pidof mainstay-arbitrator)/status")
+        self.assertIn(int(self.on("node1", "ps -o uid= $(pgrep mainstay-arbitr)")), range(100, 1000))
+        self.assertEqual("", self.on("node1", "cat /proc/$(pgrep mainstay-arbitr)/cmdline"))
+        rights = self.on("node1", "cat /proc/$(pgrep mainstay-arbitr)/status")
         for line in ("CapBnd:\t" + "0" * 16, "NoNewPrivs:\t1", "Seccomp:\t2"):
             self.assertIn(line, rights)
         # A user holds its port for longer than systemd would usually try.

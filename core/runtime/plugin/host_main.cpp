@@ -15,6 +15,7 @@
 #include <string>
 #include <string_view>
 
+#include "machine/own_arguments.hpp"
 #include "mainstay/values.hpp"
 #include "runtime/plugin/describe.hpp"
 #include "runtime/plugin/host.hpp"
@@ -93,6 +94,7 @@ int main(int argc, char** argv) {
     if (mode == "--users") return mainstay::plugin::keep_user_door(static_cast<int>(socket.value_or(3)));
     if (mode == "--try") return try_out(static_cast<int>(socket.value_or(0)));
     if (directory) return describe(*directory, static_cast<int>(socket.value_or(1)));
+    (void)mainstay::machine::hide_own_arguments();  // the guard warns if that fails
     outlive_sigterm();
     return mainstay::plugin::serve(static_cast<int>(socket.value_or(3)));
 }

@@ -318,7 +318,7 @@ class Lab:
         for pid in pids:
             try:
                 with open(f"/proc/{pid}/cmdline") as f:
-                    # The guard and the daemon hide their arguments.
+                    # The programs of Mainstay hide their arguments.
                     argv = f.read().split("\0")[:-1] or [os.readlink(f"/proc/{pid}/exe").removesuffix(" (deleted)")]
             except OSError:
                 continue
