@@ -109,6 +109,15 @@ TEST_CASE("partial starts survive as bytes, are a part of plans, and are not the
     CHECK_FALSE(cluster::coherent(odd));
 }
 
+TEST_CASE("more restarts than service_restart block no change that leaves that number as it is") {
+    partly_lab lab;
+    lab.run("fill", n1);
+    REQUIRE(lab.say(cluster::service_restarted{"fill", {1}, "s", 4, ""}).accepted);
+    auto other = text();
+    other.replace(other.find("service_restart 3"), 17, "service_restart 3\nservice_halt_timeout 77");
+    CHECK(lab.say(cluster::configure{other, {}}).refusal.empty());
+}
+
 TEST_CASE("restarts are counted anew, of one service or of all; a smaller service_restart can then be had") {
     partly_lab lab;
     lab.run("fill", n1);
