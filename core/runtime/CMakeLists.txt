@@ -14,6 +14,9 @@ mainstay_library(runtime
   key_spread.cpp
   key_talk.cpp
   links.cpp
+  links_health.cpp
+  links_receiving.cpp
+  links_sending.cpp
   machine_watch.cpp
   node_reports.cpp
   own_files.cpp

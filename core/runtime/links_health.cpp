@@ -1,0 +1,102 @@
+// Which links work? The heartbeat thread tells that to the core and to the status.
+#include <algorithm>
+#include <utility>
+
+#include "base/controls.hpp"
+#include "runtime/links_worker.hpp"
+
+namespace mainstay::runtime {
+
+bool links::worker::has_brought(const link& on, const std::string& peer, time_point now,
+                                time_point peer_record::*what) {
+    auto found = on.peers.find(peer);
+    return found != on.peers.end() && found->second.*what >= now - 4 * on.beat_period - duration{1'000'000};
+}
+
+// A link that passes only pings would not keep the peer alive. So while some link brings its beats, only beats count.
+time_point peer_record::*links::worker::sign_of_life(const std::string& peer, time_point now) const {
+    auto beats = [&](const auto& on) { return has_brought(*on, peer, now, &peer_record::beat); };
+    return std::any_of(list.begin(), list.end(), beats) ? &peer_record::beat : &peer_record::heard;
+}
+
+// Nothing fails while another link works; the next fault would cut the node off. Of who is heard nowhere a link says
+// nothing.
+bool links::worker::is_dead(link& item, time_point now) const {
+    constexpr duration patience{10'000'000};
+    bool here = false;
+    bool elsewhere = false;
+    for (const auto& peer : item.names) {
+        if (peer == name) continue;
+        // A dead link works again only when beats come over it.
+        auto sign = item.dead && is_in_audience(item, peer) ? &peer_record::beat : sign_of_life(peer, now);
+        here = here || has_brought(item, peer, now, sign);
+        elsewhere = elsewhere ||
+                    std::any_of(list.begin(), list.end(), [&](const auto& on) { return has_brought(*on, peer, now); });
+    }
+    if (here || (!elsewhere && !item.dead)) item.quiet_since = never;
+    if (!here && elsewhere) item.quiet_since = std::min(item.quiet_since, now);
+    // It works again when something comes over it, not when the others are silent as well.
+    item.dead = !here && (item.dead || (item.quiet_since != never && now - item.quiet_since > patience));
+    return item.dead;
+}
+
+// Faults of our own links are reported at once, or this node would think that the others are dead (D5).
+void links::worker::tell_faults(time_point at) {
+    node::links_seen now;
+    now.links.assign(unusable.begin(), unusable.end());
+    for (const auto& item : list) {
+        auto state = item->transport.link_state();
+        auto text = state.text.empty() ? std::string("down") : without_controls(std::move(state.text));
+        now.links.emplace_back(item->config.name, state.local_fault ? std::move(text) : std::string());
+        auto is_heard = [&](const std::string& peer) { return has_brought(*item, peer, at); };
+        if (item->names.size() > 1 && std::none_of(item->names.begin(), item->names.end(), is_heard))
+            now.quiet.insert(item->config.name);
+        for (const auto& peer : item->names)
+            if (peer != name && is_in_audience(*item, peer) && !is_heard(peer)) now.missed.insert(peer);
+    }
+    now.since = since;
+    now.reached.assign(reached.begin(), reached.end());
+    for (auto& item : list)
+        if (is_dead(*item, at)) now.dead.push_back(item->config.name);
+    constexpr duration lately{60'000'000};  // few of their datagrams come through
+    std::erase_if(unlisted, [&](const auto& item) { return at - item.second > lately; });
+    for (const auto& [node, when] : unlisted) now.unlisted.push_back(node);
+    if (now.links == told.links && now.since == told.since && now.reached == told.reached && now.dead == told.dead &&
+        now.unlisted == told.unlisted && now.quiet == told.quiet && now.missed == told.missed)
+        return;
+    told = now;
+    tell.seen(std::move(now));
+}
+
+std::vector<link_status> links::worker::status(time_point now) const {
+    std::vector<link_status> out_list;
+    for (const auto& item : list) {
+        auto state = item->transport.link_state();
+        link_status one{item->config.name, item->config.plugin,
+                        state.local_fault, without_controls(state.text),
+                        item->beat_period, {}};
+        for (const auto& param : item->config.params)
+            if (param.name == "port" && one.plugin == "heartbeat-udp") one.udp_port = param.value;
+        for (const auto& peer : std::set<std::string>(item->names.begin(), item->names.end())) {
+            // No beats are expected of a learner that gets none from us. Without a cluster all are of interest.
+            if (peer == name || (!says_hello && !is_in_audience(*item, peer))) continue;
+            auto found = item->peers.find(peer);
+            peer_status status;
+            status.name = peer;
+            status.loss_percent = 100;
+            if (found != item->peers.end()) {
+                const auto sign = sign_of_life(peer, now);
+                status.heard = found->second.*sign;
+                status.unreadable = found->second.unreadable;
+                status.round_trip = found->second.round_trip;
+                if (has_brought(*item, peer, now, &peer_record::beat) || (sign == &peer_record::heard && !item->dead))
+                    status.loss_percent = found->second.beats.percent(now, item->beat_period);
+            }
+            one.peers.push_back(std::move(status));
+        }
+        out_list.push_back(std::move(one));
+    }
+    return out_list;
+}
+
+}  // namespace mainstay::runtime

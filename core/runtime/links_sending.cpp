@@ -1,0 +1,161 @@
+// What the heartbeat thread sends, and to whom: beats, data, greetings and pings.
+#include <algorithm>
+#include <utility>
+
+#include "base/limits.hpp"
+#include "node/peers/wire.hpp"
+#include "runtime/links_worker.hpp"
+
+namespace mainstay::runtime {
+
+namespace {
+
+constexpr duration ping_period{1'000'000};
+constexpr duration probe_period{200'000};  // of new links beside former ones
+constexpr unsigned long_form_every = 16;
+
+}  // namespace
+
+bytes links::worker::with_time(time_point at) {
+    bytes out;
+    node::append_send_time(out, at);
+    return out;
+}
+
+void links::worker::put(link& on, std::uint32_t peer, send_kind kind, const bytes& sealed) {
+    bool whole = !on.slow || on.sent++ % long_form_every == 0;
+    give(on, peer, kind, whole ? long_form(sealed) : short_form(sealed));
+}
+
+void links::worker::give(link& on, std::uint32_t peer, send_kind kind, const bytes& datagram) {
+    if (datagram.size() > on.transport.mtu()) return;
+    on.transport.send(boot_now(), peer, kind, datagram);
+    // What a busy line has queued is sent by tick, which must be asked again when it had nothing to do.
+    on.next_tick = time_point::min();
+}
+
+std::vector<std::uint32_t> links::worker::ends_of(const link& on, const std::string& peer) {
+    std::vector<std::uint32_t> out;
+    for (std::size_t i = 0; i < on.names.size(); ++i)
+        if (on.names[i] == peer) out.push_back(static_cast<std::uint32_t>(i));
+    return out;
+}
+
+void links::worker::put(link& on, const std::string& peer, send_kind kind, const bytes& sealed) {
+    for (auto end : ends_of(on, peer)) put(on, end, kind, sealed);
+}
+
+void links::worker::everywhere(const std::string& to, frame_kind frame, bytes body) {
+    auto sealed = sealing.seal(frame, std::move(body), to);
+    for (auto& item : list) {
+        if (to.empty()) {
+            put(*item, plugin::heartbeat_link::all_peers, send_kind::log, sealed);
+        } else {
+            greet_outsider(*item, to);
+            put(*item, to, send_kind::log, sealed);
+        }
+    }
+}
+
+// The next one comes by the new period: others have it already.
+void links::worker::beats_every(duration period, time_point now) {
+    beat_period = period;
+    next_beat = std::min(next_beat, now + period);
+}
+
+// All links share this thread. One slow call may be the machine's fault, but not several in a row.
+time_point links::worker::tick(link& item, time_point now) {
+    constexpr duration slow{20'000};
+    const auto begun = boot_now();
+    const auto next = item.transport.tick(now);
+    const auto took = boot_now() - begun;
+    item.slow_ticks = took > slow ? item.slow_ticks + 1 : 0;
+    if (item.slow_ticks == 3)
+        tell.log("error", "link " + item.config.name + ": its plugin blocks for " +
+                              std::to_string(took.count() / 1000) + " ms, and so delays the heartbeats of all links");
+    return next;
+}
+
+// One beat, the same bytes on every link that is due.
+void links::worker::send_beat(const bytes& published, duration waited, time_point now, bool all) {
+    auto sealed = sealing.seal(frame_kind::beat, node::beat_to_send(published, waited, boot_now()));
+    for (auto& item : list) {
+        bool due = now + beat_period / 4 >= item->next_beat;
+        if (!due && !(all && !item->slow)) continue;
+        // By the same clock as the beats: one that came late must not make the next one look early, and be left out.
+        auto period = std::min(item->beat_period, std::max(beat_period, item->shortest_period));
+        if (due) item->next_beat = std::max(item->next_beat + period, now + period / 2);
+        for (auto end : audience_on(*item)) {
+            put(*item, end, send_kind::beat, sealed);
+            if (now < known_at && !item->slow) greet(*item, end);
+        }
+        greet_next(*item, says_hello ? &sealed : nullptr);
+    }
+}
+
+bool links::worker::is_in_audience(const link& on, const std::string& peer) const {
+    return !audience || on.names.size() <= limits::all_hear_all ||
+           std::find(audience->begin(), audience->end(), peer) != audience->end();
+}
+
+std::vector<std::uint32_t> links::worker::audience_on(const link& on) const {
+    if (!audience || on.names.size() <= limits::all_hear_all) return {plugin::heartbeat_link::all_peers};
+    std::vector<std::uint32_t> ends;
+    for (const auto& peer : *audience)
+        for (auto end : ends_of(on, peer)) ends.push_back(end);
+    return ends;
+}
+
+// A greeting names our session. It is repeated, because each one may be lost.
+void links::worker::greet(link& on, std::uint32_t peer) {
+    for (const auto& word : sealing.hello()) give(on, peer, send_kind::log, word);
+}
+
+// With each beat one node outside the audience is greeted. So all nodes come to know each other's sessions, which a
+// change of the key needs.
+void links::worker::greet_next(link& on, const bytes* hello) {
+    on.in_turn = (on.in_turn + 1) % on.names.size();
+    const auto& peer = on.names[on.in_turn];
+    if (peer == name || is_in_audience(on, peer)) return;
+    auto end = static_cast<std::uint32_t>(on.in_turn);
+    greet(on, end);
+    if (hello != nullptr) put(on, end, send_kind::beat, *hello);
+}
+
+// A node that gets no beats may not know our session yet. The message is lost then, and its repetition gets through.
+void links::worker::greet_outsider(link& on, const std::string& peer) {
+    if (is_in_audience(on, peer)) return;
+    auto now = boot_now();
+    auto& greeted_at = on.peers[peer].greeted;
+    if (greeted_at != time_point::min() && now - greeted_at < probe_period) return;
+    greeted_at = now;
+    for (auto end : ends_of(on, peer)) greet(on, end);
+}
+
+void links::worker::ping(time_point now) {
+    for (auto& item : list) {
+        if (now < item->next_ping) continue;
+        // A ping only measures, and costs three datagrams.
+        auto usual = item->names.size() > limits::all_hear_all ? 5 * ping_period : ping_period;
+        auto period = since && !item->slow ? probe_period : usual;
+        item->next_ping = now + std::max(period, 16 * item->beat_period / (item->slow ? 1 : 16));
+        if (since) probe(*item);
+        auto sealed = sealing.seal(frame_kind::ping, with_time(boot_now()));
+        for (auto end : audience_on(*item)) {
+            greet(*item, end);
+            put(*item, end, send_kind::log, sealed);
+        }
+    }
+}
+
+// An answer shows that the other node is there at this very end. The log's entry names what was asked.
+void links::worker::probe(link& on) {
+    for (std::size_t i = 0; i < on.names.size(); ++i) {
+        if (!on.current[i] || on.names[i] == name || !is_in_audience(on, on.names[i])) continue;
+        auto body = with_time(boot_now()) + with_time(time_point{duration{static_cast<std::int64_t>(since.value)}});
+        put(on, static_cast<std::uint32_t>(i), send_kind::log,
+            sealing.seal(frame_kind::ping, std::move(body), on.names[i]));
+    }
+}
+
+}  // namespace mainstay::runtime
