@@ -14,8 +14,3 @@ target_link_libraries(test_policy PRIVATE mainstay_policy mainstay_test_options)
 target_include_directories(test_policy PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
 add_test(NAME unit_policy COMMAND test_policy)
 set_tests_properties(unit_policy PROPERTIES LABELS unit)
-
-# Its random clusters take minutes without this: the linker takes the standard containers from the test's own files.
-if(MAINSTAY_SANITIZE)
-  target_compile_options(test_policy PRIVATE -O1)
-endif()
