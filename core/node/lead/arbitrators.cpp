@@ -140,10 +140,17 @@ void arbitrators::answered(turn& now, const plugin_answer& item) {
     }
     const store_id store{std::strtoull(field_of(item.text, "store").c_str(), nullptr, 16)};
     if (auto twin = other_with_store(now, name, store); !twin.empty()) {
-        known.trouble = "its answers come from arbitrator " + twin + ", so it is no spare. Check its address or device";
+        known.trouble = "it and " + twin + " lead to the same disk or machine, so there is no spare. Check both";
         known.refuses = true;
         return;
     }
+    // A new leader knows no stores yet. An alarm ends only when this answer can be compared with the others.
+    auto is_unknown = [&known](const auto& other) {
+        return &other.second != &known && other.second.open && !other.second.store && other.second.trouble.empty();
+    };
+    if (now.state.alarms.contains(cluster::arbitrator_alarm(name, now.self.name)) &&
+        std::any_of(arbitrators_.begin(), arbitrators_.end(), is_unknown))
+        return;
     known.store = store;
     known.told = std::max(known.told, version);
     // After a replacement the leader names the new store within seconds. If it does not, it sees another one.

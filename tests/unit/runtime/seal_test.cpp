@@ -317,9 +317,9 @@ TEST_CASE("an offer of a key that was held back is not taken") {
     both.meet();
     int offers = 0;
     key_talk talk("n1", both.n1.sealing, {.tell = [&offers](const key_news&) { ++offers; }});
-    auto from_n2 = [&both](frame_kind kind) {
+    auto from_n2 = [&both](frame_kind what) {
         auto key = both.n2.sealing.seal_for("n1", secret::view_of(key_of(2))).value();
-        return both.n1.open(long_form(both.n2.sealing.seal(kind, key))).value();
+        return both.n1.open(long_form(both.n2.sealing.seal(what, key))).value();
     };
     CHECK_FALSE(talk.take(from_n2(frame_kind::key_offered), now));
     talk.pong_heard(from_n2(frame_kind::pong), now);
