@@ -8,6 +8,13 @@ start) su - postgres -c 'setsid -f sleep 5000' ;;
 stop) sleep 1; su - postgres -c 'pkill -xf "sleep 5000"' ;;
 esac
 """
+# The daemon dies after it has stored the detach, and before its answer.
+UNANSWERED_DETACH = """#!/bin/sh
+case $* in
+"node detach node1 --reason "*) /opt/hactl "$@"; pkill -KILL mainstayd; exit 3 ;;
+*) exec /opt/hactl "$@" ;;
+esac
+"""
 
 
 class Service(MachinesCase):
@@ -51,6 +58,14 @@ class Service(MachinesCase):
 
         # A restart in the middle of a reload does not leave the node detached.
         self.on("node1", "/usr/lib/mainstay/service-steps detach 'systemctl reload'; systemctl restart mainstay")
+        self.assertNotIn("detached", self.on("node1", "hactl status", check=False))
+
+        # Nor does a reload that never learns whether it has detached the node.
+        self.on("node1", "mv /usr/sbin/hactl /opt")
+        self.machines.write("node1", "/usr/sbin/hactl", UNANSWERED_DETACH, 0o755)
+        self.refused("node1", "systemctl reload mainstay")
+        self.on("node1", "test -e /run/mainstay-upgrade.failed; mv /opt/hactl /usr/sbin")
+        self.until("node1", "systemctl is-active attach-mainstay", "inactive")
         self.assertNotIn("detached", self.on("node1", "hactl status", check=False))
 
         self.on("node1", "hactl node detach node1 --reason work")
