@@ -179,6 +179,7 @@ void guard::wait_for_something() {
 
 void guard::turn() {
     now_us_ = boot_time_us();
+    log_patience_ = {};
     looks_.begin_turn();
     if (looks_.came_late()) use_late_look();
     read_signals();
@@ -669,7 +670,7 @@ std::shared_ptr<log_file> guard::log_of(const std::string& path) {
     if (!log) {
         // Who empties /var/log because a disk is full must not lose all that comes afterwards.
         (void)make_directories(options_.log_dir, log_directory_mode);
-        log = std::make_shared<log_file>(path, options_.log_bytes_max);
+        log = std::make_shared<log_file>(path, options_.log_bytes_max, &log_patience_);
         known = log;
     }
     return log;

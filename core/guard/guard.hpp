@@ -148,6 +148,7 @@ private:
     std::vector<unique_fd> reserved_port_;
     std::set<int> ready_;        // the descriptors that have ended the last wait
     bool child_changed_ = true;  // a SIGCHLD has come since the processes were looked at
+    log_patience log_patience_;
     std::unique_ptr<log_file> own_log_;
     std::uint64_t lines_lost_ = 0;  // on the way to the journal
 

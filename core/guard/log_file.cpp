@@ -17,8 +17,7 @@ namespace mainstay::guard {
 
 namespace {
 
-constexpr std::chrono::milliseconds disk_patience{100};  // once
-constexpr std::chrono::seconds writer_idle{1};           // after it the thread ends
+constexpr std::chrono::seconds writer_idle{1};  // after it the thread ends
 constexpr std::size_t waiting_max = 1U << 20U;
 
 // One file, as it is written at once.
@@ -85,28 +84,34 @@ class log_file::writer {
 public:
     writer(std::string path, std::uint64_t bytes_max) : path_(std::move(path)), bytes_max_(bytes_max) {}
 
-    static void take(const std::shared_ptr<writer>& self, std::string_view text) {
+    static void take(const std::shared_ptr<writer>& self, std::string_view text, log_patience& patience) {
         std::unique_lock lock(self->mutex_);
         if (self->waiting_.size() + text.size() > waiting_max) {
             self->lost_ += text.size();
             return;
         }
+        const auto begin = std::chrono::steady_clock::now();
+        if (self->is_written()) self->behind_since_ = begin;
         self->waiting_ += text;
         if (!self->runs_) self->runs_ = run_beside([self] { self->run(); });
         if (!self->runs_) return self->write_all(lock);
         self->wake_.notify_all();
-        if (self->hangs_) return;
-        auto written = [&self] { return self->waiting_.empty() && !self->busy_; };
-        self->hangs_ = !self->written_.wait_for(lock, disk_patience, written);
-        if (self->hangs_) self->trouble_ = self->path_ + ": its disk does not answer";
+        if (self->hangs() || patience.left.count() <= 0) return;
+        self->written_.wait_for(lock, patience.left, [&self] { return self->is_written(); });
+        patience.left -= std::chrono::steady_clock::now() - begin;
     }
 
     std::string trouble() {
         std::lock_guard lock(mutex_);
-        return trouble_;
+        return hangs() ? path_ + ": its disk does not answer" : trouble_;
     }
 
 private:
+    [[nodiscard]] bool is_written() const { return waiting_.empty() && !busy_; }
+    [[nodiscard]] bool hangs() const {
+        return !is_written() && std::chrono::steady_clock::now() - behind_since_ >= log_patience().left;
+    }
+
     void run() {
         std::unique_lock lock(mutex_);
         while (wake_.wait_for(lock, writer_idle, [this] { return !waiting_.empty(); })) write_all(lock);
@@ -124,7 +129,6 @@ private:
             trouble_ = std::move(wrong);
         }
         busy_ = false;
-        hangs_ = false;
         written_.notify_all();
     }
 
@@ -136,15 +140,18 @@ private:
     std::string waiting_;
     std::string trouble_;
     std::uint64_t lost_ = 0;
-    bool runs_ = false;   // its thread
-    bool busy_ = false;   // ... is writing
-    bool hangs_ = false;  // ... and did not come back in time
+    bool runs_ = false;  // its thread
+    bool busy_ = false;  // ... is writing
+    std::chrono::steady_clock::time_point behind_since_;
 };
 
-log_file::log_file(std::string path, std::uint64_t bytes_max)
-    : path_(std::move(path)), writer_(std::make_shared<writer>(path_, bytes_max)) {}
+log_file::log_file(std::string path, std::uint64_t bytes_max, log_patience* shared)
+    : path_(std::move(path)), shared_(shared), writer_(std::make_shared<writer>(path_, bytes_max)) {}
 
-void log_file::write(std::string_view text) { writer::take(writer_, text); }
+void log_file::write(std::string_view text) {
+    log_patience own;
+    writer::take(writer_, text, shared_ != nullptr ? *shared_ : own);
+}
 
 std::string log_file::trouble() const { return writer_->trouble(); }
 

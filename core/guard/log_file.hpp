@@ -6,6 +6,7 @@
 // file is open only while something is written, because a package may want to unmount the file system that it is on.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -13,13 +14,19 @@
 
 namespace mainstay::guard {
 
+// How long the guard may still wait for logs in this turn. All logs share it, so many slow writes don't add up.
+struct log_patience {
+    std::chrono::nanoseconds left = std::chrono::milliseconds(100);
+};
+
 class log_file {
 public:
     static constexpr std::uint64_t bytes_max_default = 10U << 20U;
 
-    explicit log_file(std::string path, std::uint64_t bytes_max = bytes_max_default);
+    // Without `shared`, each write has the whole patience.
+    explicit log_file(std::string path, std::uint64_t bytes_max = bytes_max_default, log_patience* shared = nullptr);
 
-    // Returns when the text is written. If the disk hangs, it returns soon, and the text is written later or lost.
+    // Returns when the text is written. If the patience ends before, the text is written later or lost.
     void write(std::string_view text);
 
     [[nodiscard]] const std::string& path() const { return path_; }
@@ -33,6 +40,7 @@ public:
 private:
     std::string path_;
     std::string told_;
+    log_patience* shared_;
     std::shared_ptr<writer> writer_;  // outlives this object if a write hangs
 };
 

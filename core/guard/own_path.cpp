@@ -94,19 +94,28 @@ result<place> place_of(const std::string& path) {
 }
 
 result<unique_fd> open_to_append(const place& where) {
-    // A fifo or a terminal in the place of the file must not block us.
-    constexpr int flags = O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY;
+    constexpr int flags = O_WRONLY | O_APPEND | O_CLOEXEC | O_NONBLOCK;
     // In a user's directory, that user decides about the group of a new file, and about its ACL.
     struct stat folder {};
     bool own_folder = ::fstat(where.directory.get(), &folder) == 0 && is_ours(folder);
-    unique_fd file(::openat(where.directory.get(), where.name.c_str(), flags, own_folder ? 0640 : 0600));
-    if (!file) return fail(errno == ELOOP ? "a symbolic link" : std::strerror(errno));
+    // The file is checked before it is really opened. The opening of a fifo waits for a lock that its owner can hold.
+    auto find = [&where] {
+        return ::openat(where.directory.get(), where.name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    };
+    int found = find();
+    if (found < 0 && errno == ENOENT)
+        found = ::openat(where.directory.get(), where.name.c_str(), flags | O_CREAT | O_EXCL, own_folder ? 0640 : 0600);
+    if (found < 0 && errno == EEXIST) found = find();
+    const unique_fd named(found);
     struct stat held {};
-    if (::fstat(file.get(), &held) != 0 || !S_ISREG(held.st_mode)) return fail("not a regular file");
+    if (!named || ::fstat(named.get(), &held) != 0) return fail(std::strerror(errno));
+    if (!S_ISREG(held.st_mode)) return fail(S_ISLNK(held.st_mode) ? "a symbolic link" : "not a regular file");
     if (!is_ours(held)) return fail("it belongs to another user");
     if (held.st_nlink > 1) return fail("the file has another name as well");
     // These bits stay when root writes. The output of a user's service would become a program that runs as root.
     if ((held.st_mode & (S_ISUID | S_ISGID)) != 0) return fail("the file is set-user-id or set-group-id");
+    unique_fd file(::open(("/proc/self/fd/" + std::to_string(named.get())).c_str(), flags));
+    if (!file) return fail(std::strerror(errno));
     return file;
 }
 

@@ -1,3 +1,5 @@
+#include <fcntl.h>
+#include <poll.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -68,6 +70,28 @@ TEST_CASE("where nothing can be written, the text is lost and the reason kept") 
     log_file pipe(d.file("pipe"));
     pipe.write("text");
     CHECK_FALSE(pipe.trouble().empty());
+}
+
+TEST_CASE("a fifo in the place of a log is not even opened") {
+    directory d;
+    REQUIRE(::mkfifo(d.file("pipe").c_str(), 0600) == 0);
+    const unique_fd reader(::open(d.file("pipe").c_str(), O_RDONLY | O_NONBLOCK));
+    CHECK_FALSE(open_to_append(place_of(d.file("pipe")).value()));
+    pollfd hangup{reader.get(), POLLIN, 0};  // comes when a writer has been there
+    CHECK(::poll(&hangup, 1, 0) == 0);
+}
+
+TEST_CASE("all logs share one patience; without any, a text is written later") {
+    directory d;
+    log_patience shared{std::chrono::nanoseconds(1)};
+    log_file(d.file("a.log"), 100, &shared).write("one\n");
+    const auto used_up = shared.left;
+    REQUIRE(used_up.count() <= 0);
+    log_file(d.file("b.log"), 100, &shared).write("two\n");
+    CHECK(shared.left == used_up);
+    auto both = [&d] { return read_file(d.file("a.log")) + read_file(d.file("b.log")); };
+    for (int i = 0; i < 6000 && both() != "one\ntwo\n"; ++i) ::poll(nullptr, 0, 10);  // pace: a log has no event
+    CHECK(both() == "one\ntwo\n");
 }
 
 TEST_CASE("a log leads to no other file, whoever owns its directory") {
