@@ -7,10 +7,13 @@
 #include <cerrno>
 #include <cstring>
 #include <ctime>
+#include <filesystem>
 #include <iterator>
 #include <map>
 #include <sstream>
 #include <utility>
+
+#include "runtime/own_files.hpp"
 
 namespace mainstay::runtime {
 
@@ -22,6 +25,21 @@ std::string with_commas(const std::vector<std::string>& names) {
     return text;
 }
 
+// That file names the key that was in use when key.next was stored.
+std::string predecessor_file(const std::string& next_file) { return next_file + ".after"; }
+
+void remove_next(const std::string& next_file) {
+    if (::unlink(next_file.c_str()) == 0 || errno == ENOENT) ::unlink(predecessor_file(next_file).c_str());
+}
+
+// A node can miss the end of a change, and get a later key by hand. Its key.next must open nothing then.
+bool is_outdated(const std::string& next_file, const std::string& key_file, const seal_key& key) {
+    if (auto named = read_text(predecessor_file(next_file)); named.unreadable.empty())
+        return named.text != secret::name_of(key);
+    std::error_code none;  // an earlier build has written no such file
+    return std::filesystem::last_write_time(next_file, none) < std::filesystem::last_write_time(key_file, none);
+}
+
 }  // namespace
 
 result<cluster_keys> read_cluster_keys(const std::string& config_dir) {
@@ -30,6 +48,10 @@ result<cluster_keys> read_cluster_keys(const std::string& config_dir) {
     cluster_keys out{*key, {}};
     auto next = config_dir + "/key.next";
     if (::access(next.c_str(), F_OK) != 0) return out;
+    if (is_outdated(next, config_dir + "/key", *key)) {
+        remove_next(next);
+        return out;
+    }
     auto read = secret::read_key_file(next);
     if (!read) return tl::make_unexpected(read.error());
     out.next = *read;
@@ -50,7 +72,7 @@ void key_change::begin(const std::vector<std::string>& nodes, handlers tell) {
 void key_change::heard(const key_news& item) {
     if (const auto* offered = std::get_if<key_offered>(&item)) {
         auto kept = store_key_in_use();
-        if (kept) kept = secret::write_key_file(next_file(), offered->key);
+        if (kept) kept = store_next(offered->key);
         if (!kept) return log_("error", "the cluster's next key is not taken: " + kept.error().message);
         if (auto name = secret::name_of(offered->key); name != offered_) {
             log_("info", offered->from + " offers a new key for the cluster");
@@ -63,7 +85,7 @@ void key_change::heard(const key_news& item) {
     } else if (const auto* used = std::get_if<key_use_end>(&item)) {
         if (auto asker = std::exchange(asker_, {})) asker->followed(with_commas(used->missing));
     } else if (std::holds_alternative<next_key_given_up>(item)) {
-        if (store_key_in_use()) ::unlink(next_file().c_str());
+        if (store_key_in_use()) remove_next(next_file());
     } else if (auto kept = keep(); !kept) {
         if (auto key = secret::read_key_file(next_file())) in_use_ = secret::name_of(*key);
         log_("error", "others use the cluster's new key, and so does this node until it restarts: " +
@@ -89,12 +111,18 @@ void key_change::spread(const key_spread_end& item) {
     if (!item.missing.empty())
         return done(fail(as_before + "no word came from " + with_commas(item.missing) +
                          " in 15 s that it has the new one. To leave a node out: --without NODE"));
-    auto kept = secret::write_key_file(next_file(), fresh_);
+    auto kept = store_next(fresh_);
     if (kept) kept = keep();
     if (!kept) return done(tl::make_unexpected(kept.error()));
     asker_ = std::move(asker);
     links_.use_next_key(nodes_);  // the others hear it, and do the same
     done(secret::name_of(fresh_));
+}
+
+result<void> key_change::store_next(const seal_key& next) const {
+    const auto file = predecessor_file(next_file());
+    auto named = read_text(file).text == in_use_ ? result<void>() : write_private_file(file, in_use_);
+    return named ? secret::write_key_file(next_file(), next) : named;
 }
 
 // If an earlier change could not replace the key file, key.next is the only copy of the key in use.
@@ -109,6 +137,7 @@ result<void> key_change::store_key_in_use() {
 result<void> key_change::keep() {
     if (::rename(next_file().c_str(), file_.c_str()) != 0)
         return fail(file_ + " can't be written: " + std::strerror(errno));
+    remove_next(next_file());
     if (auto key = secret::read_key_file(file_)) in_use_ = secret::name_of(*key);
     log_("info", "the cluster has another key");
     return {};

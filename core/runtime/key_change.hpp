@@ -10,7 +10,8 @@
 
 namespace mainstay::runtime {
 
-// Reads `key` from /etc/mainstay, and `key.next` while a new key is being distributed.
+// Reads `key` from /etc/mainstay, and `key.next` while a new key is being distributed. It removes a `key.next` that was
+// meant to follow another key.
 [[nodiscard]] result<cluster_keys> read_cluster_keys(const std::string& config_dir);
 
 class key_change {
@@ -44,6 +45,7 @@ public:
 private:
     [[nodiscard]] std::string next_file() const { return file_ + ".next"; }
     void spread(const key_spread_end& item);
+    result<void> store_next(const seal_key& next) const;
     result<void> keep();
     result<void> store_key_in_use();
 

@@ -180,7 +180,7 @@ class NewKey(Services):
 
     def an_old_offer_blocks_nothing(self):
         self.lab.write("node2", "/etc/mainstay/key.next", "ab" * 32 + "\n", 0o600)
-        self.lab.run("node2", "touch", "-d", "1 hour ago", "/etc/mainstay/key.next")
+        self.lab.run("node2", "touch", "-d", "1 hour ago", "/etc/mainstay/key.next", "/etc/mainstay/key")
         joined = len(self.kinds("node3", kind="node_joined"))
         self.lab.kill("node2", "mainstayd")
         self.lab.wait("its next daemon is in", lambda: len(self.kinds("node3", kind="node_joined")) > joined)

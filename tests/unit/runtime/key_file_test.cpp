@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "model/syntax/parse.hpp"
+#include "runtime/key_change.hpp"
 #include "runtime/program_files.hpp"
 #include "secret/key.hpp"
 #include "temp_dir.hpp"
@@ -66,4 +67,16 @@ TEST_CASE("the check warns of logs and keys that others may change") {
     REQUIRE(found.size() == 2);
     CHECK(to_text(found[0]).starts_with("a.conf:4: warning: script_log_file: anybody may change /app/log on n1"));
     CHECK(found[1].message.starts_with("anybody may change /app/key on n1"));
+}
+
+TEST_CASE("a next key that was left behind counts no more when the key is replaced by hand") {
+    temp_dir dir;
+    REQUIRE(secret::write_key_file(dir.path + "/key", {1}));
+    runtime::links links("n1", {}, "", {});
+    auto unheard = [](const auto&, const auto&) {};
+    runtime::key_change(dir.path, secret::name_of({1}), links, unheard, unheard).heard(runtime::key_offered{"n2", {2}});
+    CHECK(runtime::read_cluster_keys(dir.path).value().next == secret::key{2});
+    REQUIRE(secret::write_key_file(dir.path + "/key", {3}));
+    CHECK_FALSE(runtime::read_cluster_keys(dir.path).value().next);
+    CHECK(::access((dir.path + "/key.next").c_str(), F_OK) != 0);
 }
