@@ -57,10 +57,6 @@ result<arb::key_ring> read_keys(const std::string& directory) {
         ring[arb::id_of(*key)] = *key;
     }
     if (code) return fail(directory + ": " + code.message());
-    if (ring.empty())
-        return fail(directory + " holds no *.key file that can be used; hactl key new " + directory +
-                    "/NAME.key makes one, to be copied to " +
-                    "the nodes of that cluster as /etc/mainstay/arbitrator.key");
     return ring;
 }
 
@@ -107,6 +103,9 @@ bool answer_all(int fd, arb::service& service) {
 
 int serve(const options& chosen) {
     auto keys = read_keys(chosen.key_dir);
+    if (keys && keys->empty())
+        keys = fail(chosen.key_dir + " holds no *.key file that can be used; hactl key new " + chosen.key_dir +
+                    "/NAME.key makes one, to be copied to the nodes of that cluster as /etc/mainstay/arbitrator.key");
     auto kept = arb::records::open(chosen.state_dir);
     auto socket = open_socket(chosen);
     if (!keys || !kept || !socket) {

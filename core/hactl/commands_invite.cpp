@@ -45,20 +45,21 @@ public:
             guest_ = name;
             guest_secret_ = secret;
         }
-        if (out.contains("error"))
-            note_refusal(refused_with_token_, name + " at " + address + " was not let in: " + text_of(out, "error"));
-        if (!out.contains("error")) note(name + " at " + address + " is let in");
+        constexpr std::size_t name_max = 100;  // a longer one could push the address off the line
+        note_counted(uses_of_token_,
+                     name.substr(0, name_max) + " at " + address +
+                         (out.contains("error") ? " was not let in: " + text_of(out, "error") : " is let in"));
         return out.dump(-1, ' ', false, json::error_handler_t::replace);
     }
 
     void turned_away(const std::string& address, const std::string& why) {
-        note_refusal(refused_strangers_, address + " was turned away: " + why);
+        note_counted(refused_strangers_, address + " was turned away: " + why);
     }
 
     // A new key ends it too: that is done to shut somebody out.
     [[nodiscard]] bool is_over() const {
         if (runtime::boot_now() >= end_ || key_text() != key_) return true;
-        if (refused_with_token_ >= logged_max) return true;  // no use of the token may go unrecorded
+        if (uses_of_token_ >= logged_max) return true;  // no use of the token may go unrecorded
         if (guest_.empty()) return false;
         auto status = ask_daemon(c_, "status", json::object());
         auto state = status ? state_of_node(*status, guest_) : "unknown";
@@ -77,7 +78,7 @@ private:
         c_.to.line(timestamp_text(runtime::wall_now().us) + ' ' + without_controls(text.substr(0, line_max)));
     }
     // Nobody may fill the disk, with the token or without.
-    void note_refusal(std::uint64_t& count, const std::string& text) const {
+    void note_counted(std::uint64_t& count, const std::string& text) const {
         if (++count <= logged_max) note(text);
         if (count == logged_max) note("further refusals are not written down");
     }
@@ -89,7 +90,7 @@ private:
     std::string guest_;
     std::string guest_secret_;
     std::uint64_t refused_strangers_ = 0;
-    std::uint64_t refused_with_token_ = 0;
+    std::uint64_t uses_of_token_ = 0;
 };
 
 // Its words go to a log: nobody looks at its terminal any more.
