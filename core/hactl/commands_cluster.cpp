@@ -129,9 +129,9 @@ namespace {
 
 // The id of the configuration in force, once this node's files have followed it: until then they would take the newest
 // change back. Empty where files have never followed one.
-reply<std::string> followed_configuration(const context& c) {
+reply<std::string> followed_configuration(const context& c, std::int64_t wait_ms) {
     using namespace std::chrono_literals;
-    auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(c.given.wait_ms);
+    auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(wait_ms);
     for (;; std::this_thread::sleep_for(50ms)) {  // pace: the daemon does not tell when it has written them
         auto followed = runtime::read_text(runtime::followed_file(c.given.state_dir)).text;
         auto now = followed.empty() ? json() : ask_daemon(c, "cluster.get", json::object()).value_or(json());
@@ -172,11 +172,16 @@ exit_code cluster_check(context& c) {
 }
 
 exit_code cluster_apply(context& c) {
-    auto since = c.given.words.empty() ? followed_configuration(c) : reply<std::string>();
+    auto since = c.given.words.empty() ? followed_configuration(c, c.given.wait_ms) : reply<std::string>();
     if (!since) return report(c, since.error());
     auto asked = asked_of(c, read_files(c, c.given.words));
     if (!since->empty()) asked["since"] = *since;
-    return act(c, "cluster.apply", std::move(asked));
+    if (c.given.plan) return act(c, "cluster.apply", std::move(asked));
+    auto applied = perform(c, "cluster.apply", std::move(asked));
+    // A script may edit the files next. If they can't be updated, the status says so.
+    constexpr std::int64_t usual_wait_ms = 5000;
+    if (applied) (void)followed_configuration(c, std::min<std::int64_t>(c.given.wait_ms, usual_wait_ms));
+    return show_result(c, applied);
 }
 
 }  // namespace mainstay::hactl

@@ -58,7 +58,10 @@ void follow_to(const named_text& next, const options& places, std::int64_t chang
     auto after = parse_configuration(std::vector{next}).config;
     auto removed = last.text.empty() ? removed_chapters(files, after) : std::vector<chapter>();
     for (auto& change : follow_change(files, before, after, places.config_dir, removed)) {
-        if (was_written_since(change.file, changed_ns)) continue;
+        // An edit of the old text is not spared, however new it is: the next apply would undo the change.
+        if (was_written_since(change.file, changed_ns) &&
+            (last.text.empty() || !lacks_change(read_text(change.file), before, after)))
+            continue;
         auto done = change_file(change);
         if (!done) out.trouble = done.error().message;
         if (done) out.changes.push_back(std::move(change));

@@ -18,7 +18,7 @@ public:
 
     file_follower(boost::asio::io_context& loop, options places, log_handler log);
 
-    // A new configuration is in force. A file that somebody writes from now on is newer, and is left alone.
+    // A new configuration is in force. A file that somebody writes from now on is left alone, if it has the change.
     void configuration_changed();
     // Called now and then, while this node is sure that `in_force` is the newest text and stays in force.
     void follow(const std::string& in_force);

@@ -58,6 +58,16 @@ class OneChange(MainstayCase):
         self.assertIn("somebody else", said)
         self.assertIn("your text is kept in", said)
 
+    def late_edit_of_the_old_text(self):
+        """The lock keeps node3 from updating its file until that has been edited."""
+        self.files_follow()
+        self.lab.run("node3", "sh", "-c", f"sed 's/^priority 4/priority 5/' {PACKAGES}/web.conf >/var/web.conf")
+        self.lab.run("node3", "flock", "/run/mainstay/files.lock", "sh", "-ec",
+                     f"{program('hactl')} cluster apply /etc/mainstay/cluster.conf {PACKAGES}/mail.conf /var/web.conf; "
+                     f"echo '# Late.' >>{PACKAGES}/web.conf", limit_s=60)
+        self.hactl("node3", "cluster", "apply", "--exit-code")
+        self.assertRegex(self.text("node3", f"{PACKAGES}/web.conf"), "(?s)priority 5.*# Late")
+
     def apply_takes_nothing_back(self):
         self.files_follow()
         self.lab.run("node3", "mount", "--bind", "-o", "ro", PACKAGES, PACKAGES)
@@ -263,6 +273,7 @@ class OneChange(MainstayCase):
         self.no_node_is_added_with_new_links()
         self.a_new_script_that_fails_fails_the_command()
         self.a_typo_in_a_new_service_leaves_its_package_running()
+        self.late_edit_of_the_old_text()
         self.apply_takes_nothing_back()
         self.a_file_of_a_user_does_not_become_roots()
         self.an_add_is_finished_by_the_next()

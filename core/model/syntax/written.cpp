@@ -110,6 +110,25 @@ std::set<std::string> changed_chapters(const configuration& before, const config
     return out;
 }
 
+bool lacks_change(const named_text& file, const configuration& before, const configuration& after) {
+    auto counted = [](const std::string& text) {
+        auto lines = whole_lines(text);
+        return std::multiset<std::string>(lines.begin(), lines.end());
+    };
+    for (const auto& item : chapters_of(file)) {
+        const auto was = canonical_chapter(before, item.name);
+        const auto is = canonical_chapter(after, item.name);
+        if (was == is) continue;
+        const auto meant = counted(meaning_in(after, item.name, item.text));
+        const auto former = counted(was);
+        const auto present = counted(is);
+        if (meant.empty() || former == present) return true;  // it has errors, or only the order has changed
+        for (const auto& line : counted(was + is))
+            if (former.count(line) != present.count(line) && meant.count(line) != present.count(line)) return true;
+    }
+    return false;
+}
+
 std::vector<file_change> follow_change(std::span<const named_text> files, const configuration& before,
                                        const configuration& after, const std::string& config_dir,
                                        std::span<const chapter> given) {

@@ -37,6 +37,9 @@ struct chapter {
 // The chapters that were added, changed or removed.
 [[nodiscard]] std::set<std::string> changed_chapters(const configuration& before, const configuration& after);
 
+// True if applying this file would take back some of the change from `before` to `after`.
+[[nodiscard]] bool lacks_change(const named_text& file, const configuration& before, const configuration& after);
+
 struct file_change {
     std::string file;
     std::string text;        // empty: the file is removed
