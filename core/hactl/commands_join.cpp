@@ -85,7 +85,9 @@ result<void> come_in(const context& c, const std::string& advice = {}) {
         auto status = ask_daemon(c, "status", json::object()).value_or(json::object());
         auto state = state_of_node(status, c.around.node);
         bool led = is_set(member(status, "quorum"), "have");
-        if (led && (state == "running" || state == "halted" || state == "detached")) return {};
+        // Old entries of the log may tell of an earlier machine with this name.
+        bool caught_up = is_set(member(status, "freshness"), "caught_up", true);
+        if (led && (state == "detached" || (caught_up && (state == "running" || state == "halted")))) return {};
         auto waited = std::chrono::steady_clock::now() - begin;
         auto why = text_of(status, "waiting", joined(member(status, "hints"), "; ").c_str());
         if (why.find("kept running: restart the machine") != std::string::npos)

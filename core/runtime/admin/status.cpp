@@ -108,7 +108,8 @@ private:
         out["leader"] = fresh ? json(state_.node_name(leader)) : json(nullptr);
         if (fresh) {
             auto heard = core_.log().leads() ? 0 : (now_ - core_.log().leader_heard()).count() / 1000;
-            out["freshness"] = {{"applied_index", state_.applied.value}, {"leader_heard_ms", heard}};
+            out["freshness"] = {
+                {"applied_index", state_.applied.value}, {"leader_heard_ms", heard}, {"caught_up", core_.settled()}};
         } else {
             out["freshness"] = nullptr;
         }
