@@ -20,6 +20,7 @@ namespace mainstay::runtime {
 
 namespace {
 
+constexpr duration try_again{5'000'000};             // a link that could not be made
 constexpr duration shortest_pause{1'000};            // whatever a plugin wants
 constexpr std::size_t sends_bytes_max = 32U << 20U;  // the largest message to each of the others, and more
 
@@ -169,6 +170,7 @@ void links::run() {
         {
             std::lock_guard lock(shared_->mutex);
             if (shared_->stop) return;
+            if (!shared_->wanted && now >= me.next_try) shared_->wanted = me.configured;
             constexpr duration to_load_plugins{500'000};
             shared_->unread = shared_->wanted ? -to_load_plugins : duration{0};
             if (std::exchange(shared_->hangs, false)) me.told.links = {{}};  // the core is told again
@@ -272,30 +274,44 @@ void links::worker::configure(const wanted_links& wanted) {
     std::set<std::string> texts;
     for (const auto& item : in_use) texts.insert(text_of(cluster, item));
     std::erase_if(had, [&texts](const auto& item) { return !texts.contains(item.first); });
-    unusable.clear();
+    auto logged = std::exchange(unusable, {});
     for (const auto& item : in_use) {
         auto known = had.find(text_of(cluster, item));
-        auto next = known != had.end() ? std::move(known->second) : make(cluster, item);
-        if (!next) continue;
-        next->current.clear();
-        for (const auto& end : item.ends) next->current.push_back(item.current && end.current);
-        list.push_back(std::move(next));
+        auto next = known != had.end() ? result<std::unique_ptr<link>>(std::move(known->second)) : make(cluster, item);
+        if (!next) {
+            const auto& why = unusable[item.config.name] = next.error().message;
+            if (logged[item.config.name] != why) tell.log("error", "link " + item.config.name + ": " + why);
+        }
+        if (!next || !*next) continue;
+        auto& added = *list.emplace_back(std::move(*next));
+        added.current.clear();
+        for (const auto& end : item.ends) added.current.push_back(item.current && end.current);
     }
+    // A plugin that no link uses is read from its file again, because an administrator may have replaced it.
+    std::erase_if(libraries, [this](const auto& each) {
+        return std::none_of(list.begin(), list.end(),
+                            [&each](const auto& on) { return on->config.plugin == each.first; });
+    });
+    // A node without links gets no new configuration. So it has to notice a repair by itself.
+    configured = wanted;
+    next_try = unusable.empty() ? never : boot_now() + try_again;
 }
 
-std::unique_ptr<links::link> links::worker::make(const cluster_config& cluster, const link_in_use& wanted) {
+result<plugin::library> links::worker::library_of(const std::string& plugin) {
+    if (auto known = libraries.find(plugin); known != libraries.end()) return known->second;
+    auto loaded = plugin::load(plugin_dir + "/" + plugin + ".so");
+    if (loaded) libraries.emplace(plugin, *loaded);
+    return loaded;
+}
+
+result<std::unique_ptr<links::link>> links::worker::make(const cluster_config& cluster, const link_in_use& wanted) {
     const auto& config = wanted.config;
-    auto refuse = [&](const std::string& why) {
-        tell.log("error", "link " + config.name + ": " + why);
-        unusable[config.name] = why;
-        return nullptr;
-    };
     plugin::instance_config setup;
     setup.instance = config.name;
     setup.own_node = name;
     for (const auto& param : config.params) setup.params[param.name] = param.value;
-    auto library = plugin::load(plugin_dir + "/" + config.plugin + ".so");
-    if (!library) return refuse(library.error().message);
+    auto library = library_of(config.plugin);
+    if (!library) return tl::make_unexpected(library.error());
     std::vector<std::string> names;
     for (const auto& end : wanted.ends) {
         // The plugin tells its ends apart by name.
@@ -311,7 +327,7 @@ std::unique_ptr<links::link> links::worker::make(const cluster_config& cluster, 
     };
     callbacks.post = [](plugin::severity, std::string_view, const plugin::field_map&) {};
     auto made = plugin::heartbeat_link::create(std::move(*library), setup, callbacks);
-    if (!made) return refuse(made.error().message);
+    if (!made) return tl::make_unexpected(made.error());
     auto timing = timing_of(cluster, config);
     auto fresh = std::make_unique<link>(link{config, std::move(names), {}, text_of(cluster, wanted), std::move(*made)});
     fresh->beat_period = timing.beat_period;

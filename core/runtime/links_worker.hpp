@@ -104,6 +104,10 @@ struct links::worker {
     std::map<std::string, time_point> unlisted;   // nodes with the cluster's key that no configuration here names
     std::map<std::string, std::string> unusable;  // links whose plugin could not be made, and why
     node::links_seen told;                        // as last seen by the core
+    // A change of the timings makes all links anew. It must not fail because a file has changed since the start.
+    std::map<std::string, plugin::library> libraries;
+    wanted_links configured;
+    time_point next_try = never;  // of the unusable links
     link_handlers tell;
     key_talk talk{name,
                   sealing,
@@ -116,7 +120,8 @@ struct links::worker {
 
     [[nodiscard]] static bytes with_time(time_point at);
     void configure(const wanted_links& wanted);
-    std::unique_ptr<link> make(const cluster_config& cluster, const link_in_use& wanted);
+    [[nodiscard]] result<plugin::library> library_of(const std::string& plugin);
+    [[nodiscard]] result<std::unique_ptr<link>> make(const cluster_config& cluster, const link_in_use& wanted);
     static std::vector<std::uint32_t> ends_of(const link& on, const std::string& peer);
     static void give(link& on, std::uint32_t peer, send_kind kind, const bytes& datagram);
     static void put(link& on, std::uint32_t peer, send_kind kind, const bytes& sealed);

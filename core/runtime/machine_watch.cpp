@@ -1,5 +1,6 @@
 #include "runtime/machine_watch.hpp"
 
+#include <fmt/core.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -8,6 +9,7 @@
 #include <memory>
 #include <utility>
 
+#include "runtime/plugin/loader.hpp"
 #include "runtime/unit_files.hpp"
 #include "secret/box.hpp"
 #include "secret/key.hpp"
@@ -41,6 +43,17 @@ std::string against_key_file(const std::string& file, const std::string& key_in_
            "copy that back from another node";
 }
 
+// The same holds for the plugins of its links.
+std::string against_link_plugins(const cluster_config& cluster, const options& places) {
+    for (const auto& link : effective_links(cluster)) {
+        if (!link.nodes.empty() && std::count(link.nodes.begin(), link.nodes.end(), places.node) == 0) continue;
+        const auto file = places.plugin_dir + '/' + link.plugin + ".so";
+        if (auto why = plugin::file_problem(file); !why.empty())
+            return fmt::format("the next daemon of this node could not use link {}: {}: {}", link.name, file, why);
+    }
+    return {};
+}
+
 }  // namespace
 
 machine_watch::machine_watch(boost::asio::io_context& loop, options places, edge around)
@@ -62,11 +75,14 @@ void machine_watch::look() {
                                   read_mounts_then_look_for_strays(std::move(*here));
                               });
     auto found = std::make_shared<service_files>();
-    auto read = [found, places = places_, key = around_.key_in_use()] {
+    auto read = [found, places = places_, key = around_.key_in_use(), cluster = around_.core().state().config.cluster] {
         auto key_file = places.config_dir + "/key";
-        *found = {key, change_time_of(key_file), against_key_file(key_file, key),
+        *found = {key,
+                  change_time_of(key_file),
+                  against_key_file(key_file, key),
                   places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service"),
-                  is_missing_or_empty(places.state_dir + "/mainstay.db")};
+                  is_missing_or_empty(places.state_dir + "/mainstay.db"),
+                  against_link_plugins(cluster, places)};
     };
     (void)service_reader_.run(std::move(read), [this, found] { files_ = *found; });
 }

@@ -85,6 +85,21 @@ class Service(MachinesCase):
         self.on("node1", "hactl node run node1")
         self.runs_on("node1")
 
+    def test_a_heartbeat_plugin_that_a_user_owns_for_a_while(self):
+        self.form_as_the_readme_says()
+        plugin = "/usr/lib/mainstay/plugins/heartbeat-udp.so"
+        with self.no_outage():
+            self.on("node1", f"chown nobody {plugin}")
+            self.on("node2", "EDITOR='sed -i -e /^member_timeout/d -e \"/^cluster_name/amember_timeout 4s\"' hactl edit --yes")
+            self.until("node1", "hactl status", "the next daemon of this node could not")
+            self.refused("node1", "systemctl reload mainstay")
+            self.on("node1", f"chown root {plugin}")
+            self.on("node2", f"chown nobody {plugin}; systemctl restart mainstay")
+            self.until("node2", "hactl status", "its own links")
+            self.on("node2", f"chown root {plugin}")
+            self.until("node1", "hactl status", "2/2 nodes")
+        self.assertNotRegex(self.on("node1", "hactl history"), "fence|detach")
+
     def test_an_address_that_is_taken_away_is_put_back_three_times(self):
         self.form_as_the_readme_says()
         for count in "123":

@@ -15,8 +15,6 @@
 
 namespace mainstay::plugin {
 
-namespace {
-
 namespace fs = std::filesystem;
 
 // Refusals before the library is run: dlopen's own words for these are of little help.
@@ -37,6 +35,8 @@ std::string file_problem(const fs::path& file) {
     if (std::string_view(head.data(), head.size()) != "\177ELF") return "is not a shared library (no ELF header)";
     return {};
 }
+
+namespace {
 
 // Only what was there in every version of this ABI major may be read before the sizes are checked.
 std::string head_problem(const mainstay_plugin* table) {

@@ -29,6 +29,9 @@ private:
     std::shared_ptr<const void> handle_;
 };
 
+// Why load() would not even try this file, or empty. Nothing of it is run.
+[[nodiscard]] std::string file_problem(const std::filesystem::path& file);
+
 // The error starts with the file's path. Checked in this order: there, a regular file, ELF, can be
 // loaded (all symbols resolve), exports the entry, magic, ABI, sizes, functions, schema, name.
 [[nodiscard]] result<library> load(const std::filesystem::path& file);
