@@ -48,7 +48,10 @@ class Upgrade(MachinesCase):
                             "package_name idle\nauto_run no\nservice_name idle\nservice_cmd /bin/sleep 1000\n")
         self.on("node1", "hactl package add idle.conf")
         self.on("node1", "hactl package pin idle node1 --reason 'runs nothing that could be detached'")
-        self.on("node1", INSTALL)
+        # apt may do much else between these two steps, so the node is attached after the first.
+        self.on("node1", "dpkg --unpack mainstay_*.deb")
+        self.assertNotIn("detached ", self.on("node1", "hactl status | grep ^node1"))
+        self.on("node1", "dpkg --configure -a")
         self.assertNotIn("node halt", self.on("node1", "hactl history"))
 
     def test_no_request_is_lost_and_failover_works_afterwards(self):
@@ -63,3 +66,13 @@ class Upgrade(MachinesCase):
         self.until("node2", "hactl status", "any one of 2 nodes")
         self.machines.cut_power("node1")
         self.runs_on("node2")
+
+    def test_a_halted_cluster_gets_the_new_version(self):
+        self.form_as_the_readme_says()
+        self.on("node1", "hactl cluster halt --yes")
+        for node in self.machines.names:
+            self.assertNotIn("former version still runs", self.on(node, INSTALL))
+            self.until(node, "hactl status --json", '"caught_up": true')
+        self.on("node1", "hactl cluster run")
+        self.until("node1", "hactl explain web", "web runs on")
+        self.assertNotIn("fence", self.on("node1", "hactl history"))

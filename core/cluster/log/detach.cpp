@@ -25,7 +25,7 @@ std::string against_detaching(const fold& at, node_id id) {
     if (node.status != node_status::up) return "node " + node.name + " is " + to_string(node.status);
     if (at.state.too_old(id)) return "node " + node.name + " is too old for the cluster's feature level";
     // An upgrade takes this sentence as its permission to stop the service.
-    if (node.halted && !runs_something(at.state, id))
+    if ((node.halted || at.state.halted) && !runs_something(at.state, id))
         return "node " + node.name + " is halted: it runs nothing that could be detached";
     if (at.state.halted) return "the cluster is halted: hactl cluster run";
     if (node.power_away) return "node " + node.name + " is on battery and gives its packages away";
