@@ -128,7 +128,7 @@ void guard::be_keeper(keeper& door) {
         item.reader = {};  // its thread has stayed with the guard
         // Anew: what the guard has open is closed below.
         auto& log = logs[item.log->path()];
-        if (!log) log = std::make_shared<log_file>(item.log->path(), options_.log_bytes_max);
+        if (!log) log = std::make_shared<log_file>(item.log->path(), options_.log_bytes_max, &log_patience_);
         item.log = log;
     }
     close_all_but(open);
@@ -139,7 +139,7 @@ void guard::be_keeper(keeper& door) {
     sigset_t none;
     sigemptyset(&none);
     ::sigprocmask(SIG_SETMASK, &none, nullptr);
-    door.run(all);
+    door.run(all, log_patience_);
     ::_exit(0);
 }
 

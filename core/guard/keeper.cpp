@@ -139,7 +139,7 @@ result<keeper> keeper::open(const std::string& run_dir) {
     return keeper(std::move(door), std::move(path));
 }
 
-void keeper::run(kept& what) {
+void keeper::run(kept& what, log_patience& of_logs) {
     std::optional<answering> successor;
     while (true) {
         std::vector<pollfd> polls{{door_.get(), POLLIN, 0}};
@@ -149,6 +149,7 @@ void keeper::run(kept& what) {
         for (const auto& item : what.outputs)
             if (item.pipe) polls.push_back({item.reader.awaited(item.pipe.get()), POLLIN, 0});
         (void)::poll(polls.data(), polls.size(), -1);
+        of_logs = {};
         for (auto& item : what.outputs)
             if (item.pipe && !item.reader.read(item.pipe.get(), *item.log, nullptr)) item.pipe.reset();
         if (unique_fd came(::accept4(door_.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK)); came)

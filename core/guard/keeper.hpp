@@ -53,7 +53,7 @@ public:
     // Opens the socket, or says why not. The next guard may connect from then on; run() answers it.
     [[nodiscard]] static result<keeper> open(const std::string& run_dir);
     // Call this in a separate process that has nothing else open. Returns when a guard has taken everything over.
-    void run(kept& what);
+    void run(kept& what, log_patience& of_logs);
     [[nodiscard]] int fd() const { return door_.get(); }
 
 private:
