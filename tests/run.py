@@ -115,6 +115,7 @@ def quick_checks():
 
 
 def suites(level):
+    yield "unit tests and transcripts", lambda: programs.suite(BUILD)
     if level == "full":
         yield "end to end", lambda: counted(["tests/endtoend/run.py"], 2000)
         yield "Debian packages on machines that boot", lambda: counted(["tests/machines/run.py"], 1200)
@@ -160,14 +161,13 @@ def run_all(level):
     done = [report("build", lambda: build(BUILD))]
     if done[0][0].failed:
         return done
-    done.append(report("unit tests and transcripts", lambda: programs.suite(BUILD)))
     if level != "full":
         return done + [report(*suite) for suite in suites(level)]
     done.append(report("Debian packages", lambda: succeeds(["./dev", "package"], 600)))
     with spare_time.workers() as workers:
         beside = workers.imap(report, IN_SPARE_TIME)
-        first, *later = suites(level)
-        done += [report(*first), next(beside)]  # the machines need the package of the last build
+        units, in_the_lab, *later = suites(level)
+        done += [report(*units), report(*in_the_lab), next(beside)]  # the machines need the package of the last build
         done += [report(*suite) for suite in later] + list(beside)
     # Not in spare time: libFuzzer takes a slow input for a hang.
     return done + [report("the fuzzers' corpus", lambda: counted(["tests/fuzz/run.py", "--replay"], 1200))]

@@ -90,7 +90,8 @@ class Service(MachinesCase):
         plugin = "/usr/lib/mainstay/plugins/heartbeat-udp.so"
         with self.no_outage():
             self.on("node1", f"chown nobody {plugin}")
-            self.on("node2", "EDITOR='sed -i -e /^member_timeout/d -e \"/^cluster_name/amember_timeout 4s\"' hactl edit --yes")
+            editor = 'sed -i -e /^member_timeout/d -e "/^cluster_name/amember_timeout 4s"'
+            self.on("node2", f"EDITOR='{editor}' hactl edit --yes")
             self.until("node1", "hactl status", "the next daemon of this node could not")
             self.refused("node1", "systemctl reload mainstay")
             self.on("node1", f"chown root {plugin}")

@@ -240,7 +240,7 @@ private:
 }  // namespace
 
 TEST_CASE("a planner that is kept answers as a new one") {
-    constexpr std::uint32_t clusters = 1'000;
+    constexpr std::uint32_t clusters = 1'000 / FEWER_CLUSTERS;
     constexpr int events = 60;
     for (std::uint32_t seed = 1; seed <= clusters; ++seed) {
         CAPTURE(seed);

@@ -474,7 +474,7 @@ private:
 }  // namespace
 
 TEST_CASE("random clusters come to rest where they should be") {
-    constexpr std::uint32_t clusters = 2'000;
+    constexpr std::uint32_t clusters = 2'000 / FEWER_CLUSTERS;
     constexpr int events = 8;
     for (std::uint32_t seed = 1; seed <= clusters; ++seed) {
         CAPTURE(seed);
@@ -483,7 +483,7 @@ TEST_CASE("random clusters come to rest where they should be") {
 }
 
 TEST_CASE("random clusters of tangled packages come to rest where they should be") {
-    constexpr std::uint32_t clusters = 1'500;
+    constexpr std::uint32_t clusters = 1'500 / FEWER_CLUSTERS;
     constexpr int events = 8;
     for (std::uint32_t seed = 20'001; seed <= 20'000 + clusters; ++seed) {
         CAPTURE(seed);
@@ -492,7 +492,7 @@ TEST_CASE("random clusters of tangled packages come to rest where they should be
 }
 
 TEST_CASE("what is foreseen of a failure is what comes of it") {
-    constexpr std::uint32_t clusters = 500;
+    constexpr std::uint32_t clusters = 500 / FEWER_CLUSTERS;
     constexpr int events = 4;
     for (std::uint32_t seed = 10'001; seed <= 10'000 + clusters; ++seed) {
         CAPTURE(seed);
