@@ -38,17 +38,19 @@ public:
         auto name = text_of(question, "name", "?");
         auto secret = text_of(question, "secret");
         bool spent = is_over() || (!guest_.empty() && (guest_ != name || !is_secret_of_guest(secret)));
+        constexpr std::size_t name_max = 100;  // a longer one could push the address off the line
+        const auto who = name.substr(0, name_max) + " at " + address;
+        // This comes first, because the next invitation may end this process while its change goes on.
+        note_counted(uses_of_token_, who + " uses the token");
         auto out = spent ? json{{"error", "this token has expired, or a machine has used it: hactl cluster invite on " +
                                               c_.around.node + " prints a new one"}}
-                         : let_in(c_, question);
+                         : let_in(c_, key_, question);
         if (!out.contains("error")) {
             guest_ = name;
             guest_secret_ = secret;
         }
-        constexpr std::size_t name_max = 100;  // a longer one could push the address off the line
-        note_counted(uses_of_token_,
-                     name.substr(0, name_max) + " at " + address +
-                         (out.contains("error") ? " was not let in: " + text_of(out, "error") : " is let in"));
+        if (uses_of_token_ <= logged_max)
+            note(who + (out.contains("error") ? " was not let in: " + text_of(out, "error") : " is let in"));
         return out.dump(-1, ' ', false, json::error_handler_t::replace);
     }
 

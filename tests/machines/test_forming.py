@@ -64,6 +64,13 @@ class Forming(MachinesCase):
         self.assertEqual(self.join_line(INIT), join)
         self.assertIn("belongs to cluster portal", self.refused("node1", "hactl cluster init other"))
         self.assertIn("hactl edit", self.refused("node1", INIT.replace("0.11", "0.19")))
+        # A BMC that does not answer makes the join slow. A new key ends the token also then.
+        self.on("node2", f"systemd-run --unit slow-join {join} --bmc 10.77.0.19 --force")
+        self.on("node1", "until grep -q 'node2 at .*10.77.0.2 uses the token' /var/log/mainstay/invitation.log; "
+                         "do sleep 0.01; done; hactl cluster key new")  # pace: a log has no event
+        self.until("node1", "cat /var/log/mainstay/invitation.log", "has got a new key meanwhile")
+        self.on("node1", "! hactl cluster get | grep -q node2 || hactl node remove node2")
+        join = self.join_line()
         newer = self.join_line()
         self.leaves_nothing("node2", join, "Is this the token")
         return newer

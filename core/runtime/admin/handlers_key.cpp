@@ -75,9 +75,14 @@ void cluster_key(admin_request& r) {
         return r.error(refused, "the nodes with the new key would have no quorum: switch " + without.front() +
                                     " off first (hactl node fence " + without.front() + ")");
     auto answer = std::make_shared<key_answer>(key_answer{r.shared_from_this()});
-    auto changed = [answer, without](const result<std::string>& key) {
+    auto changed = [answer, nodes, own](const result<std::string>& key) {
         if (!key) return answer->request->error(failed, key.error().message);
-        key_changed(answer, *key, without);
+        // A node that has joined meanwhile is left out too.
+        std::vector<std::string> left_out;
+        for (const auto& node : answer->request->state().config.cluster.nodes)
+            if (node.name != own && std::count(nodes.begin(), nodes.end(), node.name) == 0)
+                left_out.push_back(node.name);
+        key_changed(answer, *key, left_out);
     };
     auto followed = [answer](const std::string& behind) {
         answer->behind = behind;
