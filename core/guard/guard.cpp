@@ -213,6 +213,10 @@ void guard::turn() {
 void guard::start_daemon() {
     daemon_.back_off_us = std::clamp(daemon_.back_off_us * 3 / 2, back_off_first_us, back_off_max_us);
     daemon_.start_again_us = now_us_ + daemon_.back_off_us;
+    // Somebody may have held the port at the last try. It can be reserved only while no daemon has it.
+    if (options_.reserved_port != 0)
+        if (auto again = reserve_port(options_.reserved_port); again.size() > reserved_port_.size())
+            reserved_port_ = std::move(again);
     // Whoever tidied /run up took its socket's place away.
     if (!make_directories(options_.run_dir, run_directory_mode))
         log("can't make " + options_.run_dir + ": " + std::strerror(errno));

@@ -230,6 +230,13 @@ class Doors(MachinesCase):
         self.on("node1", "test ! -e /tmp/taken")
         self.on("node1", "systemctl stop mainstay")
         self.until("node1", "ls /tmp", "taken")
+        # A guard that could not reserve the port tries again with its next daemon.
+        self.on("node1", "echo sleep >>/opt/thief.pl; systemd-run --unit thief --uid postgres "
+                         "-p AmbientCapabilities=CAP_NET_BIND_SERVICE perl /opt/thief.pl")
+        self.until("node1", "ss -ulpn", "perl")
+        self.on("node1", "systemctl start mainstay; systemctl stop thief")
+        self.until("node1", "hactl status", "2/2 nodes")
+        self.assertIn("0.0.0.0:405", self.on("node1", "systemctl reload mainstay; ss -uln"))
 
     def test_a_user_who_gets_the_pid_of_a_former_process(self):
         """A user forks until the pid is theirs. Here root asks for that pid, which is faster."""
