@@ -64,8 +64,12 @@ std::vector<std::string> switching_texts(const json& package, std::int64_t now_u
     if (by.is_object() && !is_set(package, "switching", true) && !configured) out.push_back(set_by(by, ""));
     for (const auto& item : member(package, "disabled_by"))
         out.push_back(set_by(item, " on " + text_of(item, "node", "-")));
-    if (auto name = text_of(package, "name"); !member(package, "disabled_by").empty())
-        out.push_back("after a repair: hactl package enable " + name.substr(0, name.find('@')) + " --all-nodes");
+    if (member(package, "disabled_by").empty()) return out;
+    auto name = text_of(package, "name");
+    name = name.substr(0, name.find('@'));
+    const bool halt_has_failed = text_of(package, "state") == "failed" && !text_of(package, "node").empty();
+    out.push_back(fmt::format("after a repair{}: hactl package enable {} --all-nodes",
+                              halt_has_failed ? " and a new halt" : "", name));
     return out;
 }
 

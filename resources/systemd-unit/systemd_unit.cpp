@@ -163,9 +163,12 @@ public:
         auto wrong = end != "done"                     ? why(end)
                      : systemd.is_down_for_good(unit_) ? "it is not active after its start"
                                                        : dead_part(systemd, now, parts, ended_parts(systemd, parts));
-        if (!wrong.empty())
+        if (!wrong.empty()) {
+            const auto ended = ended_parts(systemd, parts);
+            const auto culprit = end != "done" || ended.empty() ? unit_ : ended.front().first;
             return {sdk::outcome::failed,
-                    unit_ + " did not start: " + wrong + "; journalctl -u " + unit_ + " says more"};
+                    unit_ + " did not start: " + wrong + "; journalctl -u " + culprit + " says more"};
+        }
         (void)has_lost_server(systemd, systemd.look_at(unit_));
         start_dependents(systemd);
         return running(before.active == "active" ? unit_ + " was already running" : "");

@@ -160,6 +160,19 @@ class SystemdUnit(MachinesCase):
         self.assertNotIn("runs nothing itself", self.on("node2", "hactl history; cat /var/log/mainstay/*.log"))
         set_start("auto")
 
+    def test_no_advice_stops_the_server_of_a_running_package(self):
+        self.form_with("postgresql")
+        change = "EDITOR='sed -i {}' hactl edit db --yes"
+        said = self.refused("node1", change.format("/resource_param/s/postgresql/postgresql@15-main/"))
+        self.assertIn("hactl package halt db", said)
+        self.assertNotIn("systemctl stop", said)
+        self.on("node1", "systemctl enable postgresql")
+        said = self.refused("node1", change.format('"/^package_name/alog_level 2"'))
+        self.assertIn("systemctl disable postgresql", said)
+        self.on("node1", "systemctl disable postgresql")
+        self.on("node2", "echo 'bogus = 1' >/etc/postgresql/15/main/conf.d/x.conf")
+        self.assertIn("journalctl -u postgresql@15-main", self.refused("node1", "hactl package move db node2"))
+
     def test_a_masked_part_is_halted_with_its_package(self):
         self.form_with("postgresql")
         self.on("node1", "systemctl mask postgresql@15-main; hactl node halt node1")

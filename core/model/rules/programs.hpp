@@ -95,6 +95,7 @@ struct named_program {
     bool goes = false;            // the change takes this script out and calls it once more, or this unit off `nodes`
     bool own_path = false;        // its line sets PATH, so a node can't tell which interpreter it would get
     bool of_init_script = false;  // a unit that the package does not name: it is the same server as its init script
+    std::vector<std::string> active_on;  // for a unit: the nodes on which its package is active now
 };
 
 // Returns the script of an init-script resource, as the plugin resolves it, and sets `where` to its line. Empty = none.

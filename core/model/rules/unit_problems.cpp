@@ -158,17 +158,26 @@ void judge_unit_left_behind(const named_program& item, const program_looks& look
                        seen->writer);
 }
 
+bool is_active_on_one_of(const named_program& item, const std::vector<std::string>& nodes) {
+    return std::find_first_of(nodes.begin(), nodes.end(), item.active_on.begin(), item.active_on.end()) != nodes.end();
+}
+
+// A package may have started this server under another name. A stop by hand would make that package fail.
+std::string how_to_stop(const named_program& item, const std::vector<std::string>& nodes) {
+    if (is_active_on_one_of(item, nodes))
+        return "its package may have started it, so first: hactl package halt " + item.package;
+    return "if no package has started it, run there: systemctl stop " + item.path.substr(unit_prefix.size());
+}
+
 void judge_unit_of_init_script(const named_program& item, const program_looks& looks, problems& found) {
     std::vector<std::string> active;
     for (const auto& node : item.new_on)
         if (const auto* seen = seen_on(looks, node, item); seen != nullptr && seen->script) active.push_back(node);
     if (active.empty()) return;
     const auto unit = item.path.substr(unit_prefix.size());
-    report(
-        found, item, true,
-        "the server of this init script runs already on " + listed(active) + ", as " + unit +
-            " or a part of it. So it could run on two nodes at once; if no package has it, run there: systemctl stop " +
-            unit);
+    report(found, item, true,
+           "the server of this init script runs already on " + listed(active) + ", as " + unit +
+               " or a part of it. So it could run on two nodes at once; " + how_to_stop(item, active));
 }
 
 }  // namespace
@@ -209,17 +218,17 @@ void judge_unit(const named_program& item, const program_looks& looks, problems&
     for (const auto& [part, nodes] : active) {
         auto text = part.empty() ? unit : std::string(part).append(", a part of ").append(unit).append(",");
         text.append(" runs already on ").append(listed(nodes)).append(", so it could run on two nodes at once; ");
-        text.append(part.empty() ? "run there: " : "if no package has it, run there: ").append("systemctl stop ") +=
-            unit;
+        text += how_to_stop(item, nodes);
         checking::add_error(found, item.where, item.keyword, std::move(text));
     }
     for (const auto& [starter, nodes] : enabled) {
         auto text = unit + " starts at boot on " + listed(nodes);
         // With --now the command would also stop a package that the cluster runs already.
+        const bool stops = item.required && !is_active_on_one_of(item, nodes);
         text.append(", so it could run on two nodes at once; run there: systemctl disable ")
-            .append(item.required ? "--now " : "")
+            .append(stops ? "--now " : "")
             .append(starter);
-        if (!item.required) text += ", and stop it on each node where the package does not run";
+        if (!stops) text += ", and stop it on each node where the package does not run";
         report(found, item, item.required, std::move(text));
     }
 }

@@ -80,6 +80,14 @@ void require_added_services(const cluster::state& now, std::vector<named_program
     programs.insert(programs.end(), needed.begin(), needed.end());
 }
 
+void note_active_nodes(const cluster::state& now, std::vector<named_program>& programs) {
+    std::map<std::string, std::vector<std::string>> active;
+    for (const auto& [name, package] : now.packages)
+        if (package.active()) active[cluster::package_of(name)].push_back(now.node_name(package.owner));
+    for (auto& item : programs)
+        if (item.path.starts_with(unit_prefix)) item.active_on = active[item.package];
+}
+
 problems against_handing_over(const cluster::state& now, const configuration& wanted) {
     auto program_of = [](const part& item) {
         return item.kind == part_kind::service ? item.detail : is_script(item.kind) ? plain_path(item.name) : "";

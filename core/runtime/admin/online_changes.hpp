@@ -8,6 +8,9 @@
 
 namespace mainstay::runtime {
 
+// A server that runs there may be the package's own. No advice may tell the administrator to stop it by hand.
+void note_active_nodes(const cluster::state& now, std::vector<named_program>& programs);
+
 // Makes such a program required on the nodes that run the package, unless a new script may bring it.
 void require_added_services(const cluster::state& now, std::vector<named_program>& programs);
 
