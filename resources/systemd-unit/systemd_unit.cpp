@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -13,6 +14,7 @@
 
 #include "base/unit_name.hpp"
 #include "unit_family.hpp"
+#include "unit_health.hpp"
 #include "unit_manager.hpp"
 #include "unit_server.hpp"
 #include "unit_sessions.hpp"
@@ -22,6 +24,7 @@
 namespace {
 
 namespace sdk = mainstay::sdk;
+using mainstay::systemd_unit::seen_parts;
 using mainstay::systemd_unit::unit_manager;
 using namespace std::chrono_literals;
 using std::chrono::milliseconds;
@@ -49,41 +52,8 @@ sdk::answer on_its_way(const std::string& unit, const mainstay::systemd_unit::un
     return {sdk::outcome::unknown, unit + how + mainstay::unit_on_its_way};
 }
 
-// False for a job, and for a service that a socket or a timer starts when it is needed.
-bool is_server(unit_manager& systemd, const std::string& unit, const mainstay::systemd_unit::unit_state& now) {
-    return !now.type.empty() && now.type != "oneshot" && systemd.related(unit, {"TriggeredBy"}).empty();
-}
-
-// True for an active unit without a process of its own.
-bool stands_for_parts(const std::string& unit, const mainstay::systemd_unit::unit_state& now) {
-    return now.active == "active" && (now.detail == "exited" || unit.ends_with(".target"));
-}
-
-using seen_parts = std::vector<std::pair<std::string, mainstay::systemd_unit::unit_state>>;
-
-seen_parts look_at_parts(unit_manager& systemd, const std::string& unit,
-                         const mainstay::systemd_unit::unit_state& now) {
-    seen_parts all;
-    if (stands_for_parts(unit, now))
-        for (const auto& part : parts_of(systemd, unit)) all.emplace_back(part, systemd.look_at(part));
-    return all;
-}
-
 std::string started_again(const std::string& unit) {
     return unit + " has failed and starts again (journalctl -u " + unit + ')' + mainstay::unit_on_its_way;
-}
-
-bool waits_for_restart(const mainstay::systemd_unit::unit_state& now) { return now.detail.starts_with("auto-restart"); }
-
-// Those that systemd will start again come last. An inactive part of Type=oneshot has done its work.
-seen_parts ended_parts(unit_manager& systemd, const seen_parts& parts) {
-    seen_parts ended;
-    for (const auto& [part, now] : parts)
-        if (waits_for_restart(now) || (now.active != "active" && systemd.is_down_for_good(part) &&
-                                       (now.active == "failed" || (now.was_tried && is_server(systemd, part, now)))))
-            ended.emplace_back(part, now);
-    std::stable_partition(ended.begin(), ended.end(), [](const auto& each) { return !waits_for_restart(each.second); });
-    return ended;
 }
 
 class unit_resource {
@@ -150,10 +120,12 @@ public:
         }
         if (auto wrong = systemd.is_down_for_good(unit_) ? systemd.against_starting(unit_) : ""; !wrong.empty())
             return {sdk::outcome::not_running, wrong};
-        if (before.active != "active") (void)std::remove(had_server_file().c_str());
-        note_stop_command(systemd);
+        for (const auto& each : family_of(systemd, unit_)) {
+            forget_former_server(systemd, each);
+            note_stop_command(systemd, each);
+        }
         remember_family(systemd, unit_);
-        restarts_ = restarts_when_well_ = 0;
+        restarts_ = {{unit_, {.at_last_look = 0}}};
         newest_start_ = 0;
         still_ended_.clear();
         auto end = systemd.start(unit_, limit("start_timeout"));
@@ -169,7 +141,7 @@ public:
             return {sdk::outcome::failed,
                     unit_ + " did not start: " + wrong + "; journalctl -u " + culprit + " says more"};
         }
-        (void)has_lost_server(systemd, systemd.look_at(unit_));
+        (void)has_lost_server(systemd, unit_, systemd.look_at(unit_));
         start_dependents(systemd);
         return running(before.active == "active" ? unit_ + " was already running" : "");
     }
@@ -183,11 +155,9 @@ public:
         auto systemd = reach_systemd();
         if (was_running && systemd.is_down_for_good(unit_))
             wait_for_server_outside(systemd, unit_, systemd.look_at(unit_));
-        if (has_lost_stop_command(systemd))
-            return {
-                sdk::outcome::failed,
-                "systemd can't run the stop command of " + unit_ +
-                    ", because its file is masked, missing or wrong. Restore the file, then halt the package again"};
+        for (const auto& unit : own_units())
+            if (auto wrong = make_up_for_stop(systemd, unit, limit("stop_timeout")); !wrong.empty())
+                return {sdk::outcome::failed, wrong};
         auto family = units_to_stop(systemd, unit_);
         for (int round = 1;; ++round) {
             for (const auto& unit : family)
@@ -198,6 +168,7 @@ public:
             auto back = std::find_if(family.begin(), family.end(),
                                      [&](const auto& unit) { return !systemd.is_down_for_good(unit); });
             if (back == family.end()) {
+                for (const auto& unit : own_units()) mainstay::systemd_unit::forget_stop_command(unit);
                 mainstay::systemd_unit::forget_family(unit_);
                 stop_empty_wholes(systemd);
                 stand_for(name_);
@@ -213,13 +184,13 @@ public:
         if (now.active == "active" && mainstay::systemd_unit::is_half_undone(unit_))
             return {sdk::outcome::failed, "the stop of " + unit_ + " was broken off"};
         if (now.active == "active") remember_family(systemd, unit_);
-        if (keeps_failing(now)) return {sdk::outcome::failed, started_again(unit_)};
+        if (restarts_[unit_].keeps_failing(now)) return {sdk::outcome::failed, started_again(unit_)};
         const auto parts = look_at_parts(systemd, unit_, now);
         const auto ended = ended_parts(systemd, parts);
         const bool are_others = are_other_parts(ended);
         if (auto dead = dead_part(systemd, now, parts, ended); !dead.empty())
             return {are_others ? sdk::outcome::unknown : sdk::outcome::failed, dead};
-        if (has_lost_server(systemd, now))
+        if (has_lost_server(systemd, unit_, now))
             return {sdk::outcome::not_running, "all processes of " + unit_ + " have ended"};
         if (now.active == "active" || now.active == "reloading") return status_while_active(systemd, now, parts);
         if (now.active.empty()) return {sdk::outcome::unknown, "systemd did not tell the state of " + unit_};
@@ -250,23 +221,13 @@ private:
         return {};
     }
 
-    // Only its ExecStop= undoes what a unit of Type=oneshot has done. systemd forgets that command together with the
-    // unit's file, and then "stops" the unit without it. So a file notes at the start that it is such a unit.
-    [[nodiscard]] std::string needs_stop_file() const { return "/run/systemd/system/" + unit_ + ".d/mainstay-oneshot"; }
-    void note_stop_command(unit_manager& systemd) const {
-        (void)std::remove(needs_stop_file().c_str());
-        if (systemd.look_at(unit_).type == "oneshot" && systemd.has_stop_command(unit_))
-            std::ofstream(needs_stop_file()) << '\n';
-    }
-    [[nodiscard]] bool has_lost_stop_command(unit_manager& systemd) const {
-        auto now = systemd.look_at(unit_);
-        std::error_code ignored;
-        return now.detail == "exited" && now.load != "loaded" && std::filesystem::exists(needs_stop_file(), ignored);
+    [[nodiscard]] std::vector<std::string> own_units() const {
+        auto all = mainstay::systemd_unit::remembered_family(unit_);
+        all.push_back(unit_);
+        return all;
     }
 
-    [[nodiscard]] bool is_own(const std::string& unit) const {
-        return unit == unit_ || mainstay::units::has_word(mainstay::systemd_unit::remembered_family(unit_), unit);
-    }
+    [[nodiscard]] bool is_own(const std::string& unit) const { return mainstay::units::has_word(own_units(), unit); }
 
     // A user's unit that only depends on ours. That user must not be able to hold up a failover.
     [[nodiscard]] bool is_bystander(unit_manager& systemd, const std::string& unit) const {
@@ -340,20 +301,6 @@ private:
         return {};
     }
 
-    // With RemainAfterExit= a unit stays active when its server has died. systemd makes such units of init scripts.
-    // Some of them never have a server, so a file notes that this one had.
-    [[nodiscard]] std::string had_server_file() const {
-        return "/run/systemd/system/" + unit_ + ".d/mainstay-had-server";
-    }
-    bool has_lost_server(unit_manager& systemd, const mainstay::systemd_unit::unit_state& now) const {
-        if (now.type != "forking" || now.active != "active") return false;
-        std::error_code ignored;
-        bool had = std::filesystem::exists(had_server_file(), ignored);
-        if (now.detail == "exited" && !has_processes(systemd, unit_)) return had;
-        if (!had) std::ofstream(had_server_file()) << '\n';
-        return false;
-    }
-
     // The list is kept in a file, because this process ends with the daemon. After a boot, systemd starts enabled
     // units.
     static std::string dependents_file(const std::string& unit) {
@@ -395,15 +342,6 @@ private:
         }
     }
 
-    // With Restart= a unit that can't run any more may never be `failed`.
-    bool keeps_failing(const mainstay::systemd_unit::unit_state& now) {
-        auto before = std::exchange(restarts_, now.restarts);
-        bool again = before && now.restarts > *before;
-        if (!before || (now.active == "active" && !again)) restarts_when_well_ = now.restarts;
-        bool often = now.restarts > restarts_when_well_ + 1;
-        return waits_for_restart(now) || (often && (now.active == "active" || now.active == "activating"));
-    }
-
     // Three failed looks in a row fail the resource. They must not add up if each one is about another part.
     // True if the parts of the former looks are all back.
     bool are_other_parts(const seen_parts& ended) {
@@ -441,8 +379,11 @@ private:
         remember_server(systemd, unit_, whole);
         restore_drop_ins(systemd, unit_);
         auto newest = std::pair{whole.active_since, unit_};
+        std::string doubt;
         for (const auto& [part, now] : parts) {
             if (!is_server(systemd, part, now)) continue;
+            // This is no failure, because some workers are made to exit after each piece of work.
+            if (restarts_[part].keeps_failing(now)) doubt = "systemd restarts its part " + part + " again and again";
             if (now.active != "active" && now.active != "reloading" && !systemd.is_down_for_good(part))
                 return on_its_way(part, now);
             remember_server(systemd, part, now);
@@ -450,7 +391,10 @@ private:
             newest = std::max(newest, std::pair{now.active_since, part});
         }
         const auto before = std::exchange(newest_start_, newest.first);
-        return running(before != 0 && before < newest.first ? newest.second + mainstay::unit_was_restarted : "");
+        auto well = running(before != 0 && before < newest.first ? newest.second + mainstay::unit_was_restarted : "");
+        for (const auto& unit : own_units())
+            if (auto lost = lost_stop_command(systemd, unit); !lost.empty()) doubt = std::move(lost);
+        return doubt.empty() ? well : sdk::answer{sdk::outcome::unknown, doubt};
     }
 
     // `systemctl revert` removes them. A shutdown would then end the unit before its package is halted.
@@ -462,7 +406,7 @@ private:
             if (!systemd.let_cluster_stop(unit)) return;
             mark_unit(systemd, unit);
             protect_from_clients(systemd, unit);
-            if (unit == unit_) note_stop_command(systemd);
+            if (systemd.look_at(unit).load == "loaded") note_stop_command(systemd, unit);
             systemd.load_drop_ins();
             not_restored_.erase(unit);
         } catch (const std::runtime_error& wrong) {
@@ -491,8 +435,7 @@ private:
     std::string name_;                    // as configured
     std::string unit_;                    // the same, or the unit behind that alias while it runs
     std::set<std::string> not_restored_;  // units whose drop-ins are not tried again
-    std::optional<unsigned> restarts_;    // at the last status
-    unsigned restarts_when_well_ = 0;
+    std::map<std::string, mainstay::systemd_unit::restart_count> restarts_;  // of the unit and its servers
     std::uint64_t newest_start_ = 0;     // of the unit and its servers, at the last status
     std::set<std::string> still_ended_;  // the parts that were down at each of the last looks
     std::optional<mainstay::systemd_unit::unit_watch> watch_;

@@ -14,6 +14,7 @@
 
 #include "base/unit_name.hpp"
 #include "unit_sessions.hpp"
+#include "unit_undoing.hpp"
 #include "units/parts.hpp"
 
 namespace mainstay::systemd_unit {
@@ -92,7 +93,8 @@ void remember_family(unit_manager& systemd, const std::string& unit) {
     std::erase_if(family, is_unit_of_a_package);
     const auto former = remembered_family(unit);
     for (const auto& name : former)
-        if (!units::has_word(family, name) && (!systemd.is_down_for_good(name) || systemd.is_populated(name)))
+        if (!units::has_word(family, name) &&
+            (needs_stop_command(name) || !systemd.is_down_for_good(name) || systemd.is_populated(name)))
             family.push_back(name);
     if (family == former) return;
     // On a full /run the former list stays.

@@ -1,5 +1,6 @@
 #include "unit_undoing.hpp"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -23,16 +24,23 @@ std::string failed_stop_file(const std::string& unit) {
     return "/run/systemd/system/" + unit + ".d/mainstay-not-stopped";
 }
 
+std::string needs_stop_file(const std::string& unit) { return "/run/systemd/system/" + unit + ".d/mainstay-oneshot"; }
+// The unit was seen without its file, and has not been seen active with it since.
+std::string was_away_file(const std::string& unit) { return "/run/systemd/system/" + unit + ".d/mainstay-was-away"; }
+bool was_away(const std::string& unit) { return ::access(was_away_file(unit).c_str(), F_OK) == 0; }
+
 bool has_failed(const unit_command& command) { return command.has_failed; }
 
-bool is_failed_call_of_an_engine(const unit_command& command) {
+bool calls_an_engine(const unit_command& command) {
     // A plain `docker rm` stops nothing, and fails if the container is gone already.
     auto has = [&command](const char* word) { return units::has_word(command.words, word); };
     if (has("rm") && !has("-f") && !has("--force")) return false;
-    return command.has_failed && units::has_word({"docker", "docker-compose", "podman", "podman-compose", "nerdctl",
-                                                  "virsh", "machinectl", "lxc", "lxc-stop", "incus"},
-                                                 command.program);
+    return units::has_word({"docker", "docker-compose", "podman", "podman-compose", "nerdctl", "virsh", "machinectl",
+                            "lxc", "lxc-stop", "incus"},
+                           command.program);
 }
+
+bool is_failed_call_of_an_engine(const unit_command& command) { return command.has_failed && calls_an_engine(command); }
 
 // systemd runs the command, so it has the unit's user, variables and limits.
 undoing run_stop_command(unit_manager& systemd, const std::string& unit, std::chrono::milliseconds limit) {
@@ -53,10 +61,10 @@ undoing judge_failed_unit(unit_manager& systemd, const std::string& unit, const 
     // A client such as `docker start -a` has ended. After a crash its stop command fails, because the server is gone.
     if (before.active == "active" && std::any_of(stops.begin(), stops.end(), is_failed_call_of_an_engine))
         return undoing::failed;
-    const bool hands_over = !stops.empty() && before.type == "oneshot" && systemd.remains_after_exit(unit);
+    const bool has_no_client = !stops.empty() && before.type == "oneshot" && systemd.remains_after_exit(unit);
     const bool stop_has_failed = std::any_of(stops.begin(), stops.end(), has_failed);
-    const bool is_owed = (hands_over && stop_has_failed) || (before.active == "failed" && owes_its_stop(unit));
-    if (!is_owed && !hands_over) return stop_has_failed ? undoing::in_doubt : undoing::done;
+    const bool is_owed = (has_no_client && stop_has_failed) || (before.active == "failed" && owes_its_stop(unit));
+    if (!is_owed && !has_no_client) return stop_has_failed ? undoing::in_doubt : undoing::done;
     const auto end = stops.empty() ? undoing::failed : run_stop_command(systemd, unit, limit);
     return is_owed && end != undoing::done ? undoing::failed : end;
 }
@@ -73,6 +81,51 @@ undoing finish_stop(unit_manager& systemd, const std::string& unit, const unit_s
     else
         forget_stop(systemd, unit);
     return end;
+}
+
+bool hands_over(unit_manager& systemd, const std::string& unit, const unit_state& now) {
+    if (now.type.empty()) return false;
+    if (now.type == "oneshot") return systemd.remains_after_exit(unit) && systemd.has_stop_command(unit);
+    const auto stops = systemd.commands(unit, "ExecStop");
+    return std::any_of(stops.begin(), stops.end(), calls_an_engine);
+}
+
+void note_stop_command(unit_manager& systemd, const std::string& unit) {
+    forget_stop_command(unit);
+    if (!unit.ends_with(".service") || !hands_over(systemd, unit, systemd.look_at(unit))) return;
+    const auto file = needs_stop_file(unit);
+    (void)::mkdir(file.substr(0, file.rfind('/')).c_str(), 0755);
+    std::ofstream(file) << '\n';
+}
+
+bool needs_stop_command(const std::string& unit) { return ::access(needs_stop_file(unit).c_str(), F_OK) == 0; }
+
+void forget_stop_command(const std::string& unit) {
+    for (const auto& file : {needs_stop_file(unit), was_away_file(unit)}) (void)::unlink(file.c_str());
+}
+
+std::string lost_stop_command(unit_manager& systemd, const std::string& unit) {
+    if (!needs_stop_command(unit)) return {};
+    const auto now = systemd.look_at(unit);
+    if (now.load == "loaded") {
+        if (now.active == "active") (void)::unlink(was_away_file(unit).c_str());
+        return {};
+    }
+    std::ofstream(was_away_file(unit)) << '\n';
+    return "systemd can't run the stop command of " + unit +
+           ", because its file is masked, missing or wrong. Restore the file, or no halt succeeds";
+}
+
+std::string make_up_for_stop(unit_manager& systemd, const std::string& unit, std::chrono::milliseconds limit) {
+    if (auto lost = lost_stop_command(systemd, unit); !lost.empty()) return lost;
+    if (!needs_stop_command(unit) || !was_away(unit) || !systemd.is_down_for_good(unit)) return {};
+    // From here on it is like any stop command that has failed: finish_stop() repeats it, and says what helps.
+    if (run_stop_command(systemd, unit, limit) != undoing::done) {
+        if (systemd.look_at(unit).active != "failed") return "the stop command of " + unit + " could not be run";
+        std::ofstream(failed_stop_file(unit)) << '\n';
+    }
+    forget_stop_command(unit);
+    return {};
 }
 
 bool owes_its_stop(const std::string& unit) { return ::access(failed_stop_file(unit).c_str(), F_OK) == 0; }

@@ -1,0 +1,37 @@
+// Does a unit still have its server? The same rules hold for the unit of a resource and for its parts.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "unit_manager.hpp"
+
+namespace mainstay::systemd_unit {
+
+// False for a job, and for a service that a socket or a timer starts when it is needed.
+[[nodiscard]] bool is_server(unit_manager& systemd, const std::string& unit, const unit_state& now);
+// True for an active unit without a process of its own.
+[[nodiscard]] bool stands_for_parts(const std::string& unit, const unit_state& now);
+[[nodiscard]] bool waits_for_restart(const unit_state& now);
+
+// With RemainAfterExit= a unit stays active when its server has died. systemd makes such units of init scripts. Some of
+// them never have a server, so this call notes in a file that the unit has one.
+bool has_lost_server(unit_manager& systemd, const std::string& unit, const unit_state& now);
+// Call it before a start.
+void forget_former_server(unit_manager& systemd, const std::string& unit);
+
+// With Restart= a unit that can't run any more may never be `failed`.
+struct restart_count {
+    std::optional<unsigned> at_last_look;
+    unsigned when_well = 0;
+    bool keeps_failing(const unit_state& now);
+};
+
+using seen_parts = std::vector<std::pair<std::string, unit_state>>;
+[[nodiscard]] seen_parts look_at_parts(unit_manager& systemd, const std::string& unit, const unit_state& now);
+// The parts that systemd will start again come last.
+[[nodiscard]] seen_parts ended_parts(unit_manager& systemd, const seen_parts& parts);
+
+}  // namespace mainstay::systemd_unit

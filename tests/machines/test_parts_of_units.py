@@ -1,0 +1,47 @@
+"""What holds for the unit of a resource also holds when that unit is a part of a target."""
+from case import INSTALL, MachinesCase
+
+# A file stands for the server that another program runs.
+HANDS_OVER = "Type=oneshot\nRemainAfterExit=yes\nExecStart=/bin/touch /run/%N.up\nExecStop=/bin/rm -f /run/%N.up\n"
+CLIENT = "ExecStartPre=/bin/touch /run/%N.up\nExecStart=/bin/sleep 7000\nExecStop=/usr/bin/docker /run/%N.up\n"
+INIT_SCRIPT = "Type=forking\nRemainAfterExit=yes\nGuessMainPID=no\nExecStart=/usr/bin/setsid -f /bin/sleep 5555\n"
+STATUS = "hactl status | tr -s ' \\n' ' '"
+
+
+class PartsOfUnits(MachinesCase):
+    def setUp(self):
+        self.boot(1)
+        self.on("node1", f"{INSTALL}; hactl cluster init one; cp /bin/rm /usr/bin/docker")
+
+    def add(self, name, service, as_part=True, interval=1):
+        """Package NAME runs NAME.service. As a part, that has a healthy service beside it."""
+        head = f"[Unit]\nStartLimitIntervalSec=0\nPartOf={name + '.target' if as_part else ''}\n[Service]\n"
+        units = {f"{name}.service": head + service, f"{name}-well.service": head + "ExecStart=/bin/sleep 9000\n",
+                 f"{name}.target": f"[Unit]\nWants={name}.service {name}-well.service\n"}
+        for unit, text in units.items():
+            self.machines.write("node1", f"/usr/lib/systemd/system/{unit}", text)
+        self.machines.write("node1", "/root/p.conf", f"package_name {name}\nnode_name node1\nresource_name r\n"
+                            f"resource_plugin systemd-unit\nresource_check_interval {interval}\n"
+                            f"resource_param unit {name}.{'target' if as_part else 'service'}\n")
+        self.on("node1", "hactl package add p.conf")
+
+    def test_no_halt_succeeds_without_the_stop_command(self):
+        cases = [(HANDS_OVER, False, "--now"), (HANDS_OVER, True, ""), (HANDS_OVER, True, "--now"),
+                 (CLIENT, False, ""), (CLIENT, True, "--now")]
+        for number, (service, as_part, now) in enumerate(cases):
+            name = f"u{number}"
+            self.add(name, service, as_part)
+            self.on("node1", f"systemctl mask {now} {name}")
+            self.until("node1", STATUS, f"can't run the stop command of {name}.service")
+            self.assertIn("Restore the file", self.refused("node1", f"hactl package halt {name}"))
+            self.on("node1", f"test -e /run/{name}.up; systemctl unmask {name}; hactl package halt {name}")
+            self.on("node1", f"test ! -e /run/{name}.up")
+
+    def test_a_part_without_its_server_is_noticed(self):
+        self.add("script", INIT_SCRIPT)
+        self.add("stack", HANDS_OVER)
+        self.add("loop", "Restart=always\nRestartSec=0\nExecStart=/bin/sleep 1\n", interval=3)
+        self.on("node1", "pkill -xf '/bin/sleep 5555'; systemctl stop stack")
+        for name in ("script", "stack"):
+            self.until("node1", "hactl history | grep service_failed", f"its part {name}.service has ended")
+        self.until("node1", STATUS, "restarts its part loop.service again and again")
