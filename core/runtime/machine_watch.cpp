@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "runtime/plugin/loader.hpp"
+#include "runtime/store.hpp"
 #include "runtime/unit_files.hpp"
 #include "secret/box.hpp"
 #include "secret/key.hpp"
@@ -83,6 +84,7 @@ void machine_watch::look() {
                   places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service"),
                   is_missing_or_empty(places.state_dir + "/mainstay.db"),
                   against_link_plugins(cluster, places)};
+        if (found->other_trouble.empty()) found->other_trouble = against_store_owner(places.state_dir);
     };
     (void)service_reader_.run(std::move(read), [this, found] { files_ = *found; });
 }

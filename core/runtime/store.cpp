@@ -1,6 +1,7 @@
 #include "runtime/store.hpp"
 
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <sodium.h>
 #include <sqlite3.h>
 #include <sys/stat.h>
@@ -157,6 +158,15 @@ struct store::database {
     }
 };
 
+std::string against_store_owner(const std::string& directory) {
+    for (const char* name : {"", "/mainstay.db", "/mainstay.db-wal", "/mainstay.db-mark"})
+        if (::faccessat(AT_FDCWD, (directory + name).c_str(), W_OK, AT_EACCESS) != 0 && errno == EACCES)
+            return fmt::format(
+                "{0}{1} has the wrong owner or mode, so no daemon can start: chown -R root {0}; chmod -R u+w {0}",
+                directory, name);
+    return {};
+}
+
 result<std::unique_ptr<store>> store::open(const std::string& directory, const std::string& kernel_boot) {
     ::mkdir(directory.c_str(), 0700);
     auto path = directory + "/mainstay.db";
@@ -172,6 +182,7 @@ result<std::unique_ptr<store>> store::open(const std::string& directory, const s
         "PRAGMA cache_size=-512;"
         "CREATE TABLE IF NOT EXISTS meta (key BLOB PRIMARY KEY, value BLOB) WITHOUT ROWID;"
         "CREATE TABLE IF NOT EXISTS log (number INTEGER PRIMARY KEY, entry BLOB);");
+    if (auto wrong = ready ? "" : against_store_owner(directory); !wrong.empty()) return fail(wrong);
     if (!ready) return fail(path + ": " + ready.error().message);
     if (auto whole = db.check(); !whole) return fail(path + ": " + whole.error().message);
     auto room = take_room(db.handle, path);

@@ -34,6 +34,9 @@ struct stored_identity {
     std::string cramped;       // a warning that others can fill the disk and so end this node; empty = they can't
 };
 
+// The daemon has given up the right to write the files of other users. Returns the remedy if that matters, or empty.
+[[nodiscard]] std::string against_store_owner(const std::string& directory);
+
 class store {
 public:
     // Opens or makes the database; counts the start: the incarnation always, the machine when
