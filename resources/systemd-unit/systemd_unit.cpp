@@ -111,7 +111,7 @@ public:
         mark_unit(systemd, unit_);
         protect_from_clients(systemd, unit_);
         systemd.forget_failures(unit_);
-        for (const auto& each : family_of(systemd, unit_)) forget_stop(systemd, each);
+        for (const auto& each : family_of(systemd, unit_)) forget_failed_stop(systemd, each);
         for (const auto& part : parts_of(systemd, unit_)) {
             systemd.let_cluster_stop(part);
             mark_unit(systemd, part);
@@ -122,7 +122,8 @@ public:
             return {sdk::outcome::not_running, wrong};
         for (const auto& each : family_of(systemd, unit_)) {
             forget_former_server(systemd, each);
-            note_stop_command(systemd, each);
+            mainstay::systemd_unit::forget_stop_command(each);
+            note_stop_command(systemd, each, systemd.look_at(each));
         }
         remember_family(systemd, unit_);
         restarts_ = {{unit_, {.at_last_look = 0}}};
@@ -156,7 +157,7 @@ public:
         if (was_running && systemd.is_down_for_good(unit_))
             wait_for_server_outside(systemd, unit_, systemd.look_at(unit_));
         for (const auto& unit : own_units())
-            if (auto wrong = make_up_for_stop(systemd, unit, limit("stop_timeout")); !wrong.empty())
+            if (auto wrong = run_skipped_stop_command(systemd, unit, limit("stop_timeout")); !wrong.empty())
                 return {sdk::outcome::failed, wrong};
         auto family = units_to_stop(systemd, unit_);
         for (int round = 1;; ++round) {
@@ -184,8 +185,9 @@ public:
         if (now.active == "active" && mainstay::systemd_unit::is_half_undone(unit_))
             return {sdk::outcome::failed, "the stop of " + unit_ + " was broken off"};
         if (now.active == "active") remember_family(systemd, unit_);
-        if (restarts_[unit_].keeps_failing(now)) return {sdk::outcome::failed, started_again(unit_)};
         const auto parts = look_at_parts(systemd, unit_, now);
+        follow_stop_commands(systemd, now, parts);
+        if (restarts_[unit_].keeps_failing(now)) return {sdk::outcome::failed, started_again(unit_)};
         const auto ended = ended_parts(systemd, parts);
         const bool are_others = are_other_parts(ended);
         if (auto dead = dead_part(systemd, now, parts, ended); !dead.empty())
@@ -225,6 +227,23 @@ private:
         auto all = mainstay::systemd_unit::remembered_family(unit_);
         all.push_back(unit_);
         return all;
+    }
+
+    [[nodiscard]] bool runs_here() const {
+        std::error_code none;
+        return std::filesystem::exists(mainstay::unit_permits + ('/' + name_), none);
+    }
+
+    // Not only the start makes these notes: a part may be new, or an earlier build may have started the package.
+    void follow_stop_commands(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole, seen_parts all) {
+        all.emplace_back(unit_, whole);
+        for (const auto& [unit, now] : all)
+            if (now.active == "active" && runs_here()) note_stop_command(systemd, unit, now);
+        const auto logged = std::exchange(missing_file_, {});
+        for (const auto& unit : own_units())
+            if (auto text = note_missing_file(systemd, unit); !text.empty()) missing_file_ = std::move(text);
+        if (!missing_file_.empty() && missing_file_ != logged && runs_here())
+            host_.log(sdk::severity::warning, missing_file_);
     }
 
     [[nodiscard]] bool is_own(const std::string& unit) const { return mainstay::units::has_word(own_units(), unit); }
@@ -383,30 +402,28 @@ private:
         for (const auto& [part, now] : parts) {
             if (!is_server(systemd, part, now)) continue;
             // This is no failure, because some workers are made to exit after each piece of work.
-            if (restarts_[part].keeps_failing(now)) doubt = "systemd restarts its part " + part + " again and again";
+            const bool loops = restarts_[part].keeps_failing(now);
+            if (loops) doubt = "systemd restarts its part " + part + " again and again";
             if (now.active != "active" && now.active != "reloading" && !systemd.is_down_for_good(part))
                 return on_its_way(part, now);
             remember_server(systemd, part, now);
             if (now.active == "active") restore_drop_ins(systemd, part);
-            newest = std::max(newest, std::pair{now.active_since, part});
+            if (!loops) newest = std::max(newest, std::pair{now.active_since, part});
         }
-        const auto before = std::exchange(newest_start_, newest.first);
+        const auto before = std::exchange(newest_start_, std::max(newest_start_, newest.first));
         auto well = running(before != 0 && before < newest.first ? newest.second + mainstay::unit_was_restarted : "");
-        for (const auto& unit : own_units())
-            if (auto lost = lost_stop_command(systemd, unit); !lost.empty()) doubt = std::move(lost);
-        return doubt.empty() ? well : sdk::answer{sdk::outcome::unknown, doubt};
+        if (!missing_file_.empty()) doubt = missing_file_;
+        // A doubt must hide neither a restart, nor that the unit runs on a standby.
+        return doubt.empty() || !well.text.empty() || !runs_here() ? well : sdk::answer{sdk::outcome::unknown, doubt};
     }
 
     // `systemctl revert` removes them. A shutdown would then end the unit before its package is halted.
     void restore_drop_ins(unit_manager& systemd, const std::string& unit) {
-        std::error_code none;
-        bool runs_here = std::filesystem::exists(mainstay::unit_permits + ('/' + name_), none);
-        if (!runs_here || unit_manager::is_of_cluster(unit) || !not_restored_.insert(unit).second) return;
+        if (!runs_here() || unit_manager::is_of_cluster(unit) || !not_restored_.insert(unit).second) return;
         try {
             if (!systemd.let_cluster_stop(unit)) return;
             mark_unit(systemd, unit);
             protect_from_clients(systemd, unit);
-            if (systemd.look_at(unit).load == "loaded") note_stop_command(systemd, unit);
             systemd.load_drop_ins();
             not_restored_.erase(unit);
         } catch (const std::runtime_error& wrong) {
@@ -436,6 +453,7 @@ private:
     std::string unit_;                    // the same, or the unit behind that alias while it runs
     std::set<std::string> not_restored_;  // units whose drop-ins are not tried again
     std::map<std::string, mainstay::systemd_unit::restart_count> restarts_;  // of the unit and its servers
+    std::string missing_file_;           // why no halt could succeed, at the last status
     std::uint64_t newest_start_ = 0;     // of the unit and its servers, at the last status
     std::set<std::string> still_ended_;  // the parts that were down at each of the last looks
     std::optional<mainstay::systemd_unit::unit_watch> watch_;

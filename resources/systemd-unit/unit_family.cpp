@@ -92,10 +92,12 @@ void remember_family(unit_manager& systemd, const std::string& unit) {
     family.erase(family.begin());
     std::erase_if(family, is_unit_of_a_package);
     const auto former = remembered_family(unit);
-    for (const auto& name : former)
-        if (!units::has_word(family, name) &&
-            (needs_stop_command(name) || !systemd.is_down_for_good(name) || systemd.is_populated(name)))
+    for (const auto& name : former) {
+        if (units::has_word(family, name)) continue;
+        forget_if_stopped(systemd, name);
+        if (needs_stop_command(name) || !systemd.is_down_for_good(name) || systemd.is_populated(name))
             family.push_back(name);
+    }
     if (family == former) return;
     // On a full /run the former list stays.
     const auto next = family_file(unit) + ".new";

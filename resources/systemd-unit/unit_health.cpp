@@ -28,8 +28,7 @@ bool part_has_ended(unit_manager& systemd, const std::string& part, const unit_s
 
 bool is_server(unit_manager& systemd, const std::string& unit, const unit_state& now) {
     if (now.type.empty()) return false;
-    // ExecCondition= may have skipped a unit that was never active.
-    const bool is_job = now.type == "oneshot" && (now.active_since == 0 || !hands_over(systemd, unit, now));
+    const bool is_job = now.type == "oneshot" && !had_server(unit);
     return !is_job && systemd.related(unit, {"TriggeredBy"}).empty();
 }
 
@@ -40,8 +39,9 @@ bool stands_for_parts(const std::string& unit, const unit_state& now) {
 bool waits_for_restart(const unit_state& now) { return now.detail.starts_with("auto-restart"); }
 
 bool has_lost_server(unit_manager& systemd, const std::string& unit, const unit_state& now) {
-    if (now.type != "forking" || now.active != "active") return false;
-    if (now.detail == "exited" && !has_processes(systemd, unit)) return had_server(unit);
+    const bool forks = now.type == "forking";
+    if (now.active != "active" || (!forks && !needs_stop_command(unit))) return false;
+    if (forks && now.detail == "exited" && !has_processes(systemd, unit)) return had_server(unit);
     if (!had_server(unit)) std::ofstream(had_server_file(unit)) << '\n';
     return false;
 }

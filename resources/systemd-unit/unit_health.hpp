@@ -1,4 +1,4 @@
-// Does a unit still have its server? The same rules hold for the unit of a resource and for its parts.
+// Does the unit of a resource, or one of its parts, still have its server?
 #pragma once
 
 #include <optional>
@@ -17,7 +17,8 @@ namespace mainstay::systemd_unit {
 [[nodiscard]] bool waits_for_restart(const unit_state& now);
 
 // With RemainAfterExit= a unit stays active when its server has died. systemd makes such units of init scripts. Some of
-// them never have a server, so this call notes in a file that the unit has one.
+// them never have a server, so this call notes in a file that the unit has one. An active unit that only its stop
+// command can end is taken to have one too.
 bool has_lost_server(unit_manager& systemd, const std::string& unit, const unit_state& now);
 // Call it before a start.
 void forget_former_server(unit_manager& systemd, const std::string& unit);

@@ -42,6 +42,13 @@ bool calls_an_engine(const unit_command& command) {
 
 bool is_failed_call_of_an_engine(const unit_command& command) { return command.has_failed && calls_an_engine(command); }
 
+bool ends_only_by_stop_command(unit_manager& systemd, const std::string& unit, const unit_state& now) {
+    if (now.type.empty()) return false;
+    if (now.type == "oneshot") return systemd.remains_after_exit(unit) && systemd.has_stop_command(unit);
+    const auto stops = systemd.commands(unit, "ExecStop");
+    return std::any_of(stops.begin(), stops.end(), calls_an_engine);
+}
+
 // systemd runs the command, so it has the unit's user, variables and limits.
 undoing run_stop_command(unit_manager& systemd, const std::string& unit, std::chrono::milliseconds limit) {
     if (auto why = systemd.against_starting(unit); !why.empty())
@@ -79,20 +86,13 @@ undoing finish_stop(unit_manager& systemd, const std::string& unit, const unit_s
     if (end == undoing::failed)
         std::ofstream(failed_stop_file(unit)) << '\n';
     else
-        forget_stop(systemd, unit);
+        forget_failed_stop(systemd, unit);
     return end;
 }
 
-bool hands_over(unit_manager& systemd, const std::string& unit, const unit_state& now) {
-    if (now.type.empty()) return false;
-    if (now.type == "oneshot") return systemd.remains_after_exit(unit) && systemd.has_stop_command(unit);
-    const auto stops = systemd.commands(unit, "ExecStop");
-    return std::any_of(stops.begin(), stops.end(), calls_an_engine);
-}
-
-void note_stop_command(unit_manager& systemd, const std::string& unit) {
-    forget_stop_command(unit);
-    if (!unit.ends_with(".service") || !hands_over(systemd, unit, systemd.look_at(unit))) return;
+void note_stop_command(unit_manager& systemd, const std::string& unit, const unit_state& now) {
+    if (!unit.ends_with(".service") || needs_stop_command(unit) || !ends_only_by_stop_command(systemd, unit, now))
+        return;
     const auto file = needs_stop_file(unit);
     (void)::mkdir(file.substr(0, file.rfind('/')).c_str(), 0755);
     std::ofstream(file) << '\n';
@@ -104,7 +104,7 @@ void forget_stop_command(const std::string& unit) {
     for (const auto& file : {needs_stop_file(unit), was_away_file(unit)}) (void)::unlink(file.c_str());
 }
 
-std::string lost_stop_command(unit_manager& systemd, const std::string& unit) {
+std::string note_missing_file(unit_manager& systemd, const std::string& unit) {
     if (!needs_stop_command(unit)) return {};
     const auto now = systemd.look_at(unit);
     if (now.load == "loaded") {
@@ -116,8 +116,13 @@ std::string lost_stop_command(unit_manager& systemd, const std::string& unit) {
            ", because its file is masked, missing or wrong. Restore the file, or no halt succeeds";
 }
 
-std::string make_up_for_stop(unit_manager& systemd, const std::string& unit, std::chrono::milliseconds limit) {
-    if (auto lost = lost_stop_command(systemd, unit); !lost.empty()) return lost;
+void forget_if_stopped(unit_manager& systemd, const std::string& unit) {
+    if (!needs_stop_command(unit) || was_away(unit)) return;
+    if (auto now = systemd.look_at(unit); now.load == "loaded" && now.active == "inactive") forget_stop_command(unit);
+}
+
+std::string run_skipped_stop_command(unit_manager& systemd, const std::string& unit, std::chrono::milliseconds limit) {
+    if (auto lost = note_missing_file(systemd, unit); !lost.empty()) return lost;
     if (!needs_stop_command(unit) || !was_away(unit) || !systemd.is_down_for_good(unit)) return {};
     // From here on it is like any stop command that has failed: finish_stop() repeats it, and says what helps.
     if (run_stop_command(systemd, unit, limit) != undoing::done) {
@@ -130,7 +135,7 @@ std::string make_up_for_stop(unit_manager& systemd, const std::string& unit, std
 
 bool owes_its_stop(const std::string& unit) { return ::access(failed_stop_file(unit).c_str(), F_OK) == 0; }
 
-void forget_stop(unit_manager& systemd, const std::string& unit) {
+void forget_failed_stop(unit_manager& systemd, const std::string& unit) {
     (void)::unlink(failed_stop_file(unit).c_str());
     systemd.remove_drop_in(unit, empty_start_drop_in);
 }

@@ -20,25 +20,24 @@ enum class undoing : std::uint8_t {
 [[nodiscard]] undoing finish_stop(unit_manager& systemd, const std::string& unit, const unit_state& before,
                                   std::chrono::milliseconds limit);
 
-// True for a service that only its stop command can end.
-[[nodiscard]] bool hands_over(unit_manager& systemd, const std::string& unit, const unit_state& now);
-
 // systemd forgets the stop command together with the unit's file, and then "stops" the unit without it. So a file
-// notes such a unit, from its start until its stop command is known to have run.
-void note_stop_command(unit_manager& systemd, const std::string& unit);
+// notes each unit that only this command can end, from its start until the command is known to have run.
+void note_stop_command(unit_manager& systemd, const std::string& unit, const unit_state& now);
 [[nodiscard]] bool needs_stop_command(const std::string& unit);
 void forget_stop_command(const std::string& unit);
-// Returns a text with the remedy if the stop command of a noted unit can't be run, else nothing.
-[[nodiscard]] std::string lost_stop_command(unit_manager& systemd, const std::string& unit);
-// The same, for a halt. It also runs the command if systemd has stopped the unit while its file was away.
-[[nodiscard]] std::string make_up_for_stop(unit_manager& systemd, const std::string& unit,
-                                           std::chrono::milliseconds limit);
+// For a noted unit: remembers that its file is away, and then returns a text with the remedy.
+[[nodiscard]] std::string note_missing_file(unit_manager& systemd, const std::string& unit);
+// For a unit that is no part any more: removes the note if systemd has stopped it properly.
+void forget_if_stopped(unit_manager& systemd, const std::string& unit);
+// Runs the command if systemd has stopped the unit while its file was away. Returns why the halt fails, or nothing.
+[[nodiscard]] std::string run_skipped_stop_command(unit_manager& systemd, const std::string& unit,
+                                                   std::chrono::milliseconds limit);
 
 // The last finish_stop() has failed.
 [[nodiscard]] bool owes_its_stop(const std::string& unit);
 
 // Before a start: removes what an earlier finish_stop() has left.
-void forget_stop(unit_manager& systemd, const std::string& unit);
+void forget_failed_stop(unit_manager& systemd, const std::string& unit);
 
 // True if the plugin was ended in the middle of finish_stop(). The unit may then be active without its server.
 [[nodiscard]] bool is_half_undone(const std::string& unit);

@@ -37,6 +37,22 @@ class PartsOfUnits(MachinesCase):
             self.on("node1", f"test -e /run/{name}.up; systemctl unmask {name}; hactl package halt {name}")
             self.on("node1", f"test ! -e /run/{name}.up")
 
+    def test_a_unit_that_an_earlier_build_has_started_is_masked_in_maintenance(self):
+        self.add("stack", HANDS_OVER, as_part=False)
+        notes = "/run/systemd/system/stack.service.d"
+        self.on("node1", f"rm {notes}/mainstay-oneshot")
+        self.until("node1", f"ls {notes}", "mainstay-oneshot")
+        self.on("node1", "hactl package disable stack; hactl package maintenance on stack; systemctl mask --now stack")
+        self.until("node1", "cat /var/log/mainstay/mainstayd.log", "can't run the stop command")
+        self.on("node1", "systemctl unmask stack; hactl package halt stack; test ! -e /run/stack.up")
+
+    def test_a_part_that_was_stopped_and_retired_holds_no_halt_up(self):
+        self.add("old", HANDS_OVER)
+        units = "/usr/lib/systemd/system"
+        self.on("node1", f"sed -i 's/old.service //' {units}/old.target; systemctl daemon-reload; systemctl stop old")
+        self.until("node1", "test -e /run/systemd/system/old.service.d/mainstay-oneshot || echo gone", "gone")
+        self.on("node1", f"rm {units}/old.service; systemctl daemon-reload; hactl package halt old")
+
     def test_a_part_without_its_server_is_noticed(self):
         self.add("script", INIT_SCRIPT)
         self.add("stack", HANDS_OVER)
