@@ -109,7 +109,7 @@ public:
 private:
     [[nodiscard]] bool is_written() const { return waiting_.empty() && !busy_; }
     [[nodiscard]] bool hangs() const {
-        return !is_written() && std::chrono::steady_clock::now() - behind_since_ >= log_patience().left;
+        return !is_written() && std::chrono::steady_clock::now() - behind_since_ >= log_patience::whole;
     }
 
     void run() {

@@ -16,7 +16,8 @@ namespace mainstay::guard {
 
 // How long the guard may still wait for logs in this turn. All logs share it, so many slow writes don't add up.
 struct log_patience {
-    std::chrono::nanoseconds left = std::chrono::milliseconds(100);
+    static constexpr std::chrono::milliseconds whole{100};
+    std::chrono::nanoseconds left = whole;
 };
 
 class log_file {

@@ -82,7 +82,7 @@ private:
     // Nobody may fill the disk, with the token or without.
     void note_counted(std::uint64_t& count, const std::string& text) const {
         if (++count <= logged_max) note(text);
-        if (count == logged_max) note("further requests are not written down");
+        if (count == logged_max) note("further refusals are not written down");
     }
 
     static constexpr std::uint64_t logged_max = 100;

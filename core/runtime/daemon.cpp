@@ -159,7 +159,7 @@ public:
                    ", so this node could not come back after a restart of its "
                    "service: hostnamectl set-hostname " +
                    options_.node;
-        if (!machine_->start_trouble().empty()) return machine_->start_trouble();
+        if (!machine_->plugin_or_store_trouble().empty()) return machine_->plugin_or_store_trouble();
         if (!machine_->is_store_removed()) return machine_->key_trouble();
         return "the store in " + options_.state_dir +
                " was removed or emptied, and no new daemon could go on here: reboot this machine";

@@ -32,7 +32,7 @@ void remove_next(const std::string& next_file) {
     if (::unlink(next_file.c_str()) == 0 || errno == ENOENT) ::unlink(predecessor_file(next_file).c_str());
 }
 
-// A node can miss the end of a change, and get a later key by hand. Its key.next must open nothing then.
+// A node can miss the end of a change, and get a later key by hand. Its key.next must not be accepted then.
 bool is_outdated(const std::string& next_file, const std::string& key_file, const seal_key& key) {
     if (auto named = read_text(predecessor_file(next_file)); named.unreadable.empty())
         return named.text != secret::name_of(key);

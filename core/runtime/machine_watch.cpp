@@ -44,7 +44,7 @@ std::string against_key_file(const std::string& file, const std::string& key_in_
            "copy that back from another node";
 }
 
-// The same holds for the plugins of its links.
+// The next daemon has to load the plugins of its links from their files.
 std::string against_link_plugins(const cluster_config& cluster, const options& places) {
     for (const auto& link : effective_links(cluster)) {
         if (!link.nodes.empty() && std::count(link.nodes.begin(), link.nodes.end(), places.node) == 0) continue;
@@ -84,7 +84,8 @@ void machine_watch::look() {
                   places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service"),
                   is_missing_or_empty(places.state_dir + "/mainstay.db"),
                   against_link_plugins(cluster, places)};
-        if (found->other_trouble.empty()) found->other_trouble = against_store_owner(places.state_dir);
+        if (found->plugin_or_store_trouble.empty())
+            found->plugin_or_store_trouble = against_store_owner(places.state_dir);
     };
     (void)service_reader_.run(std::move(read), [this, found] { files_ = *found; });
 }

@@ -43,7 +43,7 @@ public:
     // True when it is the answer to one of this class's calls.
     bool answered(const node::plugin_answer& item) { return servers_.answered(item); }
     [[nodiscard]] std::string key_trouble() const;
-    [[nodiscard]] const std::string& start_trouble() const { return files_.other_trouble; }
+    [[nodiscard]] const std::string& plugin_or_store_trouble() const { return files_.plugin_or_store_trouble; }
     [[nodiscard]] const std::vector<std::string>& fstab_troubles() const { return in_fstab_; }
     [[nodiscard]] bool is_service_disabled() const { return files_.service_disabled; }
     [[nodiscard]] bool is_store_removed() const { return files_.store_removed; }
@@ -56,7 +56,7 @@ private:
         std::string key_trouble;
         bool service_disabled = false;
         bool store_removed = false;
-        std::string other_trouble;  // a plugin of a link, or the owner of the store
+        std::string plugin_or_store_trouble;
     };
 
     [[nodiscard]] std::set<std::string> packages_begun() const;

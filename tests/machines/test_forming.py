@@ -64,16 +64,22 @@ class Forming(MachinesCase):
         self.assertEqual(self.join_line(INIT), join)
         self.assertIn("belongs to cluster portal", self.refused("node1", "hactl cluster init other"))
         self.assertIn("hactl edit", self.refused("node1", INIT.replace("0.11", "0.19")))
-        # A BMC that does not answer makes the join slow. A new key ends the token also then.
-        self.on("node2", f"systemd-run --unit slow-join {join} --bmc 10.77.0.19 --force")
-        self.on("node1", "until grep -q 'node2 at .*10.77.0.2 uses the token' /var/log/mainstay/invitation.log; "
-                         "do sleep 0.01; done; hactl cluster key new")  # pace: a log has no event
-        self.until("node1", "cat /var/log/mainstay/invitation.log", "has got a new key meanwhile")
-        self.on("node1", "! hactl cluster get | grep -q node2 || hactl node remove node2")
+        self.a_new_key_ends_a_join_that_is_under_way(join)
         join = self.join_line()
         newer = self.join_line()
         self.leaves_nothing("node2", join, "Is this the token")
         return newer
+
+    def a_new_key_ends_a_join_that_is_under_way(self, join):
+        """The lock of the files holds the join up, as a BMC that does not answer would."""
+        self.on("node1", "systemd-run --unit holder flock /run/mainstay/files.lock sleep 1234")
+        self.until("node1", "pgrep -ax sleep", "1234")
+        self.on("node2", f"systemd-run --unit slow-join {join} --bmc 10.77.0.12")
+        self.until("node1", "cat /var/log/mainstay/invitation.log", "10.77.0.2 uses the token")
+        self.on("node1", "hactl cluster key new; systemctl stop holder")
+        self.until("node2", "systemctl is-active slow-join", "failed")
+        self.assertIn("has got a new key meanwhile", self.on("node1", "cat /var/log/mainstay/invitation.log"))
+        self.on("node1", "! hactl cluster get | grep -q node2 || hactl node remove node2")
 
     def mistakes_of_join(self, join):
         before = self.on("node1", "hactl cluster get")
