@@ -144,6 +144,7 @@ public:
         }
         (void)has_lost_server(systemd, unit_, systemd.look_at(unit_));
         start_dependents(systemd);
+        has_started_ = true;
         return running(before.active == "active" ? unit_ + " was already running" : "");
     }
 
@@ -153,6 +154,7 @@ public:
         constexpr int rounds = 5;
         const bool was_running = watch_.has_value();
         watch_.reset();
+        has_started_ = false;
         auto systemd = reach_systemd();
         if (was_running && systemd.is_down_for_good(unit_))
             wait_for_server_outside(systemd, unit_, systemd.look_at(unit_));
@@ -231,7 +233,7 @@ private:
 
     [[nodiscard]] bool runs_here() const {
         std::error_code none;
-        return std::filesystem::exists(mainstay::unit_permits + ('/' + name_), none);
+        return has_started_ || std::filesystem::exists(mainstay::unit_permits + ('/' + name_), none);
     }
 
     // Not only the start makes these notes: a part may be new, or an earlier build may have started the package.
@@ -453,6 +455,7 @@ private:
     std::string unit_;                    // the same, or the unit behind that alias while it runs
     std::set<std::string> not_restored_;  // units whose drop-ins are not tried again
     std::map<std::string, mainstay::systemd_unit::restart_count> restarts_;  // of the unit and its servers
+    bool has_started_ = false;           // the unit of a multi-node package has no permit
     std::string missing_file_;           // why no halt could succeed, at the last status
     std::uint64_t newest_start_ = 0;     // of the unit and its servers, at the last status
     std::set<std::string> still_ended_;  // the parts that were down at each of the last looks
