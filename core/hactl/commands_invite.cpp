@@ -19,6 +19,7 @@
 #include "hactl/one_change.hpp"
 #include "hactl/setting_up.hpp"
 #include "model/node_changes.hpp"
+#include "model/value.hpp"
 #include "runtime/clock.hpp"
 
 namespace mainstay::hactl {
@@ -38,13 +39,12 @@ public:
         auto name = text_of(question, "name", "?");
         auto secret = text_of(question, "secret");
         bool spent = is_over() || (!guest_.empty() && (guest_ != name || !is_secret_of_guest(secret)));
-        constexpr std::size_t name_max = 100;  // a longer one could push the address off the line
-        const auto who = name.substr(0, name_max) + " at " + address;
+        const auto who = (is_valid_name(name) ? name : "a machine without a valid name") + " at " + address;
         // This comes first, because the next invitation may end this process while its change goes on.
         note_counted(uses_of_token_, who + " uses the token");
         auto out = spent ? json{{"error", "this token has expired, or a machine has used it: hactl cluster invite on " +
                                               c_.around.node + " prints a new one"}}
-                         : let_in(c_, key_, question);
+                         : let_in(c_, {key_, address}, question);
         if (!out.contains("error")) {
             guest_ = name;
             guest_secret_ = secret;

@@ -86,10 +86,10 @@ bool has_other_key(const context& c, const std::string& key) {
     return runtime::read_text(c.around.config_dir + "/key").text != key;
 }
 
-json welcome(const context& c, const std::string& key, const configuration& config, const std::string& name,
+json welcome(const context& c, const token_use& use, const configuration& config, const std::string& name,
              std::string notes) {
-    if (has_other_key(c, key)) return said_no(key_has_changed);
-    if (auto told = perform(c, "cluster.key_given", {{"name", name}}); !told)
+    if (has_other_key(c, use.key)) return said_no(key_has_changed);
+    if (auto told = perform(c, "cluster.key_given", {{"name", name + " (asked from " + use.address + ')'}}); !told)
         return said_no("the history can't be told who gets the key: " + told.error().message + ". Try again");
     const auto& dir = c.around.config_dir;
     json files = json::object();
@@ -99,8 +99,8 @@ json welcome(const context& c, const std::string& key, const configuration& conf
     }
     for (const char* secret : {"ipmi.key", "arbitrator.key"})
         if (auto file = runtime::read_text(dir + '/' + secret); file.unreadable.empty()) files[secret] = file.text;
-    if (has_other_key(c, key)) return said_no(key_has_changed);
-    files["key"] = key;
+    if (has_other_key(c, use.key)) return said_no(key_has_changed);
+    files["key"] = use.key;
     std::string without;
     for (const auto& package : config.packages)
         if (!package.may_run_on(name)) without += (without.empty() ? "" : ", ") + package.name;
@@ -110,7 +110,7 @@ json welcome(const context& c, const std::string& key, const configuration& conf
     return {{"cluster", config.cluster.name}, {"files", std::move(files)}, {"notes", notes}};
 }
 
-json add_and_welcome(const context& c, const std::string& key, one_change& change, const new_node& asker, bool force) {
+json add_and_welcome(const context& c, const token_use& use, one_change& change, const new_node& asker, bool force) {
     if (asker.bmc.empty() && wants_bmc(change.before.cluster))
         return {{"error", "this cluster switches its nodes by their BMCs: add --bmc ADDRESS"}, {"needs_bmc", true}};
     auto wanted = with_node(change.before, asker);
@@ -118,7 +118,7 @@ json add_and_welcome(const context& c, const std::string& key, one_change& chang
     change.wanted = std::move(*wanted);
     auto checked = ask_daemon(c, "cluster.check", request_of(c, change)).value_or(json::object());
     if (auto wrong = against_fencing(checked); !wrong.empty() && !force) return said_no(wrong);
-    if (has_other_key(c, key)) return said_no(key_has_changed);
+    if (has_other_key(c, use.key)) return said_no(key_has_changed);
     auto applied = apply_change(c, change);
     if (!applied)
         return {
@@ -135,7 +135,7 @@ json add_and_welcome(const context& c, const std::string& key, one_change& chang
     for (const auto& address : heartbeat_addresses(change.before.cluster.nodes.front()))
         if (std::count(stay.begin(), stay.end(), address) == 0)
             notes += fmt::format("{} carries no heartbeats, because {} is not in that network.\n", address, asker.name);
-    return welcome(c, key, change.wanted, asker.name, notes);
+    return welcome(c, use, change.wanted, asker.name, notes);
 }
 
 }  // namespace
@@ -146,7 +146,7 @@ std::string state_of_node(const json& status, const std::string& name) {
     return {};
 }
 
-json let_in(const context& c, const std::string& key, const json& question) {
+json let_in(const context& c, const token_use& use, const json& question) {
     new_node asker{text_of(question, "name"), {}, text_of(question, "bmc")};
     for (const auto& item : member(question, "networks"))
         asker.addresses.push_back({text_of(item, "interface"), text_of(item, "address")});
@@ -162,8 +162,8 @@ json let_in(const context& c, const std::string& key, const json& question) {
     const auto& cluster = change->before.cluster;
     if (auto wrong = against_name(cluster, *status, asker); !wrong.empty()) return said_no(wrong);
     if (auto wrong = against_clone(c, cluster, question); !wrong.empty()) return said_no(wrong);
-    if (node_named(cluster, asker.name) != nullptr) return welcome(c, key, change->before, asker.name, "");
-    return add_and_welcome(c, key, *change, asker, is_set(question, "force"));
+    if (node_named(cluster, asker.name) != nullptr) return welcome(c, use, change->before, asker.name, "");
+    return add_and_welcome(c, use, *change, asker, is_set(question, "force"));
 }
 
 }  // namespace mainstay::hactl

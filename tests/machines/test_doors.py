@@ -72,7 +72,7 @@ done
 class Doors(MachinesCase):
     def test_a_local_user_and_the_owner_of_a_directory(self):
         self.form_as_the_readme_says()
-        self.assertIn("gives the cluster's key to node2", self.on("node1", "hactl history"))
+        self.assertRegex(self.on("node1", "hactl history"), r"the cluster's key to node2 \(asked from \S*10.77.0.2")
         self.locks_and_ports_are_roots()
         self.a_package_file_of_a_user_is_not_applied()
         self.neither_a_lock_nor_a_descriptor_holds_a_mount_up()

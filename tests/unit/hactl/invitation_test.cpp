@@ -87,6 +87,6 @@ TEST_CASE("a token is read as people write it") {
 TEST_CASE("a machine whose clock is years off is not let in") {
     const mainstay::hactl::invocation given;
     const mainstay::hactl::surroundings around;
-    auto answer = mainstay::hactl::let_in({given, around, around.to}, "", {{"name", "n2"}, {"facts", "clock 86400\n"}});
+    auto answer = mainstay::hactl::let_in({given, around, around.to}, {}, {{"name", "n2"}, {"facts", "clock 86400\n"}});
     CHECK_THAT(answer.value("error", ""), Catch::Contains("behind") && Catch::Contains("timedatectl"));
 }
