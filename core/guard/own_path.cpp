@@ -90,21 +90,25 @@ result<place> place_of(const std::string& path) {
         found.directory.reset(::open("/", directory_flags));
         found.way.clear();
     }
+    found.is_users = movable || shared;
     return found;
 }
 
 result<unique_fd> open_to_append(const place& where) {
     constexpr int flags = O_WRONLY | O_APPEND | O_CLOEXEC | O_NONBLOCK;
     // In a user's directory, that user decides about the group of a new file, and about its ACL.
-    struct stat folder {};
-    bool own_folder = ::fstat(where.directory.get(), &folder) == 0 && is_ours(folder);
+    const mode_t mode = where.is_users ? 0600 : 0640;
+    // That user can also move the log away before it is rotated. They must not get the room that is reserved for root.
+    if (struct statfs disk{};
+        where.is_users && ::fstatfs(where.directory.get(), &disk) == 0 && disk.f_blocks > 0 && disk.f_bavail == 0)
+        return fail(std::strerror(ENOSPC));
     // The file is checked before it is really opened. The opening of a fifo waits for a lock that its owner can hold.
     auto find = [&where] {
         return ::openat(where.directory.get(), where.name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC);
     };
     int found = find();
     if (found < 0 && errno == ENOENT)
-        found = ::openat(where.directory.get(), where.name.c_str(), flags | O_CREAT | O_EXCL, own_folder ? 0640 : 0600);
+        found = ::openat(where.directory.get(), where.name.c_str(), flags | O_CREAT | O_EXCL, mode);
     if (found < 0 && errno == EEXIST) found = find();
     const unique_fd named(found);
     struct stat held {};

@@ -14,7 +14,8 @@ namespace mainstay::guard {
 struct place {
     unique_fd directory;
     std::string name;
-    std::string way{};  // the names that have led to the directory, without links; empty for "/"
+    std::string way{};      // the names that have led to the directory, without links; empty for "/"
+    bool is_users = false;  // another user may write the directory, or put a different one in its place
 };
 
 // Who other than root and the owner may write the file: "anybody", "gid 104", "somebody in an ACL".

@@ -134,6 +134,10 @@ TEST_CASE("a log leads to no other file, whoever owns its directory") {
     good.write("text\n");
     CHECK(good.trouble().empty());
     CHECK(read_file(d.file("theirs/new.log")) == "text\n");
+    // A directory of root's in that place may have got its group from the user.
+    std::filesystem::create_directory(d.file("theirs/roots"));
+    REQUIRE(open_to_append(place_of(d.file("theirs/roots/a.log")).value()));
+    CHECK(std::filesystem::status(d.file("theirs/roots/a.log")).permissions() == std::filesystem::perms{0600});
 }
 
 TEST_CASE("the tail is the last bytes, from a whole line on") {
