@@ -219,6 +219,8 @@ sorted_nodes sort_nodes(const named_program& program, const program_looks& looks
             if (program.code && !file.writer.empty()) writers[file.writer].push_back(node);
             continue;
         }
+        // An unreadable file is only a warning, and its owner can make it so.
+        if (file.what == program_seen::kind::unreadable && !file.writer.empty()) writers[file.writer].push_back(node);
         if (file.what != program_seen::kind::good &&
             !(program.own_path && file.what == program_seen::kind::no_interpreter)) {
             wrong[{file.what, file.error, file.what == program_seen::kind::foreign_line ? file.digest : ""}].push_back(

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 
 #include "base/command_line.hpp"
 #include "base/named_paths.hpp"
@@ -349,9 +350,14 @@ void spare_unchanged(std::vector<named_program>& programs, const configuration& 
     bool same_arbitrators = std::equal(before.begin(), before.end(), after.begin(), after.end(), same_values);
     bool same_cluster = print_cluster(kept.cluster) == print_cluster(wanted.cluster);
     std::set<std::pair<std::string, std::string>> known;
-    for (const auto& item : programs_of(in_force))
+    // A service's user can break their own program. That must not block other changes of the package.
+    std::set<std::tuple<std::string, std::string, std::vector<std::string>>> of_users;
+    auto is_of_user = [](const named_program& item) { return item.by_user || item.path.starts_with(user_prefix); };
+    for (const auto& item : programs_of(in_force)) {
+        if (is_of_user(item)) of_users.emplace(item.package, item.path, item.nodes);
         if (item.path.starts_with(unit_prefix))
             for (const auto& node : item.nodes) known.emplace(item.path, node);
+    }
     std::set<std::string> failover;
     for (const auto& package : wanted.packages)
         if (!package.everywhere()) failover.insert(package.name);
@@ -362,6 +368,7 @@ void spare_unchanged(std::vector<named_program>& programs, const configuration& 
         program.in_force = program.package.empty() ? same_cluster : unchanged.contains(program.package);
         if (program.data && same_arbitrators) program.required = false;
         bool in_use = program.keyword == heartbeat_address && addresses.contains({program.nodes.front(), program.path});
+        in_use = in_use || (is_of_user(program) && of_users.contains({program.package, program.path, program.nodes}));
         if (in_use || unchanged.contains(program.package)) program.required = program.alone = false;
     }
 }

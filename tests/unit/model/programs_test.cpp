@@ -408,6 +408,26 @@ TEST_CASE("one disk under two names may not be in two packages") {
         "p.conf:6: error: fs_name: /dev/disk/by-id/x and /dev/disk/by-uuid/1 of package a are one device on n2"));
 }
 
+TEST_CASE("the owner of a program can neither block a change, nor get it past the check") {
+    auto is_refused = [](lab& item) {
+        const auto lines = item.judged();
+        return std::any_of(lines.begin(), lines.end(),
+                           [](const auto& line) { return line.find(": error: ") != std::string::npos; });
+    };
+    const std::string head = "package_name app\nnode_name n1\n";
+    const std::string service = "service_name s\nservice_cmd /srv/run\nservice_user app\n";
+    lab changed(head + "halt_script_timeout 3000\n" + service);
+    for (auto& [path, seen] : changed.looks["n1"].seen)
+        if (path.ends_with("/srv/run")) seen = {.what = program_seen::kind::not_executable, .digest = "may not run"};
+    CHECK(is_refused(changed));
+    spare_unchanged(changed.programs, parsed(head + service), changed.config);
+    CHECK_FALSE(is_refused(changed));
+
+    lab looped(head + "external_script /srv/ext\n");
+    looped.looks["n1"].seen["/srv/ext"] = {.what = program_seen::kind::unreadable, .error = ELOOP, .writer = "uid 7"};
+    CHECK(is_refused(looped));
+}
+
 TEST_CASE("a unit may not run already on a node that is added to its package") {
     const std::string unit = "resource_name r\nresource_plugin systemd-unit\nresource_param unit x\n";
     lab more("package_name web\nnode_name n1\nnode_name n2\n" + unit);
