@@ -400,7 +400,7 @@ private:
         remember_server(systemd, unit_, whole);
         restore_drop_ins(systemd, unit_);
         auto newest = std::pair{whole.active_since, unit_};
-        std::string doubt;
+        auto doubt = doubt_about(systemd, unit_, whole, parts);
         for (const auto& [part, now] : parts) {
             if (!is_server(systemd, part, now)) continue;
             // This is no failure, because some workers are made to exit after each piece of work.

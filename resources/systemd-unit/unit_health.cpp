@@ -73,4 +73,18 @@ seen_parts ended_parts(unit_manager& systemd, const seen_parts& parts) {
     return ended;
 }
 
+std::string doubt_about(unit_manager& systemd, const std::string& unit, const unit_state& whole,
+                        const seen_parts& parts) {
+    // Many jobs are written without Type=oneshot, so nobody knows whether this was a server.
+    for (const auto& [name, now] : parts.empty() ? seen_parts{{unit, whole}} : parts)
+        if (now.detail == "exited" && now.load == "loaded" && now.type != "oneshot" && now.type != "forking" &&
+            !has_processes(systemd, name) && !systemd.does_nothing(name))
+            return name + " has no process. For a server, remove RemainAfterExit=. For a job, write Type=oneshot";
+    // The unit's own server runs, and may serve without that part.
+    if (!stands_for_parts(unit, whole))
+        for (const auto& part : parts_of(systemd, unit))
+            if (part_has_ended(systemd, part, systemd.look_at(part))) return "its part " + part + " has ended";
+    return {};
+}
+
 }  // namespace mainstay::systemd_unit

@@ -35,4 +35,8 @@ using seen_parts = std::vector<std::pair<std::string, unit_state>>;
 // The parts that systemd will start again come last.
 [[nodiscard]] seen_parts ended_parts(unit_manager& systemd, const seen_parts& parts);
 
+// For an active unit: what may be wrong, though it is no sure failure. Empty = nothing.
+[[nodiscard]] std::string doubt_about(unit_manager& systemd, const std::string& unit, const unit_state& whole,
+                                      const seen_parts& parts);
+
 }  // namespace mainstay::systemd_unit

@@ -53,6 +53,16 @@ class PartsOfUnits(MachinesCase):
         self.until("node1", "test -e /run/systemd/system/old.service.d/mainstay-oneshot || echo gone", "gone")
         self.on("node1", f"rm {units}/old.service; systemctl daemon-reload; hactl package halt old")
 
+    def test_what_may_be_dead_is_warned_of(self):
+        self.add("stays", "RemainAfterExit=yes\nExecStart=/bin/sleep 4444\n", as_part=False)
+        self.machines.write("node1", "/usr/lib/systemd/system/worker.service",
+                            "[Unit]\nPartOf=main.service\n[Service]\nExecStart=/bin/sleep 4444\n")
+        self.add("main", "ExecStart=/bin/sleep 3333\n[Unit]\nWants=worker.service\n", as_part=False)
+        self.on("node1", "pkill -xf '/bin/sleep 4444'")
+        self.until("node1", STATUS, "stays.service has no process")
+        self.until("node1", STATUS, "its part worker.service has ended")
+        self.assertNotIn("service_failed", self.on("node1", "hactl history"))
+
     def test_a_part_without_its_server_is_noticed(self):
         self.add("script", INIT_SCRIPT)
         self.add("stack", HANDS_OVER)
