@@ -61,6 +61,7 @@ void links::worker::everywhere(const std::string& to, frame_kind frame, bytes bo
 void links::worker::beats_every(duration period, time_point now) {
     beat_period = period;
     next_beat = std::min(next_beat, now + period);
+    next_look = std::min(next_look, now + period / 2);
 }
 
 // All links share this thread. One slow call may be the machine's fault, but not several in a row.

@@ -104,6 +104,16 @@ class Service(MachinesCase):
             self.until("node1", "hactl status", "2/2 nodes")
         self.assertNotRegex(self.on("node1", "hactl history"), "fence|detach")
 
+    def test_new_links_together_with_a_much_shorter_timeout(self):
+        self.form_as_the_readme_says()
+        for lines in ("member_timeout 300s", "member_timeout 1s\\nheartbeat_port 406"):
+            editor = f'sed -i -e /^member_timeout/d -e "/^cluster_name/a{lines}"'
+            self.on("node1", f"EDITOR='{editor}' hactl edit --yes")
+            self.on("node1", "sleep 3")  # pace: the heartbeat thread falls into the new period
+        # The files of other nodes follow only when the new links stay.
+        self.until("node2", "cat /etc/mainstay/cluster.conf", "heartbeat_port")
+        self.assertNotIn("taken back", self.on("node1", "hactl history"))
+
     def test_an_address_that_is_taken_away_is_put_back_three_times(self):
         self.form_as_the_readme_says()
         for count in "123":
