@@ -252,7 +252,14 @@ void unit_manager::reload() {
 
 // Ignore dependencies: during a shutdown, systemd would make the stop wait for Mainstay, which waits for the stop.
 std::string unit_manager::stop(const std::string& unit, std::chrono::milliseconds limit) {
-    return over_upgrades([&] { return run("StopUnit", unit, "ignore-dependencies", limit); });
+    const auto deadline = std::chrono::steady_clock::now() + limit;
+    while (limit.count() > 0) {
+        auto end = over_upgrades([&] { return run("StopUnit", unit, "ignore-dependencies", limit); });
+        // The start of any unit that wants this one cancels the job, and a client can cause that. The stop goes on.
+        if (end != "canceled" || look_at(unit).active != "deactivating") return end;
+        limit = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+    }
+    return {};
 }
 
 // Empties the queue of signals, so that a user can't fill our memory. systemd sends a signal for each unit that any

@@ -53,6 +53,15 @@ class PartsOfUnits(MachinesCase):
         self.until("node1", "test -e /run/systemd/system/old.service.d/mainstay-oneshot || echo gone", "gone")
         self.on("node1", f"rm {units}/old.service; systemctl daemon-reload; hactl package halt old")
 
+    def test_requests_to_start_a_unit_neither_fail_its_halt_nor_hide_a_failure(self):
+        """Any client can cause them, through a socket whose service wants the unit."""
+        self.machines.write("node1", "/usr/bin/docker", "#!/bin/sh\nfor i in $(seq 20); do\n"
+                            "systemctl start --no-block box; systemctl list-jobs\ndone\nrm $1\n", 0o755)
+        self.add("box", CLIENT, as_part=False)
+        self.on("node1", "hactl package halt box; test ! -e /run/box.up; hactl package start box")
+        self.on("node1", "rm /run/box.up; sed -i 's/seq 20/seq 2/' /usr/bin/docker")
+        self.assertIn("stop command of box.service has failed", self.refused("node1", "hactl package halt box"))
+
     def test_what_may_be_dead_is_warned_of(self):
         self.add("stays", "RemainAfterExit=yes\nExecStart=/bin/sleep 4444\n", as_part=False)
         self.machines.write("node1", "/usr/lib/systemd/system/worker.service",
