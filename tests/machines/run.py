@@ -2,6 +2,7 @@
 """./dev test --machines [WORD...]: the tests that have one of the words in their name, or all.
 They mostly wait, so several run side by side, each on its own machines."""
 import concurrent.futures
+import re
 import sys
 import time
 import unittest
@@ -17,6 +18,13 @@ def cases(suite):
         yield from cases(item) if isinstance(item, unittest.TestSuite) else [item]
 
 
+def in_short(failure):
+    """The test's lines and the start of the error. They are repeated, because the nodes' logs follow them."""
+    places = re.findall(r'^  File ".*/test_.*\n.*', failure, re.M)
+    error = re.search(r"^[\w.]+(?:Error|Expired)\b.*(?:\n.*){0,8}", failure, re.M)
+    return "\n".join(["In short:", *places[-3:], error[0][:1500] if error else ""])
+
+
 def failure_of(case):
     """Runs a test. Returns what went wrong, or nothing."""
     begin = time.monotonic()
@@ -24,7 +32,7 @@ def failure_of(case):
     wrong = [text for _, text in result.failures + result.errors + result.skipped]
     verdict = f"{'FAILED' if wrong else 'ok'} {case.id()} ({time.monotonic() - begin:.0f} s)"
     print(verdict, flush=True)
-    return "\n".join([verdict, *wrong]) if wrong else ""
+    return "\n".join([verdict, *wrong, *map(in_short, wrong), verdict]) if wrong else ""
 
 
 def main(words):

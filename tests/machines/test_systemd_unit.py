@@ -267,7 +267,8 @@ class SystemdUnit(MachinesCase):
         self.wait_for_the_lock("node2", workers[-1])
         # systemd would load the whole target again for each question about one part.
         self.on("node2", "systemctl log-level debug; hactl cluster check; systemctl log-level info; journalctl --sync")
-        loads = int(self.on("node2", "journalctl _PID=1 | grep -c 'one.service: Collecting'"))
+        # There is no load at all if the daemon's own look holds the target in memory just then.
+        loads = self.on("node2", "journalctl _PID=1").count("one.service: Collecting")
         self.assertLess(loads, len(workers))
         for file, name in (("/opt/sleep", "/opt/sleep"), ("/etc/systemd/system/job.service", "job.service"),
                            ("/etc/systemd/system/one.service", "one.service")):
