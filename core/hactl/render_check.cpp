@@ -67,7 +67,8 @@ health health_of(const json& status) {
             critical.push_back(name + " has failed, and stays down because its switching is off");
             continue;
         }
-        if (state == "running" || (state == "halted" && on_demand)) continue;
+        const bool was_never_wanted = on_demand && text_of(package, "proof") == "never_started";
+        if (state == "running" || (state == "halted" && was_never_wanted)) continue;
         (bad ? critical : warnings).push_back(fmt::format("{} is {}", name, state));
     }
     for (const auto& node : member(status, "nodes"))

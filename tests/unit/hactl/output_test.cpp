@@ -32,6 +32,12 @@ TEST_CASE("the health of a cluster, and what it is busy with") {
     auto stuck = status;
     stuck["packages"][0]["no_standby"] = true;
     CHECK(health_of(stuck).level == health::warning);
+    auto on_demand = status;
+    on_demand["packages"][0].update({{"state", "halted"}, {"proof", "never_started"}});
+    on_demand["packages"][0]["switching_by"]["reason"] = "auto_run no";
+    CHECK(health_of(on_demand).level == health::ok);
+    on_demand["packages"][0]["proof"] = "halted";  // with its node
+    CHECK(health_of(on_demand).level == health::warning);
     auto waits = status;
     waits["packages"][0]["next_is_unfit"] = true;
     CHECK(health_of(waits).level == health::warning);
