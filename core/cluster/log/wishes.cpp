@@ -301,7 +301,7 @@ verdict wait_for_halt(const waiting& now, const std::string& package, const std:
 verdict wait_for_run(const waiting& now, const std::string& name) {
     auto list = states_of(now, name);
     if (list.empty()) return verdict::failed("package " + name + " was removed");
-    if (list.size() > 1) return wait_for_all(now, name, list);
+    if (!now.state.packages.contains(name) || list.size() > 1) return wait_for_all(now, name, list);
     const auto* item = list.front();
     auto where = now.state.node_name(item->owner);
     if (item->phase == package_phase::running && item->generation > now.before) {
