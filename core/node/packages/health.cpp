@@ -132,12 +132,25 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     // In maintenance, `resource_down` stands for all that would fail the package afterwards.
     bool down = gone_again || ((broken || on_its_way) && now.maintained);
     const char* doubt = down ? "resource_down" : answer.outcome == call_outcome::ok ? "" : "resource_in_doubt";
-    const bool is_taken = answer.text.ends_with(has_address_too);
-    const bool is_same_cause = std::exchange(seen.is_taken, is_taken) == is_taken;
-    if (std::exchange(seen.doubt, doubt) == doubt && is_same_cause) return std::nullopt;
+    if (!seen.is_news(doubt, answer.text, looked_at_)) return std::nullopt;
     seen.doubt.empty() ? now.tell("resource_seen_again", name, name)
                        : now.tell(doubt, name + ": " + said_by(answer), name);
     return std::nullopt;
+}
+
+// A warning must not name a cause that is over. But a plugin may say other words at each look, and they must not fill
+// the history. So the pause between two reports grows.
+bool health::seen_part::is_news(const char* event, const std::string& text, time_point at) {
+    constexpr duration quiet_min{15'000'000};
+    constexpr duration quiet_max{3'600'000'000};
+    const bool is_same = doubt == event && is_taken == text.ends_with(has_address_too);
+    if (is_same && (doubt.empty() || text == said || at < said_at + quiet)) return false;
+    quiet = is_same ? std::clamp(2 * quiet, quiet_min, quiet_max) : quiet_min;
+    doubt = event;
+    is_taken = text.ends_with(has_address_too);
+    said = text;
+    said_at = at;
+    return true;
 }
 
 // A network manager removes the addresses that it does not know at each of its restarts. That is no reason to halt a

@@ -62,8 +62,12 @@ private:
         int failed_tries = 0;           // to put it back, since it was seen
         bool tries_again = false;       // the next try is for the same loss
         bool is_taken = false;          // another machine has the address too
-        MAINSTAY_FIELDS(is_taken, gone, on_its_way, doubt, broken, counted_at, judged_at, restarts, put_back,
-                        failed_tries, tries_again)
+        std::string said;               // the words of the doubt that was told last
+        time_point said_at;
+        duration quiet{};  // other words for the same doubt are not told sooner
+        [[nodiscard]] bool is_news(const char* event, const std::string& text, time_point at);
+        MAINSTAY_FIELDS(said, said_at, quiet, is_taken, gone, on_its_way, doubt, broken, counted_at, judged_at,
+                        restarts, put_back, failed_tries, tries_again)
     };
 
     void look_at_addresses(situation& now, effects& out);

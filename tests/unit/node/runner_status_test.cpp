@@ -137,6 +137,21 @@ TEST_CASE("who can't tell fails nothing, and is told of once") {
     CHECK(lab.item.phase() == runner_phase::running);
 }
 
+TEST_CASE("a doubt is told again when its cause has changed, but less and less often") {
+    status_lab lab;
+    lab.up();
+    lab.look_with("status nginx", call_outcome::unknown, "a part has ended");
+    CHECK(lab.told() == "resource_in_doubt: nginx: a part has ended");
+    lab.look_with("status nginx", call_outcome::unknown, "it is frozen");
+    CHECK(lab.told() == "resource_in_doubt: nginx: it is frozen");
+    int reports = 0;
+    for (int look = 0; look < 100; ++look) {
+        lab.look_with("status nginx", call_outcome::unknown, "late by " + std::to_string(look));
+        reports += lab.told().empty() ? 0 : 1;
+    }
+    CHECK(reports == 6);
+}
+
 TEST_CASE("what dies before the first look at it fails the package: its start has seen it running") {
     auto config = web_package();
     config.resource_check_interval = package_config{}.resource_check_interval;
