@@ -139,11 +139,10 @@ void serve_joins(int listener, const secret::key& token, const join_handlers& ha
         pollfd one{listener, POLLIN, 0};
         if (::poll(&one, 1, visitors.empty() ? 1000 : 10) > 0) accept_visitor(listener, token, visitors);
         visitors.remove_if([&](visitor& item) {
-            if (item.question.wait_for(0s) != std::future_status::ready) {
-                const bool is_late = std::chrono::steady_clock::now() - item.came > question_limit;
-                if (is_late) handlers.turned_away(item.address, "its request has not come in time");
-                return is_late;
-            }
+            // This also holds for a complete question. It may have come while another one was being answered.
+            if (std::chrono::steady_clock::now() - item.came > question_limit)
+                return handlers.turned_away(item.address, "its request has not come in time"), true;
+            if (item.question.wait_for(0s) != std::future_status::ready) return false;
             auto heard = item.question.get();
             if (heard) (void)heard->talk.say(handlers.answer(item.address, heard->text));
             if (!heard) handlers.turned_away(item.address, heard.error().message);
