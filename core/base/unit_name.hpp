@@ -11,6 +11,9 @@ inline constexpr const char* unknown_setting_text = "is not known to be harmless
 // The unit of a package starts only while this directory has a file with its name.
 inline constexpr const char* unit_permits = "/run/mainstay/package-runs-here";
 
+// In a node's answer about a unit, this stands before each server that starts with the unit and does not stop with it.
+inline constexpr const char* loose_unit = "Loose/";
+
 // "nginx" and "php8.2-fpm" are services.
 [[nodiscard]] inline std::string full_unit_name(const std::string& name) {
     for (const char* kind :

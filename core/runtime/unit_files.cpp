@@ -17,6 +17,7 @@
 #include "base/unit_name.hpp"
 #include "guard/writers.hpp"
 #include "runtime/unit_locks.hpp"
+#include "units/settings.hpp"
 
 namespace mainstay::runtime {
 
@@ -165,6 +166,13 @@ std::string triggered_by(const std::string& unit) {
     return real_name(named.empty() ? std::filesystem::path(unit).replace_extension(".service").string() : named.back());
 }
 
+std::vector<std::string> wanted_by(const std::string& unit) {
+    auto out = named_by(unit, {"Wants", "Requires", "BindsTo", "Upholds"});
+    for (const char* list : {".wants", ".requires"})
+        for (const auto& link : entries_in(unit, list)) out.push_back(link.filename());
+    return out;
+}
+
 // The real name of the unit, then those of the units that systemd starts with it; with a blank after each.
 std::string started_with(const std::string& unit) {
     constexpr std::size_t bytes_max = 64U << 10U;  // a template can want instances without end
@@ -175,12 +183,9 @@ std::string started_with(const std::string& unit) {
         auto name = real_name(units[i]);
         if (!seen.insert(name).second || name == "sysinit.target") continue;
         text += name + ' ';
-        for (auto& other : named_by(name, {"Wants", "Requires", "BindsTo", "Upholds"}))
-            units.push_back(std::move(other));
+        for (auto& other : wanted_by(name)) units.push_back(std::move(other));
         for (auto& other : mounts_for(named_by(name, {"RequiresMountsFor"}))) units.push_back(std::move(other));
         if (auto other = triggered_by(name); !other.empty()) units.push_back(std::move(other));
-        for (const char* list : {".wants", ".requires"})
-            for (const auto& link : entries_in(name, list)) units.push_back(link.filename());
     }
     return text;
 }
@@ -347,6 +352,34 @@ std::string disk_among(const std::set<std::string>& family, const std::string& s
     return {};
 }
 
+// The machine's own helpers are enabled, or have no [Install] section.
+bool is_server_that_stays(const std::string& unit, const std::set<std::string>& family) {
+    const auto file = file_of_unit(unit);
+    if (file.empty() || file == "/dev/null" || (!unit.ends_with(".service") && triggered_by(unit).empty()))
+        return false;
+    if (units::is_shipped(file) && named_by(unit, {"WantedBy"}).empty()) return false;
+    if (auto words = named_by(unit, {"StopWhenUnneeded"}); !words.empty() && is_yes(words.back())) return false;
+    if (units::has_word(named_by(unit, {"Type"}), "oneshot") && named_by(unit, {"ExecStop"}).empty()) return false;
+    const auto needed = named_by(unit, {"Requires"});
+    if (std::find_first_of(needed.begin(), needed.end(), family.begin(), family.end()) != needed.end()) return false;
+    std::set<std::string> visited;
+    return enabled_starter(unit, family, visited).empty();
+}
+
+// The servers that an administrator's own units start, and that no halt stops.
+std::string loose_units_of(const std::set<std::string>& family) {
+    constexpr std::size_t named_max = 3;
+    std::set<std::string> words;
+    for (const auto& name : family) {
+        if (units::is_shipped(file_of_unit(name)) && !name.ends_with(".target")) continue;
+        for (const auto& other : wanted_by(name))
+            if (auto real = real_name(other);
+                words.size() < named_max && !family.contains(real) && is_server_that_stays(real, family))
+                words.insert(std::string(loose_unit) + real + ' ');
+    }
+    return std::accumulate(words.begin(), words.end(), std::string());
+}
+
 std::string cut_to_fit(std::string words, std::size_t bytes_max) {
     if (words.size() > bytes_max) words.erase(words.rfind(' ', bytes_max) + 1) += "Cut=yes ";
     return words;
@@ -390,7 +423,7 @@ program_seen look_at_unit(const std::string& unit, std::set<std::string> family)
     out.at_boot = !out.writer.empty();
     if (!out.at_boot && running != own) out.writer = running;
     out.digest = cut_to_fit(out.digest, unit_names_max) + cut_to_fit(ties_of(family), unit_names_max / 4);
-    out.digest += disk_among(family, started);
+    out.digest += disk_among(family, started) + loose_units_of(family);
     for (const char* key : {"RefuseManualStart", "RefuseManualStop", "Persistent"})
         if (auto words = named_by(own, {key}); !words.empty() && is_yes(words.back()))
             out.digest.append(key).append("=yes ");

@@ -42,7 +42,18 @@ std::map<std::string, std::string> with_former_parts(const unit_families& famili
     return locks;
 }
 
+// A node that was taken out of a package's list still has the server, and any other unit may start it. So its locks
+// stay until an administrator removes them.
+std::map<std::string, std::string> locks_left_behind(const std::set<std::string>& units, const lock_places& places) {
+    std::map<std::string, std::string> locks;
+    for (const auto& unit : units)
+        for (const auto& name : locked_with(places, unit)) locks[name] = unit;
+    return locks;
+}
+
 struct lock_reading {
+    std::set<std::string> never_locked;
+    std::set<std::string> of_other_nodes;
     unit_families families;
     std::map<std::string, std::string> troubles;
     bool is_whole = false;
@@ -51,15 +62,24 @@ struct lock_reading {
 // Fills in the families of `now`, and locks them. The files come first, because systemd may be slow. But only systemd
 // knows all aliases and drop-ins.
 // Links that a generator makes are gone for a moment during each reload. So a part of the `last` reading still counts.
-void read_and_lock(lock_reading& now, unit_families last, const std::set<std::string>& never_locked,
-                   const lock_places& places) {
+void read_and_lock(lock_reading& now, unit_families last, const lock_places& places) {
     unit_families both;
     for (auto& [name, family] : now.families) {
         both[name] = family = family_of_unit(name);
         both[name].merge(last[name]);
     }
-    auto may_stay = [&](const std::string& name, const units::word_list&) { return !never_locked.contains(name); };
-    if (write_locks(places, with_former_parts(both, places, may_stay), now.troubles)) reload_systemd();
+    auto lock = [&](auto stays) {
+        auto locks = with_former_parts(both, places, stays);
+        auto left = locks_left_behind(now.of_other_nodes, places);
+        for (const auto& unit : left.empty() ? std::set<std::string>() : now.never_locked)
+            for (const auto& name : family_of_unit(unit)) left.erase(name);
+        for (const auto& [unit, family] : both)
+            for (const auto& name : family) left.erase(name);
+        locks.merge(left);
+        if (write_locks(places, locks, now.troubles)) reload_systemd();
+    };
+    auto may_stay = [&](const std::string& name, const units::word_list&) { return !now.never_locked.contains(name); };
+    lock(may_stay);
 
     units::timely_systemd systemd;
     for (auto& [name, family] : now.families) {
@@ -71,7 +91,7 @@ void read_and_lock(lock_reading& now, unit_families last, const std::set<std::st
         const auto part = systemd.settings_of(name);
         return part.one("LoadState") != "loaded" || units::is_part_of(part, locked);
     };
-    if (write_locks(places, with_former_parts(both, places, stays), now.troubles)) reload_systemd();
+    lock(stays);
     now.is_whole = !systemd.is_silent();
 }
 
@@ -151,9 +171,9 @@ void unit_keeper::write(const node::node& core) {
     unwritten_ = false;
     auto now = std::make_shared<lock_reading>();
     for (const auto& [name, unit] : units_) now->families[name];
-    auto work = [now, last = families_, open = units_never_locked(core.state().config, core.name()), places = places_] {
-        read_and_lock(*now, last, open, places);
-    };
+    now->never_locked = units_never_locked(core.state().config, core.name());
+    now->of_other_nodes = units_of_other_nodes(core.state().config, core.name());
+    auto work = [now, last = families_, places = places_] { read_and_lock(*now, last, places); };
     // A reading that differs from the last one is repeated soon.
     auto then = [this, now] {
         lock_troubles_ = now->troubles;

@@ -79,6 +79,17 @@ std::set<std::string> units_never_locked(const configuration& config, const std:
     return units;
 }
 
+std::set<std::string> units_of_other_nodes(const configuration& config, const std::string& node) {
+    std::set<std::string> units;
+    for (const auto& package : config.packages)
+        for (const auto& resource : package.resources)
+            if (auto unit = unit_of(resource, node); !unit.empty() && !package.everywhere())
+                units.insert(std::move(unit));
+    for (const auto& [unit, packages] : units_to_lock(config, node)) units.erase(unit);
+    for (const auto& unit : units_never_locked(config, node)) units.erase(unit);
+    return units;
+}
+
 std::map<std::string, std::set<std::string>> units_to_lock(const configuration& config, const std::string& node) {
     std::map<std::string, std::set<std::string>> units;
     for (const auto& package : config.packages)

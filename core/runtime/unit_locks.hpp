@@ -39,6 +39,9 @@ using unit_families = std::map<std::string, std::set<std::string>>;
 // The units of multi-node packages.
 [[nodiscard]] std::set<std::string> units_never_locked(const configuration& config, const std::string& node);
 
+// The units of failover packages, if no package may run them on `node`.
+[[nodiscard]] std::set<std::string> units_of_other_nodes(const configuration& config, const std::string& node);
+
 // The units whose present lock opens with the permit of `opener`.
 [[nodiscard]] std::vector<std::string> locked_with(const lock_places& places, const std::string& opener);
 [[nodiscard]] bool has_lock(const lock_places& places, const std::string& unit);

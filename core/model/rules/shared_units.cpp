@@ -6,6 +6,7 @@
 #include <set>
 #include <sstream>
 
+#include "base/unit_name.hpp"
 #include "model/rules/findings.hpp"
 
 namespace mainstay {
@@ -74,6 +75,22 @@ void judge_alias(const named_program& item, const unit_names& names, problems& f
                         written, *names.own.begin()));
 }
 
+// It may be a helper that each node should have, so this is a warning.
+void judge_loose_units(const named_program& item, const unit_names& names,
+                       const std::map<std::string, const named_program*>& owners, problems& found) {
+    if (item.nodes.size() < 2) return;
+    for (const auto& word : names.all) {
+        const auto name = word.starts_with(loose_unit) ? word.substr(std::string_view(loose_unit).size()) : "";
+        if (name.empty() || owners.contains(name)) continue;
+        checking::add_warning(
+            found, item.where, item.keyword,
+            fmt::format("{0} starts {1}, but a halt does not stop it, so it runs on two nodes after a "
+                        "move. Give it PartOf={0} on each node (systemctl edit). If every node "
+                        "should run it, enable it",
+                        item.path.substr(unit_prefix.size()), name));
+    }
+}
+
 // /etc/init.d/nginx and nginx.service are one server. The lock of the unit does not stop the script.
 void judge_init_scripts(const std::vector<named_program>& programs, const program_looks& looks,
                         const std::map<std::string, const named_program*>& owners, problems& found) {
@@ -135,6 +152,9 @@ void judge_shared_units(const configuration& config, const std::vector<named_pro
     }
     for (const auto& [item, names] : units)
         for (const auto& name : names.parts) owners.emplace(name, item);
+    for (const auto& [item, names] : units)
+        if (find_package(config, item->package)->type == package_config::kind::failover)
+            judge_loose_units(*item, names, owners, found);
     judge_init_scripts(programs, looks, owners, found);
     judge_equal_init_scripts(programs, looks, found);
     for (const auto& [item, names] : units)

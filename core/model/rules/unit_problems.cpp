@@ -149,13 +149,19 @@ void judge_parts_of_unit(const named_program& item, const program_looks& looks, 
 }
 
 void judge_unit_left_behind(const named_program& item, const program_looks& looks, problems& found) {
+    const auto unit = item.path.substr(unit_prefix.size());
     for (const auto& node : item.nodes)
         if (const auto* seen = seen_on(looks, node, item); seen != nullptr && seen->at_boot)
-            report(found, item, true,
-                   item.path.substr(unit_prefix.size()) + " starts at boot on " + node +
-                       ", and this change takes its lock away there, so it would run twice; first run there: "
-                       "systemctl disable " +
-                       seen->writer);
+            return report(
+                found, item, true,
+                unit + " starts at boot on " + node +
+                    ", and after this change nobody watches it there, so it could run twice; first run there: "
+                    "systemctl disable " +
+                    seen->writer);
+    report(found, item, false,
+           unit + " keeps its lock on " + listed(item.nodes) +
+               ", so that it does not run twice. To use it there outside of the cluster, remove the file "
+               "zz-mainstay-lock.conf that systemctl cat names, then run systemctl daemon-reload");
 }
 
 bool is_active_on_one_of(const named_program& item, const std::vector<std::string>& nodes) {

@@ -316,6 +316,7 @@ void parse_candidate(const shared_candidate& c, const result<plugin_list>& insta
             out.checked.found.push_back(std::move(item));
         }
         add_problems(out.checked, files, against_unit_starts(now->config, out.checked.config));
+        add_problems(out.checked, files, about_strays_left_behind(*now, out.checked.config));
         note_active_nodes(*now, out.programs);
         require_added_services(*now, out.programs);
         for (auto& item : scripts_to_stop(*now, out.checked.config)) out.programs.push_back(std::move(item));

@@ -125,6 +125,18 @@ problems against_handing_over(const cluster::state& now, const configuration& wa
     return found;
 }
 
+problems about_strays_left_behind(const cluster::state& now, const configuration& wanted) {
+    problems found;
+    for (const auto& package : wanted.packages)
+        for (const auto& node : wanted.cluster.nodes)
+            if (!package.may_run_on(node.name) && now.alarms.contains(cluster::stray_alarm(package.name, node.name)))
+                checking::add_warning(found, package.where, "package_name",
+                                      "a part of " + package.name + " is active on " + node.name +
+                                          " outside of the cluster. This change ends the alarm stray_part, but not "
+                                          "that part: stop it there");
+    return found;
+}
+
 std::vector<named_program> scripts_to_stop(const cluster::state& now, const configuration& wanted) {
     std::vector<named_program> out;
     for (const auto& [name, running] : now.packages) {

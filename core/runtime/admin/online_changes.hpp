@@ -19,6 +19,9 @@ void require_added_services(const cluster::state& now, std::vector<named_program
 // ending.
 [[nodiscard]] problems against_handing_over(const cluster::state& now, const configuration& wanted);
 
+// A node looks for the stray parts of only those packages that it may run.
+[[nodiscard]] problems about_strays_left_behind(const cluster::state& now, const configuration& wanted);
+
 // The scripts that the change takes out of active packages. Their nodes have to run them once more, with `stop`.
 [[nodiscard]] std::vector<named_program> scripts_to_stop(const cluster::state& now, const configuration& wanted);
 
