@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -16,6 +15,7 @@
 #include "unit_family.hpp"
 #include "unit_health.hpp"
 #include "unit_manager.hpp"
+#include "unit_notes.hpp"
 #include "unit_server.hpp"
 #include "unit_sessions.hpp"
 #include "unit_undoing.hpp"
@@ -26,10 +26,18 @@ namespace {
 namespace sdk = mainstay::sdk;
 using mainstay::systemd_unit::seen_parts;
 using mainstay::systemd_unit::unit_manager;
+using mainstay::systemd_unit::unit_note;
 using namespace std::chrono_literals;
 using std::chrono::milliseconds;
 
 constexpr milliseconds no_limit = 7 * 24h;
+
+// The unit of a multi-node package has no permit that would tell this.
+constexpr unit_note started_here("started");
+// The units that have stopped with this one, and start with it again. After a boot, systemd starts the enabled ones.
+constexpr unit_note dependents("stopped");
+// A unit that is disabled between the halt and the next start is meant to stay off.
+constexpr unit_note was_enabled("was-enabled");
 
 // systemd fails a socket that gets 200 connections in 2 s. Any client could so fail the package on one node after the
 // other. With Accept=yes it also keeps the unit of each failed connection, and thousands of those make the halt slow.
@@ -39,12 +47,6 @@ void protect_from_clients(unit_manager& systemd, const std::string& unit) {
     if (unit.find('@') == std::string::npos)
         systemd.add_drop_in(unit.substr(0, unit.rfind('.')) + "@.service", "50-mainstay-limit.conf",
                             "[Unit]\nCollectMode=inactive-or-failed\n");
-}
-
-void append_line(const std::filesystem::path& file, const std::string& line) {
-    std::error_code ignored;
-    std::filesystem::create_directories(file.parent_path(), ignored);
-    std::ofstream(file, std::ios::app) << line << '\n';
 }
 
 sdk::answer on_its_way(const std::string& unit, const mainstay::systemd_unit::unit_state& now) {
@@ -133,6 +135,10 @@ public:
         // The job is done also when a condition of the unit is not met, or a part has failed.
         const auto now = systemd.look_at(unit_);
         const auto parts = look_at_parts(systemd, unit_, now);
+        for (const auto& [name, state] : look_at_family(systemd, unit_, now, parts)) {
+            note_stop_command(systemd, name, state);
+            (void)has_lost_server(systemd, name, state);
+        }
         auto wrong = end != "done"                     ? why(end)
                      : systemd.is_down_for_good(unit_) ? "it is not active after its start"
                                                        : dead_part(systemd, now, parts, ended_parts(systemd, parts));
@@ -142,9 +148,8 @@ public:
             return {sdk::outcome::failed,
                     unit_ + " did not start: " + wrong + "; journalctl -u " + culprit + " says more"};
         }
-        (void)has_lost_server(systemd, unit_, systemd.look_at(unit_));
         start_dependents(systemd);
-        has_started_ = true;
+        started_here.set(name_);
         return running(before.active == "active" ? unit_ + " was already running" : "");
     }
 
@@ -154,13 +159,14 @@ public:
         constexpr int rounds = 5;
         const bool was_running = watch_.has_value();
         watch_.reset();
-        has_started_ = false;
+        started_here.clear(name_);
         auto systemd = reach_systemd();
         if (was_running && systemd.is_down_for_good(unit_))
             wait_for_server_outside(systemd, unit_, systemd.look_at(unit_));
         for (const auto& unit : own_units())
             if (auto wrong = run_skipped_stop_command(systemd, unit, limit("stop_timeout")); !wrong.empty())
                 return {sdk::outcome::failed, wrong};
+        for (const auto& unit : own_units()) note_begin_of_halt(systemd, unit);
         auto family = units_to_stop(systemd, unit_);
         for (int round = 1;; ++round) {
             for (const auto& unit : family)
@@ -188,7 +194,8 @@ public:
             return {sdk::outcome::failed, "the stop of " + unit_ + " was broken off"};
         if (now.active == "active") remember_family(systemd, unit_);
         const auto parts = look_at_parts(systemd, unit_, now);
-        follow_stop_commands(systemd, now, parts);
+        const auto family = look_at_family(systemd, unit_, now, parts);
+        follow_stop_commands(systemd, family);
         if (restarts_[unit_].keeps_failing(now)) return {sdk::outcome::failed, started_again(unit_)};
         const auto ended = ended_parts(systemd, parts);
         const bool are_others = are_other_parts(ended);
@@ -196,7 +203,8 @@ public:
             return {are_others ? sdk::outcome::unknown : sdk::outcome::failed, dead};
         if (has_lost_server(systemd, unit_, now))
             return {sdk::outcome::not_running, "all processes of " + unit_ + " have ended"};
-        if (now.active == "active" || now.active == "reloading") return status_while_active(systemd, now, parts);
+        if (now.active == "active" || now.active == "reloading")
+            return status_while_active(systemd, now, parts, family);
         if (now.active.empty()) return {sdk::outcome::unknown, "systemd did not tell the state of " + unit_};
         if (now.active == "activating" || now.active == "deactivating") return on_its_way(unit_, now);
         if (!systemd.is_down_for_good(unit_)) return on_its_way(unit_, now);
@@ -233,13 +241,12 @@ private:
 
     [[nodiscard]] bool runs_here() const {
         std::error_code none;
-        return has_started_ || std::filesystem::exists(mainstay::unit_permits + ('/' + name_), none);
+        return started_here.is_set(name_) || std::filesystem::exists(mainstay::unit_permits + ('/' + name_), none);
     }
 
     // Not only the start makes these notes: a part may be new, or an earlier build may have started the package.
-    void follow_stop_commands(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole, seen_parts all) {
-        all.emplace_back(unit_, whole);
-        for (const auto& [unit, now] : all)
+    void follow_stop_commands(unit_manager& systemd, const seen_parts& family) {
+        for (const auto& [unit, now] : family)
             if (now.active == "active" && runs_here()) note_stop_command(systemd, unit, now);
         const auto logged = std::exchange(missing_file_, {});
         for (const auto& unit : own_units())
@@ -274,14 +281,17 @@ private:
     // Returns what went wrong, if another round would not help.
     std::string stop_one(unit_manager& systemd, const std::string& unit) {
         auto now = systemd.look_at(unit);
-        if (systemd.is_down_for_good(unit) && (unit != unit_ || now.load != "loaded") && !has_processes(systemd, unit))
-            return now.active == "failed" && (is_own(unit) || mainstay::systemd_unit::owes_its_stop(unit))
-                       ? undo(systemd, unit, now)
-                       : "";
+        if (systemd.is_down_for_good(unit) && (unit != unit_ || now.load != "loaded") &&
+            !has_processes(systemd, unit)) {
+            const bool is_open = now.active == "failed"
+                                     ? is_own(unit) || mainstay::systemd_unit::owes_its_stop(unit)
+                                     : is_own(unit) && mainstay::systemd_unit::needs_stop_command(unit);
+            return is_open ? undo(systemd, unit, now) : "";
+        }
         if (now.active == "active" && unit != unit_ && !mainstay::systemd_unit::is_trigger(unit_)) {
             host_.log(sdk::severity::info, unit + " is stopped together with " + unit_);
-            start_later(unit, unit_);
-            note_if_enabled(unit, now);
+            dependents.add(unit_, unit);
+            now.file == "enabled" ? was_enabled.set(unit) : was_enabled.clear(unit);
         }
         auto end = systemd.stop(unit, limit("stop_timeout"));
         if (end == "canceled" && !systemd.is_down_for_good(unit)) return {};
@@ -322,41 +332,19 @@ private:
         return {};
     }
 
-    // The list is kept in a file, because this process ends with the daemon. After a boot, systemd starts enabled
-    // units.
-    static std::string dependents_file(const std::string& unit) {
-        return "/run/systemd/system/" + unit + ".d/mainstay-stopped";
-    }
-    static void start_later(const std::string& dependent, const std::string& with) {
-        append_line(dependents_file(with), dependent);
-    }
-
-    // A unit that is disabled between the halt and the next start is meant to stay off.
-    static std::string was_enabled_file(const std::string& unit) {
-        return "/run/systemd/system/" + unit + ".d/mainstay-was-enabled";
-    }
-    static void note_if_enabled(const std::string& unit, const mainstay::systemd_unit::unit_state& now) {
-        (void)std::remove(was_enabled_file(unit).c_str());
-        if (now.file == "enabled") append_line(was_enabled_file(unit), "");
-    }
-    static bool is_retired(unit_manager& systemd, const std::string& unit) {
-        std::error_code ignored;
-        return std::filesystem::exists(was_enabled_file(unit), ignored) && systemd.look_at(unit).file == "disabled";
-    }
-
     // Starts the dependent units, as `systemctl restart` would, and does not wait for them. It skips a unit that would
     // start the unit of another package, because that package may run elsewhere.
     void start_dependents(unit_manager& systemd) {
-        std::ifstream stopped(dependents_file(unit_));
-        (void)std::remove(dependents_file(unit_).c_str());
+        std::ifstream stopped(dependents.file(unit_));
+        dependents.clear(unit_);
         for (std::string unit; stopped >> unit;) {
             try {
-                if (is_retired(systemd, unit)) continue;
+                if (was_enabled.is_set(unit) && systemd.look_at(unit).file == "disabled") continue;
                 auto idle = idle_unit_behind(systemd, unit);
                 auto wrong = idle.empty() ? systemd.against_starting(unit) : "";
                 if (!wrong.empty()) host_.log(sdk::severity::warning, wrong);
                 if (idle.empty() && wrong.empty()) (void)systemd.start(unit, 0ms);
-                if (!idle.empty() && idle != unit) start_later(unit, idle);
+                if (!idle.empty() && idle != unit) dependents.add(idle, unit);
             } catch (const std::runtime_error& error) {
                 host_.log(sdk::severity::warning, error.what());
             }
@@ -396,11 +384,13 @@ private:
 
     // A restart of the unit or of a part is no failure. But clients and checks notice it, so the daemon has to know.
     sdk::answer status_while_active(unit_manager& systemd, const mainstay::systemd_unit::unit_state& whole,
-                                    const seen_parts& parts) {
+                                    const seen_parts& parts, const seen_parts& family) {
         remember_server(systemd, unit_, whole);
-        restore_drop_ins(systemd, unit_);
+        for (const auto& [name, now] : family)
+            if (name == unit_ || (now.active == "active" && is_server(systemd, name, now)))
+                restore_drop_ins(systemd, name);
         auto newest = std::pair{whole.active_since, unit_};
-        auto doubt = doubt_about(systemd, unit_, whole, parts);
+        auto doubt = doubt_about(systemd, unit_, family);
         for (const auto& [part, now] : parts) {
             if (!is_server(systemd, part, now)) continue;
             // This is no failure, because some workers are made to exit after each piece of work.
@@ -409,7 +399,6 @@ private:
             if (now.active != "active" && now.active != "reloading" && !systemd.is_down_for_good(part))
                 return on_its_way(part, now);
             remember_server(systemd, part, now);
-            if (now.active == "active") restore_drop_ins(systemd, part);
             if (!loops) newest = std::max(newest, std::pair{now.active_since, part});
         }
         const auto before = std::exchange(newest_start_, std::max(newest_start_, newest.first));
@@ -455,7 +444,6 @@ private:
     std::string unit_;                    // the same, or the unit behind that alias while it runs
     std::set<std::string> not_restored_;  // units whose drop-ins are not tried again
     std::map<std::string, mainstay::systemd_unit::restart_count> restarts_;  // of the unit and its servers
-    bool has_started_ = false;           // the unit of a multi-node package has no permit
     std::string missing_file_;           // why no halt could succeed, at the last status
     std::uint64_t newest_start_ = 0;     // of the unit and its servers, at the last status
     std::set<std::string> still_ended_;  // the parts that were down at each of the last looks

@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "base/unit_name.hpp"
+#include "unit_notes.hpp"
 #include "unit_sessions.hpp"
 #include "unit_undoing.hpp"
 #include "units/parts.hpp"
@@ -59,7 +60,7 @@ bool is_unit_of_a_package(const std::string& unit) {
     return ::access((unit_permits + ('/' + unit)).c_str(), F_OK) == 0;
 }
 
-std::string family_file(const std::string& unit) { return "/run/systemd/system/" + unit + ".d/mainstay-family"; }
+constexpr unit_note family_note("family");
 
 std::string alias_file(const std::string& name) { return "/run/mainstay-alias-" + name; }
 
@@ -77,7 +78,7 @@ void note_unit_behind(const std::string& name, const std::string& unit) {
 }
 
 std::vector<std::string> remembered_family(const std::string& unit) {
-    std::ifstream in(family_file(unit));
+    std::ifstream in(family_note.file(unit));
     std::vector<std::string> names{std::istream_iterator<std::string>(in), {}};
     std::erase_if(names, is_unit_of_a_package);
     return names;
@@ -95,20 +96,20 @@ void remember_family(unit_manager& systemd, const std::string& unit) {
     for (const auto& name : former) {
         if (units::has_word(family, name)) continue;
         forget_if_stopped(systemd, name);
-        if (needs_stop_command(name) || !systemd.is_down_for_good(name) || systemd.is_populated(name))
+        if (needs_stop_command(name) || !systemd.is_down_for_good(name) || has_processes(systemd, name) ||
+            systemd.look_at(name).active == "failed")
             family.push_back(name);
     }
     if (family == former) return;
     // On a full /run the former list stays.
-    const auto next = family_file(unit) + ".new";
-    (void)::mkdir(next.substr(0, next.rfind('/')).c_str(), 0755);
+    const auto next = family_note.file(unit) + ".new";
     std::ofstream out(next);
     for (const auto& name : family) out << name << '\n';
     out.close();
-    if (out) (void)std::rename(next.c_str(), family_file(unit).c_str());
+    if (out) (void)std::rename(next.c_str(), family_note.file(unit).c_str());
 }
 
-void forget_family(const std::string& unit) { (void)std::remove(family_file(unit).c_str()); }
+void forget_family(const std::string& unit) { family_note.clear(unit); }
 
 bool is_trigger(const std::string& unit) {
     return unit.ends_with(".socket") || unit.ends_with(".timer") || unit.ends_with(".path");

@@ -1,34 +1,42 @@
 #include "unit_health.hpp"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <fstream>
 
 #include "unit_family.hpp"
+#include "unit_notes.hpp"
 #include "unit_undoing.hpp"
 
 namespace mainstay::systemd_unit {
 
 namespace {
 
-std::string had_server_file(const std::string& unit) {
-    return "/run/systemd/system/" + unit + ".d/mainstay-had-server";
+constexpr unit_note had_server("had-server");
+
+// Many timers have Requires= on their job, which makes the job a part. It would fail on the next node too.
+bool is_failed_job_of_timer(unit_manager& systemd, const std::string& unit, const unit_state& now) {
+    if (now.active != "failed" && !waits_for_restart(now)) return false;
+    const auto triggers = systemd.related(unit, {"TriggeredBy"});
+    return std::any_of(triggers.begin(), triggers.end(), [](const auto& name) { return name.ends_with(".timer"); });
 }
-bool had_server(const std::string& unit) { return ::access(had_server_file(unit).c_str(), F_OK) == 0; }
 
 bool part_has_ended(unit_manager& systemd, const std::string& part, const unit_state& now) {
+    if (is_failed_job_of_timer(systemd, part, now)) return false;
     if (waits_for_restart(now)) return true;
     if (now.active == "active") return has_lost_server(systemd, part, now);
     return systemd.is_down_for_good(part) &&
            (now.active == "failed" || (now.was_tried && is_server(systemd, part, now)));
 }
 
+bool is_active_without_process(unit_manager& systemd, const std::string& unit, const unit_state& now) {
+    return now.detail == "exited" && now.load == "loaded" && now.type != "oneshot" && now.type != "forking" &&
+           !has_processes(systemd, unit) && !systemd.does_nothing(unit);
+}
+
 }  // namespace
 
 bool is_server(unit_manager& systemd, const std::string& unit, const unit_state& now) {
     if (now.type.empty()) return false;
-    const bool is_job = now.type == "oneshot" && !had_server(unit);
+    const bool is_job = now.type == "oneshot" && !had_server.is_set(unit);
     return !is_job && systemd.related(unit, {"TriggeredBy"}).empty();
 }
 
@@ -41,13 +49,13 @@ bool waits_for_restart(const unit_state& now) { return now.detail.starts_with("a
 bool has_lost_server(unit_manager& systemd, const std::string& unit, const unit_state& now) {
     const bool forks = now.type == "forking";
     if (now.active != "active" || (!forks && !needs_stop_command(unit))) return false;
-    if (forks && now.detail == "exited" && !has_processes(systemd, unit)) return had_server(unit);
-    if (!had_server(unit)) std::ofstream(had_server_file(unit)) << '\n';
+    if (forks && now.detail == "exited" && !has_processes(systemd, unit)) return had_server.is_set(unit);
+    had_server.set(unit);
     return false;
 }
 
 void forget_former_server(unit_manager& systemd, const std::string& unit) {
-    if (had_server(unit) && systemd.look_at(unit).active != "active") (void)::unlink(had_server_file(unit).c_str());
+    if (had_server.is_set(unit) && systemd.look_at(unit).active != "active") had_server.clear(unit);
 }
 
 bool restart_count::keeps_failing(const unit_state& now) {
@@ -65,6 +73,14 @@ seen_parts look_at_parts(unit_manager& systemd, const std::string& unit, const u
     return all;
 }
 
+seen_parts look_at_family(unit_manager& systemd, const std::string& unit, const unit_state& now, seen_parts parts) {
+    parts.emplace_back(unit, now);
+    for (const auto& name : remembered_family(unit))
+        if (std::none_of(parts.begin(), parts.end(), [&name](const auto& part) { return part.first == name; }))
+            parts.emplace_back(name, systemd.look_at(name));
+    return parts;
+}
+
 seen_parts ended_parts(unit_manager& systemd, const seen_parts& parts) {
     seen_parts ended;
     for (const auto& [part, now] : parts)
@@ -73,17 +89,22 @@ seen_parts ended_parts(unit_manager& systemd, const seen_parts& parts) {
     return ended;
 }
 
-std::string doubt_about(unit_manager& systemd, const std::string& unit, const unit_state& whole,
-                        const seen_parts& parts) {
-    // Many jobs are written without Type=oneshot, so nobody knows whether this was a server.
-    for (const auto& [name, now] : parts.empty() ? seen_parts{{unit, whole}} : parts)
-        if (now.detail == "exited" && now.load == "loaded" && now.type != "oneshot" && now.type != "forking" &&
-            !has_processes(systemd, name) && !systemd.does_nothing(name))
+std::string doubt_about(unit_manager& systemd, const std::string& unit, const seen_parts& family) {
+    const auto parts = family.size() > 1 ? parts_of(systemd, unit) : units::word_list();
+    for (const auto& [name, now] : family) {
+        if (now.is_frozen) return name + " is frozen: systemctl thaw lets it go on";
+        const bool is_part = units::has_word(parts, name);
+        // Many jobs are written without Type=oneshot, so nobody knows whether this was a server.
+        if ((name == unit ? parts.empty() : is_part) && is_active_without_process(systemd, name, now))
             return name + " has no process. For a server, remove RemainAfterExit=. For a job, write Type=oneshot";
-    // The unit's own server runs, and may serve without that part.
-    if (!stands_for_parts(unit, whole))
-        for (const auto& part : parts_of(systemd, unit))
-            if (part_has_ended(systemd, part, systemd.look_at(part))) return "its part " + part + " has ended";
+        if (is_part && is_failed_job_of_timer(systemd, name, now)) return "its job " + name + " has failed";
+        // The rest runs, and may serve without that part.
+        if (name == unit || !part_has_ended(systemd, name, now)) continue;
+        if (is_part) return "its part " + name + " has ended";
+        if (systemd.related(name, {"TriggeredBy"}).empty())
+            return "its former part " + name + " has ended. If you have retired it, run systemctl " +
+                   (now.active == "failed" ? "reset-failed" : "stop") + " for it";
+    }
     return {};
 }
 

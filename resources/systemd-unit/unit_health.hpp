@@ -32,11 +32,13 @@ struct restart_count {
 
 using seen_parts = std::vector<std::pair<std::string, unit_state>>;
 [[nodiscard]] seen_parts look_at_parts(unit_manager& systemd, const std::string& unit, const unit_state& now);
+// Those parts, the unit itself, and the rest of its remembered family.
+[[nodiscard]] seen_parts look_at_family(unit_manager& systemd, const std::string& unit, const unit_state& now,
+                                        seen_parts parts);
 // The parts that systemd will start again come last.
 [[nodiscard]] seen_parts ended_parts(unit_manager& systemd, const seen_parts& parts);
 
 // For an active unit: what may be wrong, though it is no sure failure. Empty = nothing.
-[[nodiscard]] std::string doubt_about(unit_manager& systemd, const std::string& unit, const unit_state& whole,
-                                      const seen_parts& parts);
+[[nodiscard]] std::string doubt_about(unit_manager& systemd, const std::string& unit, const seen_parts& family);
 
 }  // namespace mainstay::systemd_unit

@@ -253,6 +253,9 @@ void unit_manager::reload() {
 // Ignore dependencies: during a shutdown, systemd would make the stop wait for Mainstay, which waits for the stop.
 std::string unit_manager::stop(const std::string& unit, std::chrono::milliseconds limit) {
     const auto deadline = std::chrono::steady_clock::now() + limit;
+    // A frozen unit can neither run its stop command nor take a signal. Newer versions of systemd refuse to stop it.
+    if (look_at(unit).is_frozen)
+        (void)sd_bus_call_method(bus_.get(), service, root, manager, "ThawUnit", nullptr, nullptr, "s", unit.c_str());
     while (limit.count() > 0) {
         auto end = over_upgrades([&] { return run("StopUnit", unit, "ignore-dependencies", limit); });
         // The start of any unit that wants this one cancels the job, and a client can cause that. The stop goes on.
@@ -343,7 +346,8 @@ unit_state unit_manager::look_at(const std::string& unit) {
             property(path, "org.freedesktop.systemd1.Service", "Type"),
             property(path, "org.freedesktop.systemd1.Service", "PIDFile"),
             was_tried != 0,
-            active_since};
+            active_since,
+            property(path, any, "FreezerState") == "frozen"};
     });
 }
 
@@ -399,12 +403,13 @@ std::vector<unit_command> unit_manager::commands(const std::string& unit, const 
             check(sd_bus_message_enter_container(raw, 'a', "s"), unit);
             for (const char* word = nullptr; sd_bus_message_read(raw, "s", &word) > 0;) words.emplace_back(word);
             check(sd_bus_message_exit_container(raw), unit);
-            check(sd_bus_message_read(raw, "b", &is_ignored), unit);
-            check(sd_bus_message_skip(raw, "ttttui"), unit);
+            std::uint64_t begun = 0;
+            check(sd_bus_message_read(raw, "bt", &is_ignored, &begun), unit);
+            check(sd_bus_message_skip(raw, "tttui"), unit);
             check(sd_bus_message_read(raw, "i", &status), unit);
             check(sd_bus_message_exit_container(raw), unit);
-            out.push_back(
-                {std::filesystem::path(program).filename(), std::move(words), status != 0 && is_ignored == 0});
+            out.push_back({std::filesystem::path(program).filename(), std::move(words), status != 0 && is_ignored == 0,
+                           begun != 0});
         }
         return out;
     });

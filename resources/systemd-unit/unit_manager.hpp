@@ -26,12 +26,14 @@ struct unit_state {
     std::string pid_file;
     bool was_tried = false;          // systemd has tried to start it, and its conditions were met
     std::uint64_t active_since = 0;  // on the monotonic clock, in microseconds
+    bool is_frozen = false;
 };
 
 struct unit_command {
     std::string program;  // without its directory
     units::word_list words;
     bool has_failed = false;  // at its last run, and the unit does not ignore that. A reload makes systemd forget it
+    bool has_run = false;     // since the start of the unit, and since the last reload
 };
 
 // Errors are exceptions with a sentence; the plugin boundary turns them into an answer.

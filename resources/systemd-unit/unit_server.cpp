@@ -17,6 +17,7 @@
 
 #include "common/unique_fd.hpp"
 #include "guard/writers.hpp"
+#include "unit_notes.hpp"
 
 namespace mainstay::systemd_unit {
 
@@ -59,8 +60,8 @@ pid_t named_in_pid_file(const unit_state& now) {
     return start && *start <= info.st_mtime + rounding_s ? pid : 0;
 }
 
-std::string server_file(const std::string& unit) { return "/run/systemd/system/" + unit + ".d/mainstay-server"; }
-std::string ports_file(const std::string& unit) { return server_file(unit) + "-ports"; }
+constexpr unit_note server_note("server");
+constexpr unit_note ports_note("server-ports");
 
 std::string start_of_file(const std::filesystem::path& path) {
     std::array<char, 4096> text{};
@@ -146,8 +147,8 @@ std::string unit_of(const std::filesystem::path& process) {
 }
 
 pid_t like_former_server(unit_manager& systemd, const std::string& unit) {
-    const auto line = start_of_file(server_file(unit));
-    const auto ports = start_of_file(ports_file(unit));
+    const auto line = start_of_file(server_note.file(unit));
+    const auto ports = start_of_file(ports_note.file(unit));
     if (line.empty() && ports.empty()) return 0;
     std::error_code wrong;
     for (std::filesystem::directory_iterator at("/proc", wrong), end; !wrong && at != end; at.increment(wrong)) {
@@ -173,16 +174,15 @@ void remember_server(unit_manager& systemd, const std::string& unit, const unit_
         if (text == start_of_file(file)) return;
         const auto own = systemd.processes(unit);
         if (std::count(own.begin(), own.end(), pid) == 0) return;
-        (void)::mknod(file.c_str(), S_IFREG | 0600, 0);
         std::ofstream(file) << text;
     };
     const std::filesystem::path process("/proc/" + std::to_string(pid));
     if (const auto place = place_of(process); !place.empty())
-        note(server_file(unit), place + start_of_file(process / "cmdline"));
+        note(server_note.file(unit), place + start_of_file(process / "cmdline"));
     const auto program = program_with(process, "ns/net");
     std::string ports;
     for (const auto& port : ports_of(process)) ports += port + '\n';
-    if (!ports.empty()) note(ports_file(unit), program + ports);
+    if (!ports.empty()) note(ports_note.file(unit), program + ports);
 }
 
 pid_t server_outside(unit_manager& systemd, const std::string& unit, const unit_state& now) {

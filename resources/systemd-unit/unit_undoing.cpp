@@ -1,13 +1,10 @@
 #include "unit_undoing.hpp"
 
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <fstream>
 #include <stdexcept>
 
 #include "base/unit_name.hpp"
+#include "unit_notes.hpp"
 
 namespace mainstay::systemd_unit {
 
@@ -20,14 +17,12 @@ constexpr const char* empty_start =
     "ExecCondition=\nExecStartPre=\nExecStart=\nExecStartPost=\n";
 
 // It counts only while the unit is failed. So `systemctl reset-failed` says that somebody has cleaned up.
-std::string failed_stop_file(const std::string& unit) {
-    return "/run/systemd/system/" + unit + ".d/mainstay-not-stopped";
-}
-
-std::string needs_stop_file(const std::string& unit) { return "/run/systemd/system/" + unit + ".d/mainstay-oneshot"; }
+constexpr unit_note failed_stop("not-stopped");
+constexpr unit_note needs_stop("oneshot");
 // The unit was seen without its file, and has not been seen active with it since.
-std::string was_away_file(const std::string& unit) { return "/run/systemd/system/" + unit + ".d/mainstay-was-away"; }
-bool was_away(const std::string& unit) { return ::access(was_away_file(unit).c_str(), F_OK) == 0; }
+constexpr unit_note was_away("was-away");
+// There was a server to stop, so a failure of the stop command has no excuse. systemd forgets that failure at a reload.
+constexpr unit_note has_served("served");
 
 bool has_failed(const unit_command& command) { return command.has_failed; }
 
@@ -66,14 +61,23 @@ undoing judge_failed_unit(unit_manager& systemd, const std::string& unit, const 
     if (before.detail == "exited") return undoing::failed;
     const auto stops = systemd.commands(unit, "ExecStop");
     // A client such as `docker start -a` has ended. After a crash its stop command fails, because the server is gone.
-    if (before.active == "active" && std::any_of(stops.begin(), stops.end(), is_failed_call_of_an_engine))
+    if ((before.active == "active" || (has_served.is_set(unit) && !owes_its_stop(unit))) &&
+        std::any_of(stops.begin(), stops.end(), is_failed_call_of_an_engine))
         return undoing::failed;
     const bool has_no_client = !stops.empty() && before.type == "oneshot" && systemd.remains_after_exit(unit);
     const bool stop_has_failed = std::any_of(stops.begin(), stops.end(), has_failed);
-    const bool is_owed = (has_no_client && stop_has_failed) || (before.active == "failed" && owes_its_stop(unit));
+    const bool is_owed = (has_no_client && (stop_has_failed || has_served.is_set(unit))) ||
+                         (before.active == "failed" && owes_its_stop(unit));
     if (!is_owed && !has_no_client) return stop_has_failed ? undoing::in_doubt : undoing::done;
     const auto end = stops.empty() ? undoing::failed : run_stop_command(systemd, unit, limit);
     return is_owed && end != undoing::done ? undoing::failed : end;
+}
+
+// systemd runs no stop command after the main process has failed. If that was only a client, its server lives on.
+bool may_have_left_server(unit_manager& systemd, const std::string& unit, const unit_state& before) {
+    if (!needs_stop_command(unit) || before.type == "oneshot") return false;
+    const auto stops = systemd.commands(unit, "ExecStop");
+    return !stops.empty() && !stops.front().has_run;
 }
 
 }  // namespace
@@ -82,61 +86,69 @@ undoing finish_stop(unit_manager& systemd, const std::string& unit, const unit_s
                     std::chrono::milliseconds limit) {
     systemd.remove_drop_in(unit, empty_start_drop_in);
     const bool is_failed = before.active == "activating" || systemd.look_at(unit).active == "failed";
-    const auto end = is_failed ? judge_failed_unit(systemd, unit, before, limit) : undoing::done;
-    if (end == undoing::failed)
-        std::ofstream(failed_stop_file(unit)) << '\n';
-    else
-        forget_failed_stop(systemd, unit);
+    auto end = is_failed ? judge_failed_unit(systemd, unit, before, limit) : undoing::done;
+    // `systemctl reset-failed` makes a crashed unit look like one that was stopped.
+    if (end == undoing::done && !owes_its_stop(unit) && (is_failed || before.active == "inactive") &&
+        may_have_left_server(systemd, unit, before)) {
+        end = run_stop_command(systemd, unit, limit);
+        if (end == undoing::in_doubt && is_failed && has_served.is_set(unit)) end = undoing::failed;
+    }
+    if (end == undoing::failed) return failed_stop.set(unit), end;
+    forget_failed_stop(systemd, unit);
+    if (before.load == "loaded" && !was_away.is_set(unit)) forget_stop_command(unit);
     return end;
 }
 
 void note_stop_command(unit_manager& systemd, const std::string& unit, const unit_state& now) {
-    if (!unit.ends_with(".service") || needs_stop_command(unit) || !ends_only_by_stop_command(systemd, unit, now))
+    if (!unit.ends_with(".service") || (!needs_stop_command(unit) && !ends_only_by_stop_command(systemd, unit, now)))
         return;
-    const auto file = needs_stop_file(unit);
-    (void)::mkdir(file.substr(0, file.rfind('/')).c_str(), 0755);
-    std::ofstream(file) << '\n';
+    needs_stop.set(unit);
+    if (now.active == "active" && now.type == "oneshot") has_served.set(unit);
 }
 
-bool needs_stop_command(const std::string& unit) { return ::access(needs_stop_file(unit).c_str(), F_OK) == 0; }
+void note_begin_of_halt(unit_manager& systemd, const std::string& unit) {
+    if (needs_stop_command(unit) && systemd.look_at(unit).active == "active") has_served.set(unit);
+}
+
+bool needs_stop_command(const std::string& unit) { return needs_stop.is_set(unit); }
 
 void forget_stop_command(const std::string& unit) {
-    for (const auto& file : {needs_stop_file(unit), was_away_file(unit)}) (void)::unlink(file.c_str());
+    for (const auto& note : {needs_stop, was_away, has_served}) note.clear(unit);
 }
 
 std::string note_missing_file(unit_manager& systemd, const std::string& unit) {
     if (!needs_stop_command(unit)) return {};
     const auto now = systemd.look_at(unit);
     if (now.load == "loaded") {
-        if (now.active == "active") (void)::unlink(was_away_file(unit).c_str());
+        if (now.active == "active") was_away.clear(unit);
         return {};
     }
-    std::ofstream(was_away_file(unit)) << '\n';
+    was_away.set(unit);
     return "systemd can't run the stop command of " + unit +
            ", because its file is masked, missing or wrong. Restore the file, or no halt succeeds";
 }
 
 void forget_if_stopped(unit_manager& systemd, const std::string& unit) {
-    if (!needs_stop_command(unit) || was_away(unit)) return;
+    if (!needs_stop_command(unit) || was_away.is_set(unit)) return;
     if (auto now = systemd.look_at(unit); now.load == "loaded" && now.active == "inactive") forget_stop_command(unit);
 }
 
 std::string run_skipped_stop_command(unit_manager& systemd, const std::string& unit, std::chrono::milliseconds limit) {
     if (auto lost = note_missing_file(systemd, unit); !lost.empty()) return lost;
-    if (!needs_stop_command(unit) || !was_away(unit) || !systemd.is_down_for_good(unit)) return {};
+    if (!needs_stop_command(unit) || !was_away.is_set(unit) || !systemd.is_down_for_good(unit)) return {};
     // From here on it is like any stop command that has failed: finish_stop() repeats it, and says what helps.
     if (run_stop_command(systemd, unit, limit) != undoing::done) {
         if (systemd.look_at(unit).active != "failed") return "the stop command of " + unit + " could not be run";
-        std::ofstream(failed_stop_file(unit)) << '\n';
+        failed_stop.set(unit);
     }
     forget_stop_command(unit);
     return {};
 }
 
-bool owes_its_stop(const std::string& unit) { return ::access(failed_stop_file(unit).c_str(), F_OK) == 0; }
+bool owes_its_stop(const std::string& unit) { return failed_stop.is_set(unit); }
 
 void forget_failed_stop(unit_manager& systemd, const std::string& unit) {
-    (void)::unlink(failed_stop_file(unit).c_str());
+    failed_stop.clear(unit);
     systemd.remove_drop_in(unit, empty_start_drop_in);
 }
 

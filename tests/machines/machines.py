@@ -1,5 +1,6 @@
 """Machines that boot: containers with a real systemd, each on a copy-on-write layer over one small Debian, on bridges
 of their own. A set of machines is known by its name alone, so one program can make it and another can use it."""
+import contextlib
 import glob
 import os
 import pathlib
@@ -120,6 +121,13 @@ class Machines:
         except OSError:
             pass
         return None
+
+    def processes(self, name):
+        """Yields the id of each process of a machine, and whether it is frozen."""
+        for group, _, _ in os.walk(f"{self._group}/{name}"):
+            with contextlib.suppress(OSError):
+                is_frozen = "frozen 1" in pathlib.Path(group, "cgroup.events").read_text()
+                yield from ((pid, is_frozen) for pid in pathlib.Path(group, "cgroup.procs").read_text().split())
 
     def inside(self, name, *command):
         """The command line that runs `command` on a machine, as root in /root."""

@@ -5,6 +5,7 @@ from case import INSTALL, MachinesCase
 HANDS_OVER = "Type=oneshot\nRemainAfterExit=yes\nExecStart=/bin/touch /run/%N.up\nExecStop=/bin/rm -f /run/%N.up\n"
 CLIENT = "ExecStartPre=/bin/touch /run/%N.up\nExecStart=/bin/sleep 7000\nExecStop=/usr/bin/docker /run/%N.up\n"
 INIT_SCRIPT = "Type=forking\nRemainAfterExit=yes\nGuessMainPID=no\nExecStart=/usr/bin/setsid -f /bin/sleep 5555\n"
+NOTES = "/run/mainstay-notes"
 STATUS = "hactl status | tr -s ' \\n' ' '"
 
 
@@ -13,15 +14,15 @@ class PartsOfUnits(MachinesCase):
         self.boot(1)
         self.on("node1", f"{INSTALL}; hactl cluster init one; cp /bin/rm /usr/bin/docker")
 
-    def add(self, name, service, as_part=True, interval=1):
+    def add(self, name, service, as_part=True, interval=1, kind="failover"):
         """Package NAME runs NAME.service. As a part, that has a healthy service beside it."""
         head = f"[Unit]\nStartLimitIntervalSec=0\nPartOf={name + '.target' if as_part else ''}\n[Service]\n"
         units = {f"{name}.service": head + service, f"{name}-well.service": head + "ExecStart=/bin/sleep 9000\n",
                  f"{name}.target": f"[Unit]\nWants={name}.service {name}-well.service\n"}
         for unit, text in units.items():
             self.machines.write("node1", f"/usr/lib/systemd/system/{unit}", text)
-        self.machines.write("node1", "/root/p.conf", f"package_name {name}\nnode_name node1\nresource_name r\n"
-                            f"resource_plugin systemd-unit\nresource_check_interval {interval}\n"
+        self.machines.write("node1", "/root/p.conf", f"package_name {name}\npackage_type {kind}\nnode_name node1\n"
+                            f"resource_name r\nresource_plugin systemd-unit\nresource_check_interval {interval}\n"
                             f"resource_param unit {name}.{'target' if as_part else 'service'}\n")
         self.on("node1", "hactl package add p.conf")
 
@@ -39,9 +40,8 @@ class PartsOfUnits(MachinesCase):
 
     def test_a_unit_that_an_earlier_build_has_started_is_masked_in_maintenance(self):
         self.add("stack", HANDS_OVER, as_part=False)
-        notes = "/run/systemd/system/stack.service.d"
-        self.on("node1", f"rm {notes}/mainstay-oneshot")
-        self.until("node1", f"ls {notes}", "mainstay-oneshot")
+        self.on("node1", f"rm {NOTES}/oneshot/stack.service")
+        self.until("node1", f"ls {NOTES}/oneshot", "stack.service")
         self.on("node1", "hactl package disable stack; hactl package maintenance on stack; systemctl mask --now stack")
         self.until("node1", "cat /var/log/mainstay/mainstayd.log", "can't run the stop command")
         self.on("node1", "systemctl unmask stack; hactl package halt stack; test ! -e /run/stack.up")
@@ -50,7 +50,7 @@ class PartsOfUnits(MachinesCase):
         self.add("old", HANDS_OVER)
         units = "/usr/lib/systemd/system"
         self.on("node1", f"sed -i 's/old.service //' {units}/old.target; systemctl daemon-reload; systemctl stop old")
-        self.until("node1", "test -e /run/systemd/system/old.service.d/mainstay-oneshot || echo gone", "gone")
+        self.until("node1", f"test -e {NOTES}/oneshot/old.service || echo gone", "gone")
         self.on("node1", f"rm {units}/old.service; systemctl daemon-reload; hactl package halt old")
 
     def test_requests_to_start_a_unit_neither_fail_its_halt_nor_hide_a_failure(self):
@@ -80,3 +80,27 @@ class PartsOfUnits(MachinesCase):
         for name in ("script", "stack"):
             self.until("node1", "hactl history | grep service_failed", f"its part {name}.service has ended")
         self.until("node1", STATUS, "restarts its part loop.service again and again")
+
+    def test_the_failed_job_of_a_timer_only_warns(self):
+        self.machines.write("node1", "/usr/lib/systemd/system/job.timer",
+                            "[Unit]\nPartOf=job.target\nRequires=job.service\n[Timer]\nOnActiveSec=1h\n")
+        self.machines.write("node1", "/etc/systemd/system/job.target.d/a.conf", "[Unit]\nWants=job.timer\n")
+        self.add("job", "Type=oneshot\nExecStart=/bin/false\n")
+        self.until("node1", STATUS, "its job job.service has failed")
+        self.assertNotIn("service_failed", self.on("node1", "hactl history"))
+
+    def test_the_notes_of_an_earlier_build_count(self):
+        self.add("stack", HANDS_OVER, interval=600)
+        self.on("node1", "systemctl mask --now stack; cd /run/systemd/system; "
+                         f"mv {NOTES}/oneshot/stack.service stack.service.d/mainstay-oneshot; "
+                         f"mv {NOTES}/family/stack.target stack.target.d/mainstay-family")
+        self.assertIn("Restore the file", self.refused("node1", "hactl package halt stack"))
+
+    def test_a_late_part_of_a_multi_node_package_after_a_reload(self):
+        self.add("main", "ExecStart=/bin/sleep 3333\n[Unit]\nWants=late.service\n", as_part=False, kind="multi_node")
+        self.machines.write("node1", "/usr/lib/systemd/system/late.service",
+                            "[Unit]\nPartOf=main.service\n[Service]\n" + HANDS_OVER)
+        self.on("node1", "systemctl reload mainstay; systemctl daemon-reload; systemctl start late")
+        self.until("node1", f"ls {NOTES}/oneshot", "late.service")
+        self.on("node1", "systemctl mask --now late")
+        self.until("node1", STATUS, "can't run the stop command of late.service")

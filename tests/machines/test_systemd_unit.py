@@ -106,7 +106,7 @@ class SystemdUnit(MachinesCase):
 
     def a_node_with_an_enabled_unit_stays_in_the_list(self):
         self.on("node1", "systemctl add-wants multi-user.target app1.2; sed -i /node1/d db.conf")
-        self.assertIn("takes its lock away", self.refused("node1", "hactl package change db.conf"))
+        self.assertIn("nobody watches it there", self.refused("node1", "hactl package change db.conf"))
         self.on("node1", "systemctl disable app1.2; hactl package change db.conf")
 
     def a_crash_with_switching_off_is_critical(self):
@@ -441,7 +441,7 @@ class SystemdUnit(MachinesCase):
         self.machines.write("node1", "/opt/go", "#!/bin/sh\n/opt/setuid 4004 &\necho $! >/run/su.pid\n", 0o755)
         self.add_unit("su", {"su.service": "[Service]\nType=forking\nPIDFile=/run/su.pid\nWorkingDirectory=/opt\n"
                                            "ExecStart=/opt/go\n"})
-        self.until("node1", "cat /run/systemd/system/su.service.d/mainstay-server", "/opt/setuid")
+        self.until("node1", "cat /run/mainstay-notes/server/su.service", "/opt/setuid")
         self.on("node1", "systemd-run -u poser --uid bin -p Type=exec -p WorkingDirectory=/opt /opt/setuid 4004")
         self.on("node1", "hactl package halt su; systemctl stop poser")
 

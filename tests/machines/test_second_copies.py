@@ -1,0 +1,55 @@
+"""Ways by which the server of a unit has run on two nodes, or was dead and looked well."""
+from case import MachinesCase
+from unit_campaign import Round, form
+
+FOUND_BY_THE_CAMPAIGN = [
+    "restarts,bound,remove,revert",  # revert removed the list of the parts
+    "client,bound,kill-main",  # systemd skips the stop command after a crash
+    "client,alone,kill-main,reset-failed",
+    "client,bound,engine-fails",  # systemd stops a bound part before its turn
+    "hands-over,bound,engine-fails,stop,reexec",  # systemd forgets that the stop command has failed
+    "child,alone,freeze",
+    "plain,beside-server,untie,kill",
+]
+
+
+class SecondCopies(MachinesCase):
+    def test_what_the_campaign_has_found(self):
+        form(self)
+        for number, words in enumerate(FOUND_BY_THE_CAMPAIGN):
+            with self.subTest(words):
+                Round(self, number, words).play()
+
+    def test_a_server_that_no_halt_would_stop(self):
+        self.form_as_the_readme_says()
+        server = "[Service]\nExecStart=/bin/sleep 7000\n"
+        units = {"t.target": "[Unit]\nWants=tied.service loose.service job.service dbus.socket\n",
+                 "tied.service": "[Unit]\nPartOf=t.target\n" + server, "loose.service": server,
+                 "job.service": "[Service]\nType=oneshot\nExecStart=/bin/true\n"}
+        for node in self.machines.names:
+            for name, text in units.items():
+                self.machines.write(node, f"/etc/systemd/system/{name}", text)
+        self.machines.write("node1", "/root/t.conf", "package_name t\nnode_name *\nresource_name r\n"
+                            "resource_plugin systemd-unit\nresource_param unit t.target\n")
+        said = " ".join(self.on("node1", "hactl package add t.conf").split())
+        self.assertIn("t.target starts loose.service, but a halt does not stop it", said)
+        self.assertEqual(said.count("a halt does not stop it"), 1, said)
+
+    def test_a_node_that_is_taken_out_of_the_list(self):
+        self.form_as_the_readme_says()
+        self.machines.write("node2", "/etc/systemd/system/exporter.service", "[Unit]\nWants=nginx.service\n"
+                            "After=nginx.service\n[Service]\nExecStart=/bin/sleep 7000\n")
+        self.on("node2", "systemctl add-wants multi-user.target exporter; setsid nginx >/dev/null 2>&1")
+        self.until("node1", "hactl history", "has a part of package web by itself")
+        # The lock of another package shows when node2 has followed the change.
+        self.machines.write("node1", "/root/db.conf", "package_name db\nnode_name *\nauto_run no\nresource_name r\n"
+                            "resource_plugin systemd-unit\nresource_param unit postgresql@15-main\n")
+        said = self.on("node1", "sed -i /node2/d web.conf; hactl package change web.conf; hactl package add db.conf")
+        self.until("node2", "systemctl show -p DropInPaths postgresql@15-main", "zz-mainstay-lock.conf")
+        self.on("node2", "pkill -KILL nginx; systemctl start exporter")
+        self.refused("node2", "systemctl is-active nginx")
+        for words in ("ends the alarm stray_part", "nginx.service keeps its lock on node2"):
+            self.assertIn(words, " ".join(said.split()))
+        removal = self.on("node2", "apt remove -y mainstay")
+        self.assertIn("nginx.service stays locked", removal)
+        self.assertNotIn("main.service stays locked", removal)
