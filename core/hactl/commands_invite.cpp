@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <sodium.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -95,13 +96,22 @@ private:
     std::uint64_t uses_of_token_ = 0;
 };
 
+// Returns -1 for a link, a FIFO, or the file of another user.
+int open_own_log(const std::string& path) {
+    const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0640);
+    struct stat info {};
+    if (file < 0 ||
+        (::fstat(file, &info) == 0 && S_ISREG(info.st_mode) && info.st_uid == ::geteuid() && info.st_nlink == 1))
+        return file;
+    ::close(file);
+    return -1;
+}
+
 // Its words go to a log: nobody looks at its terminal any more.
 [[noreturn]] void serve_in_background(const context& c, int listener, int record, const secret::key& token) {
     ::setsid();
-    secret::leave_no_core();
-    auto log = c.around.log_dir + "/invitation.log";
     int nothing = ::open("/dev/null", O_RDWR | O_CLOEXEC);
-    int out = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0640);
+    int out = open_own_log(c.around.log_dir + "/invitation.log");
     ::dup2(nothing, STDIN_FILENO);
     for (int stream : {STDOUT_FILENO, STDERR_FILENO}) ::dup2(out >= 0 ? out : nothing, stream);
     // It must not keep a pipe or a directory of its caller busy for an hour.

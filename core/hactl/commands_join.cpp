@@ -133,6 +133,11 @@ std::uint16_t join_port_of(const invocation& given) {
 
 exit_code cluster_join(context& c) {
     if (sodium_init() < 0) return refuse(c, "libsodium does not start");
+    if (!c.given.token.empty() && c.given.token != "-")
+        return report(c, {exit_code::usage,
+                          "every user can read a command line, so the token may not stand there. Get a new one with "
+                          "hactl cluster invite. Then leave --token out, or give it to --token - on standard input",
+                          {}});
     auto written =
         c.given.token == "-" ? runtime::read_text("/dev/stdin").text : option_or_answer(c, c.given.token, "Token", "");
     auto token = key_of_token(written.substr(0, written.find('\n')));

@@ -3,9 +3,9 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
-#include <cstring>
 #include <string>
 #include <vector>
 
@@ -15,6 +15,7 @@
 #include "hactl/serviceguard/commands.hpp"
 #include "machine/host_name.hpp"
 #include "runtime/plugin_catalog.hpp"
+#include "secret/key.hpp"
 
 namespace {
 
@@ -50,20 +51,11 @@ std::string ask_at_terminal(const std::string& question, bool hidden) {
     return typed.erase(0, typed.find_first_not_of(' '));
 }
 
-// Every user of the machine can read a command line, so the token is wiped from it at once.
-std::vector<std::string> take_arguments(int argc, char** argv) {
-    std::vector<std::string> out;
-    for (int i = 1; i < argc; ++i) {
-        bool follows = !out.empty() && out.back() == "--token";
-        if (out.emplace_back(argv[i]).starts_with("--token=") || follows) std::memset(argv[i], 'x', out.back().size());
-    }
-    return out;
-}
-
 }  // namespace
 
 int main(int argc, char** argv) {
-    auto arguments = take_arguments(argc, argv);
+    mainstay::secret::leave_no_core();  // some commands hold a key, a token or a password
+    const std::vector<std::string> arguments(argv + std::min(argc, 1), argv + argc);
     // `hactl history | head` ends quietly.
     ::signal(SIGPIPE, SIG_DFL);
     mainstay::hactl::surroundings around;

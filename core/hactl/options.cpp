@@ -62,8 +62,8 @@ void describe_new_nodes(invocation& out, po::options_description& all) {
     add("fence", po::value(&out.fence)->value_name("COMMAND"),
         "switch the power of a node with this command instead of a BMC; %n becomes the node's name, %a becomes off, on "
         "or status");
-    add("token", po::value(&out.token)->value_name("TOKEN"),
-        "use this token from hactl cluster invite; - reads it from standard input");
+    add("token", po::value(&out.token)->value_name("-"),
+        "read the token of hactl cluster invite from standard input, and do not ask for it");
 }
 
 po::options_description describe(invocation& out, raw_values& raw) {

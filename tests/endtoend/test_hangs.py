@@ -99,6 +99,10 @@ class Hangs(MainstayCase):
         self.assertEqual(int(rights["CapEff"], 16) & ~kept, 0)
         self.assertEqual(rights["NoNewPrivs"], "1")
 
+    def room_for_a_flood(self):
+        """Linux shows twice the size that was asked for."""
+        self.assertIn(f",rb{2 << 20},", self.lab.run("node1", "ss", "-uanm").stdout)
+
     def emptied_run(self):
         self.lab.run("node2", "rm", "/run/mainstay/admin.sock")
         self.lab.wait("node2 answers again", lambda: self.lab.status("node2"))
@@ -118,6 +122,7 @@ class Hangs(MainstayCase):
         self.notifier_that_hangs()
         self.script_that_ends_its_parent()
         self.few_rights()
+        self.room_for_a_flood()
         self.emptied_run()
         self.unmount_below_a_log()
         self.stopped_guard()

@@ -34,7 +34,7 @@ class Forming(MachinesCase):
         said = self.on("node1", command)
         line, token = re.search("hactl cluster join .*", said)[0], TOKEN.search(said)[0]
         self.assertNotIn(token, line)  # other users could read it there
-        return f"{line} --token {token}"
+        return f"{line} --token - <<<{token}"
 
     def test_each_mistake_is_named_and_leaves_what_was_there(self):
         self.boot(3)
@@ -65,7 +65,11 @@ class Forming(MachinesCase):
         self.assertIn("belongs to cluster portal", self.refused("node1", "hactl cluster init other"))
         self.assertIn("hactl edit", self.refused("node1", INIT.replace("0.11", "0.19")))
         self.a_new_key_ends_a_join_that_is_under_way(join)
+        log = "/var/log/mainstay/invitation.log"
+        self.on("node1", f"touch victim; ln -f victim {log}")
         join = self.join_line()
+        self.leaves_nothing("node2", join, "--bmc ADDRESS")
+        self.on("node1", f"test ! -s victim; rm {log}")
         newer = self.join_line()
         self.leaves_nothing("node2", join, "Is this the token")
         return newer
@@ -74,7 +78,7 @@ class Forming(MachinesCase):
         """The lock of the files holds the join up, as a BMC that does not answer would."""
         self.on("node1", "systemd-run --unit holder flock /run/mainstay/files.lock sleep 1234")
         self.until("node1", "pgrep -ax sleep", "1234")
-        self.on("node2", f"systemd-run --unit slow-join {join} --bmc 10.77.0.12")
+        self.on("node2", f"systemd-run --unit slow-join bash -c '{join} --bmc 10.77.0.12'")
         self.until("node1", "cat /var/log/mainstay/invitation.log", "10.77.0.2 uses the token")
         self.on("node1", "hactl cluster key new; systemctl stop holder")
         self.until("node2", "systemctl is-active slow-join", "failed")
@@ -84,14 +88,15 @@ class Forming(MachinesCase):
     def mistakes_of_join(self, join):
         before = self.on("node1", "hactl cluster get")
         self.leaves_nothing("node2", join, "--bmc ADDRESS")
+        self.leaves_nothing("node2", join.replace("- <<<", "") + " --bmc 10.77.0.12", "can read a command line")
         self.leaves_nothing("node2", f"{join} --bmc 10.77.0.11", "10.77.0.11")
         self.leaves_nothing("node2", f"{join} --bmc 10.77.0.19", "10.77.0.19", "--force")
         more = "stonith_name x\nstonith_plugin stonith-exec\nstonith_param command cat /etc/mainstay/key; exit 1"
         self.leaves_nothing("node2", f"{join} --bmc '10.77.0.12\n{more}'", "line break")
-        self.leaves_nothing("node2", f"unshare -u sh -c 'hostname node1; {join}'", "node node1", "hostnamectl")
+        self.leaves_nothing("node2", f"unshare -u bash -c 'hostname node1; {join}'", "node node1", "hostnamectl")
         self.machines.write("node2", "/root/id", self.on("node1", "cat /etc/machine-id"))
-        self.leaves_nothing("node2", f"unshare -m sh -c 'mount --bind id /etc/machine-id; {join}'", "a clone")
-        self.leaves_nothing("node2", f"unshare -m sh -c 'mount -t tmpfs -o size=1m full /var; {join}'", "make room")
+        self.leaves_nothing("node2", f"unshare -m bash -c 'mount --bind id /etc/machine-id; {join}'", "a clone")
+        self.leaves_nothing("node2", f"unshare -m bash -c 'mount -t tmpfs -o size=1m full /var; {join}'", "make room")
         self.assertEqual(self.on("node1", "hactl cluster get"), before)
 
     def only_the_joiner_may_ask_again(self, join):

@@ -91,4 +91,5 @@ def is_named_limit(server, acts):
     if server == "client":  # its stop command may fail if the client has ended before the halt
         return "engine-fails" in acts and len(acts) > 1
     # Only a check sees that such a server is missing. And reset-failed says that somebody has cleaned up.
-    return server == "hands-over" and ("kill" in acts or "typo" in acts or {"engine-fails", "reset-failed"} <= set(acts))
+    return server == "hands-over" and any(
+        set(words.split()) <= set(acts) for words in ("kill", "typo", "engine-fails reset-failed"))

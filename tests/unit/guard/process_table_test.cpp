@@ -154,6 +154,7 @@ TEST_CASE("an environment that is held up holds up nobody: the brand stands for 
     for (pid_t pid = 11; pid < 11 + held; ++pid) {
         proc.add(pid, 10, "");
         proc.hold(pid);
+        proc.hold(pid, "stat");  // a process that waits in execve holds this one too
     }
     proc.add(30, 10, "MAINSTAY_PROCESS=g/web/7");
     process_table table(proc.path(), 10);

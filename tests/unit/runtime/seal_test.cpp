@@ -177,6 +177,24 @@ TEST_CASE("who has the cluster's key and a recording can't open it") {
     CHECK_FALSE(thief.open(order));
 }
 
+TEST_CASE("neither the cluster's key nor the public halves lead to the key of a session") {
+    const auto own = new_session();
+    CHECK(own.key != new_session().key);
+    const auto frame = seals({key_of(1), {}}, own, "n2").seal(frame_kind::data, "secret order");
+    auto opens_with = [&frame](const seal_key& key) {
+        constexpr auto head = session_bytes + counter_bytes;
+        return secret::open(key, frame.substr(0, head), frame.substr(head)).has_value();
+    };
+    CHECK(opens_with(own.key));
+    CHECK_FALSE(opens_with(key_of(1)));
+
+    const auto one = secret::new_half();
+    const auto other = secret::new_half();
+    const secret::half recorded{.secret = secret::new_key(), .open = one.open};
+    CHECK(secret::agree(key_of(1), one, other.open) == secret::agree(key_of(1), other, one.open));
+    CHECK(secret::agree(key_of(1), one, other.open) != secret::agree(key_of(1), recorded, other.open));
+}
+
 TEST_CASE("a new session replaces the former one when it speaks") {
     pair_of line;
     line.meet();
