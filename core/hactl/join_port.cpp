@@ -141,7 +141,9 @@ void serve_joins(int listener, const secret::key& token, const join_handlers& ha
         visitors.remove_if([&](visitor& item) {
             // This also holds for a complete question. It may have come while another one was being answered.
             if (std::chrono::steady_clock::now() - item.came > question_limit)
-                return handlers.turned_away(item.address, "its request has not come in time"), true;
+                return handlers.turned_away(item.address,
+                                            "its request has not come in time, or has waited behind another"),
+                       true;
             if (item.question.wait_for(0s) != std::future_status::ready) return false;
             auto heard = item.question.get();
             if (heard) (void)heard->talk.say(handlers.answer(item.address, heard->text));

@@ -166,7 +166,6 @@ public:
         for (const auto& unit : own_units())
             if (auto wrong = run_skipped_stop_command(systemd, unit, limit("stop_timeout")); !wrong.empty())
                 return {sdk::outcome::failed, wrong};
-        for (const auto& unit : own_units()) note_begin_of_halt(systemd, unit);
         auto family = units_to_stop(systemd, unit_);
         for (int round = 1;; ++round) {
             for (const auto& unit : family)
@@ -247,7 +246,8 @@ private:
     // Not only the start makes these notes: a part may be new, or an earlier build may have started the package.
     void follow_stop_commands(unit_manager& systemd, const seen_parts& family) {
         for (const auto& [unit, now] : family)
-            if (now.active == "active" && runs_here()) note_stop_command(systemd, unit, now);
+            if ((now.active == "active" || now.active == "failed") && runs_here())
+                note_stop_command(systemd, unit, now);
         const auto logged = std::exchange(missing_file_, {});
         for (const auto& unit : own_units())
             if (auto text = note_missing_file(systemd, unit); !text.empty()) missing_file_ = std::move(text);
@@ -293,6 +293,7 @@ private:
             dependents.add(unit_, unit);
             now.file == "enabled" ? was_enabled.set(unit) : was_enabled.clear(unit);
         }
+        note_begin_of_stop(unit, now);
         auto end = systemd.stop(unit, limit("stop_timeout"));
         if (end == "canceled" && !systemd.is_down_for_good(unit)) return {};
         if (end != "done" && end != "canceled") return unit + " did not stop: " + why(end);

@@ -127,6 +127,11 @@ std::vector<std::string> units_to_stop(unit_manager& systemd, const std::string&
         is_trigger(name) ? out.push_back(name) : void(left.insert(name));
     }
     for (const auto& name : all) put_in_order(systemd, name, left, out);
+    // systemd would stop all parts with BindsTo= as soon as their target is down, and nobody would see how that ends.
+    std::stable_partition(out.begin(), out.end(), [&systemd](const auto& name) {
+        return !name.ends_with(".target") || systemd.related(name, {"BoundBy"}).empty() ||
+               !systemd.related(name, {"Upholds"}).empty();
+    });
     return out;
 }
 

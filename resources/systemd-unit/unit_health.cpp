@@ -15,8 +15,12 @@ constexpr unit_note had_server("had-server");
 // Many timers have Requires= on their job, which makes the job a part. It would fail on the next node too.
 bool is_failed_job_of_timer(unit_manager& systemd, const std::string& unit, const unit_state& now) {
     if (now.active != "failed" && !waits_for_restart(now)) return false;
+    auto is_timer = [](const auto& name) { return name.ends_with(".timer"); };
     const auto triggers = systemd.related(unit, {"TriggeredBy"});
-    return std::any_of(triggers.begin(), triggers.end(), [](const auto& name) { return name.ends_with(".timer"); });
+    if (std::none_of(triggers.begin(), triggers.end(), is_timer)) return false;
+    const auto starters = systemd.related(unit, {"WantedBy", "RequiredBy", "UpheldBy"});
+    return (now.type == "oneshot" && !had_server.is_set(unit)) ||
+           std::all_of(starters.begin(), starters.end(), is_timer);
 }
 
 bool part_has_ended(unit_manager& systemd, const std::string& part, const unit_state& now) {
@@ -98,10 +102,12 @@ std::string doubt_about(unit_manager& systemd, const std::string& unit, const se
         if ((name == unit ? parts.empty() : is_part) && is_active_without_process(systemd, name, now))
             return name + " has no process. For a server, remove RemainAfterExit=. For a job, write Type=oneshot";
         if (is_part && is_failed_job_of_timer(systemd, name, now)) return "its job " + name + " has failed";
+        if (is_part && name.ends_with(".socket") && now.was_tried && systemd.is_down_for_good(name))
+            return "its part " + name + " does not listen";
         // The rest runs, and may serve without that part.
         if (name == unit || !part_has_ended(systemd, name, now)) continue;
         if (is_part) return "its part " + name + " has ended";
-        if (systemd.related(name, {"TriggeredBy"}).empty())
+        if (now.active != "inactive" && systemd.related(name, {"TriggeredBy"}).empty())
             return "its former part " + name + " has ended. If you have retired it, run systemctl " +
                    (now.active == "failed" ? "reset-failed" : "stop") + " for it";
     }

@@ -23,6 +23,9 @@ constexpr unit_note needs_stop("oneshot");
 constexpr unit_note was_away("was-away");
 // There was a server to stop, so a failure of the stop command has no excuse. systemd forgets that failure at a reload.
 constexpr unit_note has_served("served");
+// These are for a client, such as `docker start -a`. Its server may outlive it.
+constexpr unit_note was_active("was-active");
+constexpr unit_note has_crashed("crashed");
 
 bool has_failed(const unit_command& command) { return command.has_failed; }
 
@@ -88,11 +91,10 @@ undoing finish_stop(unit_manager& systemd, const std::string& unit, const unit_s
     const bool is_failed = before.active == "activating" || systemd.look_at(unit).active == "failed";
     auto end = is_failed ? judge_failed_unit(systemd, unit, before, limit) : undoing::done;
     // `systemctl reset-failed` makes a crashed unit look like one that was stopped.
-    if (end == undoing::done && !owes_its_stop(unit) && (is_failed || before.active == "inactive") &&
-        may_have_left_server(systemd, unit, before)) {
+    if (end == undoing::done && !owes_its_stop(unit) &&
+        (is_failed || (before.active == "inactive" && was_active.is_set(unit))) &&
+        may_have_left_server(systemd, unit, before))
         end = run_stop_command(systemd, unit, limit);
-        if (end == undoing::in_doubt && is_failed && has_served.is_set(unit)) end = undoing::failed;
-    }
     if (end == undoing::failed) return failed_stop.set(unit), end;
     forget_failed_stop(systemd, unit);
     if (before.load == "loaded" && !was_away.is_set(unit)) forget_stop_command(unit);
@@ -103,17 +105,21 @@ void note_stop_command(unit_manager& systemd, const std::string& unit, const uni
     if (!unit.ends_with(".service") || (!needs_stop_command(unit) && !ends_only_by_stop_command(systemd, unit, now)))
         return;
     needs_stop.set(unit);
-    if (now.active == "active" && now.type == "oneshot") has_served.set(unit);
+    if (now.active == "failed" && now.type != "oneshot") has_crashed.set(unit);
+    if (now.active != "active") return;
+    has_crashed.clear(unit);
+    if (now.type == "oneshot") return has_served.set(unit);
+    if (!was_active.is_set(unit) && systemd.related(unit, {"TriggeredBy"}).empty()) was_active.set(unit);
 }
 
-void note_begin_of_halt(unit_manager& systemd, const std::string& unit) {
-    if (needs_stop_command(unit) && systemd.look_at(unit).active == "active") has_served.set(unit);
+void note_begin_of_stop(const std::string& unit, const unit_state& now) {
+    if (needs_stop_command(unit) && now.active == "active") has_served.set(unit);
 }
 
 bool needs_stop_command(const std::string& unit) { return needs_stop.is_set(unit); }
 
 void forget_stop_command(const std::string& unit) {
-    for (const auto& note : {needs_stop, was_away, has_served}) note.clear(unit);
+    for (const auto& note : {needs_stop, was_away, has_served, was_active, has_crashed}) note.clear(unit);
 }
 
 std::string note_missing_file(unit_manager& systemd, const std::string& unit) {
@@ -129,7 +135,7 @@ std::string note_missing_file(unit_manager& systemd, const std::string& unit) {
 }
 
 void forget_if_stopped(unit_manager& systemd, const std::string& unit) {
-    if (!needs_stop_command(unit) || was_away.is_set(unit)) return;
+    if (!needs_stop_command(unit) || was_away.is_set(unit) || has_crashed.is_set(unit)) return;
     if (auto now = systemd.look_at(unit); now.load == "loaded" && now.active == "inactive") forget_stop_command(unit);
 }
 

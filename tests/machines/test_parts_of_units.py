@@ -67,7 +67,11 @@ class PartsOfUnits(MachinesCase):
         self.machines.write("node1", "/usr/lib/systemd/system/worker.service",
                             "[Unit]\nPartOf=main.service\n[Service]\nExecStart=/bin/sleep 4444\n")
         self.add("main", "ExecStart=/bin/sleep 3333\n[Unit]\nWants=worker.service\n", as_part=False)
-        self.on("node1", "pkill -xf '/bin/sleep 4444'")
+        self.machines.write("node1", "/usr/lib/systemd/system/door.socket",
+                            "[Unit]\nPartOf=door.target\n[Socket]\nListenStream=8123\n")
+        self.add("door", "ExecStart=/bin/sleep 2222\n[Unit]\nRequires=door.socket\n")
+        self.on("node1", "pkill -xf '/bin/sleep 4444'; systemctl stop door.socket")
+        self.until("node1", STATUS, "its part door.socket does not listen")
         self.until("node1", STATUS, "stays.service has no process")
         self.until("node1", STATUS, "its part worker.service has ended")
         self.assertNotIn("service_failed", self.on("node1", "hactl history"))
@@ -88,6 +92,19 @@ class PartsOfUnits(MachinesCase):
         self.add("job", "Type=oneshot\nExecStart=/bin/false\n")
         self.until("node1", STATUS, "its job job.service has failed")
         self.assertNotIn("service_failed", self.on("node1", "hactl history"))
+        self.machines.write("node1", "/usr/lib/systemd/system/web.timer", "[Timer]\nOnActiveSec=1h\n")
+        self.add("web", "ExecStart=/bin/sleep 4444\n")
+        self.on("node1", "systemctl start web.timer; systemctl kill -s KILL web")
+        self.until("node1", "hactl history | grep service_failed", "its part web.service has failed")
+
+    def test_the_server_of_a_crashed_former_part_is_stopped(self):
+        self.add("box", CLIENT)
+        self.on("node1", "sed -i /PartOf/d /usr/lib/systemd/system/box.service; systemctl daemon-reload; "
+                         "systemctl kill -s KILL box")
+        self.until("node1", STATUS, "its former part box.service has ended")
+        self.on("node1", "systemctl reset-failed box")
+        self.until("node1", "hactl status | grep -c 'former part'", "0")
+        self.on("node1", "hactl package halt box; test ! -e /run/box.up")
 
     def test_the_notes_of_an_earlier_build_count(self):
         self.add("stack", HANDS_OVER, interval=600)

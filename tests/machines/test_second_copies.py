@@ -5,10 +5,10 @@ from unit_campaign import Round, form
 FOUND_BY_THE_CAMPAIGN = [
     "restarts,bound,remove,revert",  # revert removed the list of the parts
     "client,bound,kill-main",  # systemd skips the stop command after a crash
-    "client,alone,kill-main,reset-failed",
+    "client,beside-server,kill-main,reset-failed",
     "client,bound,engine-fails",  # systemd stops a bound part before its turn
     "hands-over,bound,engine-fails,stop,reexec",  # systemd forgets that the stop command has failed
-    "child,alone,freeze",
+    "client,alone,freeze",
     "plain,beside-server,untie,kill",
 ]
 

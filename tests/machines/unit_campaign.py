@@ -102,7 +102,7 @@ class Round:
             if is_harmless:
                 self.serves_on("node1")
         self.machines.wait("the status says what is so", self.status_is_true)
-        if is_harmless:
+        if is_harmless or self.acts == ["freeze"]:
             self.on("node1", "hactl package move NAME node2")
             return self.serves_on("node2")
         self.on("node1", "hactl package move NAME node2", False)

@@ -158,10 +158,11 @@ void judge_unit_left_behind(const named_program& item, const program_looks& look
                     ", and after this change nobody watches it there, so it could run twice; first run there: "
                     "systemctl disable " +
                     seen->writer);
-    report(found, item, false,
-           unit + " keeps its lock on " + listed(item.nodes) +
-               ", so that it does not run twice. To use it there outside of the cluster, remove the file "
-               "zz-mainstay-lock.conf that systemctl cat names, then run systemctl daemon-reload");
+    report(
+        found, item, false,
+        unit + " keeps its lock on " + listed(item.nodes) +
+            ", so that it does not run twice. To use it there outside of the cluster, remove the file "
+            "zz-mainstay-lock.conf that systemctl cat names, and those of its parts. Then run systemctl daemon-reload");
 }
 
 bool is_active_on_one_of(const named_program& item, const std::vector<std::string>& nodes) {

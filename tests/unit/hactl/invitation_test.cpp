@@ -69,7 +69,7 @@ TEST_CASE("a request that is passed on byte by byte is turned away") {
     handlers.turned_away = [&why](const auto&, const auto& text) { why = text; };
     handlers.is_over = [&] { return !why.empty() || ::send(relay.get(), "x", 1, MSG_NOSIGNAL) != 1; };
     serve_joins(listener.get(), {}, handlers, std::chrono::milliseconds(200));
-    CHECK(why == "its request has not come in time");
+    CHECK(why.starts_with("its request has not come in time"));
 }
 
 TEST_CASE("a token is read as people write it") {
