@@ -54,8 +54,12 @@ reply<std::string> switch_on(const context& c, const package_config& package) {
     auto enabled = started ? perform(c, "package.enable", asks) : started;
     if (!enabled) {
         auto error = enabled.error();
-        error.message = head + " is added, and switched off: " + error.message + ". hactl edit " + package.name +
-                        " changes it; hactl package enable " + package.name + " --all-nodes lets it start";
+        // A start that waits is active, so its package can't be changed yet.
+        const auto halt = "hactl package halt " + package.name + " ends that wait. Then ";
+        const bool waits = error.message.find("its start waits") != std::string::npos;
+        error.message = head + " is added, and switched off: " + error.message + ". " + (waits ? halt : "") +
+                        "hactl edit " + package.name + " changes it; hactl package enable " + package.name +
+                        " --all-nodes lets it start";
         return tl::make_unexpected(error);
     }
     auto text = text_of(*started, "text");

@@ -58,9 +58,12 @@ std::string why_down(const cluster::state& state, const plan& made, const std::s
             !list.empty() && std::all_of(list.begin(), list.end(), [&](auto id) { return now.node_off.contains(id); });
         bool with_node = now.proof == cluster::proof_kind::fenced || now.proof == cluster::proof_kind::rebooted ||
                          now.proof == cluster::proof_kind::certified;
-        auto end = with_node && now.phase_by.when > now.switching_by.when
-                       ? "it ended with its node (" + now.phase_by.reason + "), and "
-                       : std::string();
+        std::string end;
+        if (with_node && now.phase_by.when > now.switching_by.when) {
+            end = "it ended with its node (" + now.phase_by.reason + "), and ";
+        } else if (now.failed && now.start_by.when > now.switching_by.when) {
+            end = "it has failed on " + state.node_name(now.owner) + " (hactl history says why), and ";
+        }
         auto needed = config == nullptr ? std::string() : enabling_needs(state, *config);
         auto also = everywhere ? " and hactl package enable " + cluster::package_of(package) + " NODE" : std::string();
         // Its dependencies may leave it only a node for which it is switched off.

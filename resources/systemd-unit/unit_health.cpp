@@ -51,7 +51,9 @@ bool stands_for_parts(const std::string& unit, const unit_state& now) {
 bool waits_for_restart(const unit_state& now) { return now.detail.starts_with("auto-restart"); }
 
 bool has_lost_server(unit_manager& systemd, const std::string& unit, const unit_state& now) {
-    const bool forks = now.type == "forking";
+    // systemd forgets the type together with the unit's file.
+    const bool forks =
+        now.load == "loaded" ? now.type == "forking" : had_server.is_set(unit) && !needs_stop_command(unit);
     if (now.active != "active" || (!forks && !needs_stop_command(unit))) return false;
     if (forks && now.detail == "exited" && !has_processes(systemd, unit)) return had_server.is_set(unit);
     had_server.set(unit);

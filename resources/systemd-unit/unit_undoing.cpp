@@ -105,11 +105,13 @@ void note_stop_command(unit_manager& systemd, const std::string& unit, const uni
     if (!unit.ends_with(".service") || (!needs_stop_command(unit) && !ends_only_by_stop_command(systemd, unit, now)))
         return;
     needs_stop.set(unit);
-    if (now.active == "failed" && now.type != "oneshot") has_crashed.set(unit);
-    if (now.active != "active") return;
-    has_crashed.clear(unit);
-    if (now.type == "oneshot") return has_served.set(unit);
-    if (!was_active.is_set(unit) && systemd.related(unit, {"TriggeredBy"}).empty()) was_active.set(unit);
+    if (now.type == "oneshot") return now.active == "active" ? has_served.set(unit) : void();
+    if (now.active == "failed") has_crashed.set(unit);
+    if (now.active == "active") has_crashed.clear(unit);
+    // The start of a part may still be under way when that of its unit has ended.
+    if (!was_active.is_set(unit) && (now.active == "failed" || !systemd.is_down_for_good(unit)) &&
+        systemd.related(unit, {"TriggeredBy"}).empty())
+        was_active.set(unit);
 }
 
 void note_begin_of_stop(const std::string& unit, const unit_state& now) {

@@ -10,6 +10,7 @@ FOUND_BY_THE_CAMPAIGN = [
     "hands-over,bound,engine-fails,stop,reexec",  # systemd forgets that the stop command has failed
     "client,alone,freeze",
     "plain,beside-server,untie,kill",
+    "init-script,propagated,kill,mask-all,remove",
 ]
 
 

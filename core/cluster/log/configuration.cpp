@@ -295,7 +295,7 @@ void take_configuration(fold& at, const configure& body, configuration parsed) {
         if (kept.contains(entry.first)) return false;
         at.state.generation_floor = std::max(at.state.generation_floor, entry.second.generation);
         for (const auto& alarm : subjects_of_package(entry.first)) at.state.alarms.erase(alarm);
-        forget_parts(at, entry.first);
+        forget_parts(at.state, entry.first);
         return true;
     });
     forget_sources(at, former);

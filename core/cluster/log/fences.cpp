@@ -46,7 +46,9 @@ void correct_proof(state& current, node_id lives) {
     reason += wrong;
 }
 
-void died_with_node(package_state& item, proof_kind proof, provenance why) {
+void died_with_node(state& current, const std::string& package, proof_kind proof, provenance why) {
+    forget_parts(current, package);
+    auto& item = current.packages.at(package);
     end_wish(item);
     item.failed = true;
     item.failing = false;
@@ -75,7 +77,7 @@ void proven_dead(state& current, applied& outcome, node_id target, boot_id boot,
     for (auto& [name, item] : current.packages) {
         if (!item.active() || item.owner != target || item.owner_boot.machine > boot.machine) continue;
         outcome.packages.push_back(name);
-        died_with_node(item, proof, {why.actor, why.when, "node " + node.name + ": " + why.reason});
+        died_with_node(current, name, proof, {why.actor, why.when, "node " + node.name + ": " + why.reason});
     }
 }
 

@@ -74,7 +74,7 @@ void touch_packages_of(fold& at, node_id node);
 // ---- fences.cpp
 void distrust_device(fold& at, node_id lives);
 void distrust_device(fold& at, const std::string& device, const std::string& lives);
-void died_with_node(package_state& item, proof_kind proof, provenance why);
+void died_with_node(state& current, const std::string& package, proof_kind proof, provenance why);
 void proven_dead(state& current, applied& outcome, node_id target, boot_id boot, proof_kind proof,
                  const provenance& why);
 [[nodiscard]] std::string why_unproven(const waiting& now, const std::string& package, const package_state& item);
@@ -125,7 +125,7 @@ void end_replaced_links(state& current, applied& outcome);
 // Empty when there is none of that name.
 [[nodiscard]] std::string detail_of(const cluster_event& body, std::string_view name);
 bool on_part(fold& at, const cluster_event& body);
-void forget_parts(fold& at, const std::string& package);
+void forget_parts(state& current, const std::string& package);
 void forget_absent_parts(fold& at, const std::string& package, const package_config& package_now);
 
 // ---- conditions.cpp

@@ -148,7 +148,7 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
     for (auto& [name, item] : current.packages) {
         if (!item.active() || item.owner != body.node || item.owner_boot >= body.boot) continue;
         outcome.packages.push_back(name);
-        died_with_node(item, proof_kind::rebooted,
+        died_with_node(current, name, proof_kind::rebooted,
                        {"cluster", body.when, "node " + node.name + " came back with a new boot"});
     }
 }
@@ -181,6 +181,9 @@ void describe_voters(story& told, const consensus::voter_set& set) {
     if (!told.state.formed()) names = std::to_string(set.voters.size()) + " voters";
     auto text = "voter set " + std::to_string(set.version) + ": " + names;
     if (set.proof) text += ", by a tie-break: " + told.node(set.proof->node) + " switched off by " + set.proof->device;
+    if (set.proof &&
+        told.state.alarms.contains(wrong_device_alarm(set.proof->device, told.state.node_name(set.proof->node))))
+        text += ", which was wrong: the node ran on, and has fallen silent since";
     if (set.certified) {
         for (auto item : set.certified->nodes)
             text += "; " + told.node(item) + " certified down by " + set.certified->by;

@@ -127,7 +127,7 @@ void apply(fold& at, const package_start& body) {
     item->failing = false;
     if (const auto* config = at.state.find_package(body.package)) count_failover(*item, *config, at.entry.when);
     at.state.alarms.erase(subject_of(alarm_kind::failover_limit, body.package));
-    forget_parts(at, body.package);
+    forget_parts(at.state, body.package);
     item->start_by = at.by(body.reason);
     item->phase_by = item->start_by;
     item->wish.avoid = node_id{};
@@ -169,7 +169,7 @@ void apply(fold& at, const package_report& body) {
     if (said) return;
     auto reason = std::string(to_string(body.what)) + (body.detail.empty() ? "" : ": " + body.detail);
     at.state.alarms.erase(subject_of(alarm_kind::package_failed, body.package));
-    forget_parts(at, body.package);
+    forget_parts(at.state, body.package);
     if (body.what == report::running) {
         if (item->phase != package_phase::starting) return;
         item->phase = package_phase::running;

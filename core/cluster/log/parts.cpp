@@ -72,9 +72,9 @@ bool on_part(fold& at, const cluster_event& body) {
     return true;
 }
 
-void forget_parts(fold& at, const std::string& package) {
+void forget_parts(state& current, const std::string& package) {
     // `own`: the alarms that the plugin of a resource has raised by itself.
-    std::erase_if(at.state.alarms, [head = part_alarm(package), own = package + '/'](const auto& entry) {
+    std::erase_if(current.alarms, [head = part_alarm(package), own = package + '/'](const auto& entry) {
         return entry.first.starts_with(head) || entry.first.starts_with(own);
     });
 }

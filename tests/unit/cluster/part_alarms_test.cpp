@@ -41,6 +41,14 @@ TEST_CASE("a part in doubt is an alarm until it is seen again or the package end
     CHECK(lab.alarms().empty());
 }
 
+TEST_CASE("the warnings about a package end when it dies with its node") {
+    parts_lab lab;
+    lab.says("address_not_added", "warning", "address 10.0.0.9");
+    REQUIRE_FALSE(lab.alarms().empty());
+    REQUIRE(lab.boot(n1, {2, 1}).accepted);
+    CHECK(lab.alarms().empty());
+}
+
 TEST_CASE("a resource that was started again is no alarm, and is counted until the package starts anew") {
     parts_lab lab;
     lab.says("resource_restarted", "warning");
