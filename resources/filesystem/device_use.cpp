@@ -40,6 +40,25 @@ std::string places_in(const std::string& mountinfo, const std::string& device) {
     return names;
 }
 
+bool has_copy(const std::string& process, const mount_entry& mount) {
+    try {
+        const auto all = mounts_in(process + "/mountinfo");
+        return std::any_of(all.begin(), all.end(), [&mount](const auto& item) {
+            return item.directory == mount.directory && item.device == mount.device && item.root == mount.root;
+        });
+    } catch (const std::exception&) {
+        return false;  // that process has ended
+    }
+}
+
+std::vector<kit::process> in_namespaces_of_users(const std::function<bool(const std::string&)>& holds) {
+    auto list = kit::processes_that([&holds](const std::string& process) {
+        return kit::link_target(process + "/ns/user") != kit::link_target("/proc/self/ns/user") && holds(process);
+    });
+    std::erase_if(list, [](const auto& item) { return item.of_root; });
+    return list;
+}
+
 }  // namespace
 
 std::string block_device_of(const std::string& source) {
@@ -102,12 +121,13 @@ std::string users_of(const std::string& device) {
 
 std::vector<kit::process> users_with_copies(const std::string& device) {
     if (!places_in("/proc/self/mountinfo", device).empty()) return {};
-    auto list = kit::processes_that([&device](const std::string& process) {
-        return kit::link_target(process + "/ns/user") != kit::link_target("/proc/self/ns/user") &&
-               !places_in(process + "/mountinfo", device).empty();
-    });
-    std::erase_if(list, [](const auto& item) { return item.of_root; });
-    return list;
+    return in_namespaces_of_users(
+        [&device](const auto& process) { return !places_in(process + "/mountinfo", device).empty(); });
+}
+
+std::vector<kit::process> users_with_copies(const mount_entry& unmounted) {
+    if (has_copy("/proc/self", unmounted)) return {};
+    return in_namespaces_of_users([&unmounted](const auto& process) { return has_copy(process, unmounted); });
 }
 
 std::vector<kit::process> units_with_copies(const std::string& device, const std::string& directory) {

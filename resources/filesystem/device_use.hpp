@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/processes.hpp"
+#include "mounts.hpp"
 
 namespace mainstay::filesystem {
 
@@ -22,6 +23,9 @@ namespace mainstay::filesystem {
 
 // Any user can keep a copy of all mounts (unshare -Urm). Returns such processes; call it after the unmount.
 [[nodiscard]] std::vector<kit::process> users_with_copies(const std::string& device);
+
+// The same for a mount without a local disk, such as NFS or a bind mount.
+[[nodiscard]] std::vector<kit::process> users_with_copies(const mount_entry& unmounted);
 
 // ReadWritePaths= and the like bind a directory of the file system onto itself, so the unmount does not reach that
 // unit. Returns its processes; call it after the unmount of `directory`.

@@ -156,6 +156,7 @@ public:
             auto wrong = unmount(now->directory);
             if (wrong.empty()) {
                 fs::mark_as_of_a_package(now->directory, false);
+                end_writers_in_copies(*now);
                 continue;  // another mount may still lie below
             }
             auto busy = fs::holders_of(now->directory);
@@ -274,6 +275,14 @@ private:
         if (list.empty()) return;
         host_.log(sdk::severity::warning, "ends what keeps " + directory_ + " busy: " + kit::list_of(list));
         kit::end_processes(find, 1s);
+    }
+
+    // released() sees to a local disk, because the kernel tells whether that is free. No other node sees a tmpfs.
+    void end_writers_in_copies(const fs::mount_entry& unmounted) const {
+        if (type_ == "tmpfs" || unmounted.read_only ||
+            (is_local() && !is_bind() && unmounted.source.starts_with("/dev/")))
+            return;
+        end_holders([&unmounted] { return fs::users_with_copies(unmounted); });
     }
 
     void unmount_inside(const std::string& directory) const {

@@ -38,26 +38,44 @@ std::optional<std::time_t> start_of(pid_t pid) {
     return std::time(nullptr) - up.tv_sec + ticks / ::sysconf(_SC_CLK_TCK);
 }
 
-pid_t named_in_pid_file(const unit_state& now) {
+// A kernel before 5.8 tells only the device.
+bool is_on_mount_of(int file, const char* directory) {
+    struct statx one {};
+    struct statx other {};
+    return ::statx(file, "", AT_EMPTY_PATH, STATX_MNT_ID, &one) == 0 &&
+           ::statx(AT_FDCWD, directory, 0, STATX_MNT_ID, &other) == 0 && one.stx_mnt_id == other.stx_mnt_id &&
+           one.stx_dev_major == other.stx_dev_major && one.stx_dev_minor == other.stx_dev_minor;
+}
+
+struct named_process {
+    pid_t pid = 0;
+    bool is_file_local = false;       // if not, another node may have written it
+    bool could_have_written = false;  // by its user and its age
+};
+
+named_process named_in_pid_file(const unit_state& now) {
+    constexpr std::time_t start_max_s = 60;
     constexpr std::time_t rounding_s = 2;
     // The server's user could point the path at a device, and opening a device can have effects. So check the type
     // first.
     const kit::unique_fd place(::open(now.pid_file.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
     struct stat info {};
-    if (!place || ::fstat(place.get(), &info) != 0 || !S_ISREG(info.st_mode)) return 0;
+    if (!place || ::fstat(place.get(), &info) != 0 || !S_ISREG(info.st_mode)) return {};
     const auto again = "/proc/self/fd/" + std::to_string(place.get());
     const kit::unique_fd file(::open(again.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
     std::array<char, 16> text{};
-    if (!file || ::read(file.get(), text.data(), text.size()) <= 0) return 0;
+    if (!file || ::read(file.get(), text.data(), text.size()) <= 0) return {};
     pid_t pid = 0;
     std::from_chars(text.data(), text.data() + text.size(), pid);
     // The server's user can write any pid into the file. Below a directory such as /tmp, any user can.
-    if (guard::anybody_may_create(now.pid_file) && !guard::other_writer(now.pid_file).empty()) return 0;
+    if (guard::anybody_may_create(now.pid_file) && !guard::other_writer(now.pid_file).empty()) return {};
     struct stat process {};
     bool is_his = ::stat(("/proc/" + std::to_string(pid)).c_str(), &process) == 0 && process.st_uid == info.st_uid;
     // A process that is younger than the file has only reused the pid.
     auto start = pid > 1 && (info.st_uid == 0 || is_his) ? start_of(pid) : std::nullopt;
-    return start && *start <= info.st_mtime + rounding_s ? pid : 0;
+    if (!start || *start > info.st_mtime + rounding_s) return {};
+    auto lies_on = [&place](const char* directory) { return is_on_mount_of(place.get(), directory); };
+    return {pid, lies_on("/run") || lies_on("/") || lies_on("/var"), is_his && info.st_mtime <= *start + start_max_s};
 }
 
 constexpr unit_note server_note("server");
@@ -146,6 +164,14 @@ std::string unit_of(const std::filesystem::path& process) {
     return group.substr(begin, end - begin) + ".service";
 }
 
+// A node that has crashed leaves its pid file on the package's disk. Here any process may have that number.
+bool is_its_server(const named_process& named) {
+    if (named.is_file_local) return true;
+    const std::filesystem::path process("/proc/" + std::to_string(named.pid));
+    return named.could_have_written && !program_with(process, "cwd").empty() && !is_set_user_id(process) &&
+           unit_of(process).empty();
+}
+
 pid_t like_former_server(unit_manager& systemd, const std::string& unit) {
     const auto line = start_of_file(server_note.file(unit));
     const auto ports = start_of_file(ports_note.file(unit));
@@ -168,7 +194,7 @@ pid_t like_former_server(unit_manager& systemd, const std::string& unit) {
 }  // namespace
 
 void remember_server(unit_manager& systemd, const std::string& unit, const unit_state& now) {
-    const auto pid = named_in_pid_file(now);
+    const auto pid = named_in_pid_file(now).pid;
     if (pid == 0) return;
     auto note = [&](const std::string& file, const std::string& text) {
         if (text == start_of_file(file)) return;
@@ -186,8 +212,8 @@ void remember_server(unit_manager& systemd, const std::string& unit, const unit_
 }
 
 pid_t server_outside(unit_manager& systemd, const std::string& unit, const unit_state& now) {
-    const auto pid = named_in_pid_file(now);
-    return pid != 0 || now.pid_file.empty() ? pid : like_former_server(systemd, unit);
+    if (const auto named = named_in_pid_file(now); is_its_server(named)) return named.pid;
+    return now.pid_file.empty() ? 0 : like_former_server(systemd, unit);
 }
 
 void wait_for_server_outside(unit_manager& systemd, const std::string& unit, const unit_state& now) {

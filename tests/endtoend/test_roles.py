@@ -1,6 +1,7 @@
 """Access roles with real users: what each may do and see, and that a change of the policies counts at once."""
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -163,7 +164,10 @@ class Roles(MainstayCase):
         self.assertNotIn("node_lost", self.kinds("node2"))
 
     def door_of(self, node):
-        (door,) = [pid for pid, words in self.lab.processes(node, "mainstay-plugin-host") if "--users" in words]
+        hosts = dict(self.lab.processes(node, "mainstay-plugin-host"))
+        sockets = subprocess.check_output(["nsenter", "-n", "-t", str(min(hosts)), "ss", "-Hxlp"], text=True)
+        (door,) = [pid for pid in hosts if re.search(rf"users\.sock.*pid={pid},", sockets)]
+        self.assertNotIn("--users", hosts[door])  # a user who reads its command line could stall it
         return door
 
     def check_stop_with_a_door_that_hangs(self):

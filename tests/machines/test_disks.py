@@ -2,7 +2,7 @@
 import subprocess
 import tempfile
 
-from case import MachinesCase
+from case import INSTALL, MachinesCase
 
 DATA = ("package_name data\nnode_name node1\nnode_name node2\nauto_run no\n"
         "fs_name /dev/shared\nfs_directory /srv\nfs_type ext4\n")
@@ -57,3 +57,22 @@ class Disks(MachinesCase):
         self.until("node1", "hactl status | tr -s ' \\n' ' '", "another file system is mounted on /srv on node2")
         self.on("node2", "umount /srv; rm /sbin/fsck.ext4; hactl cluster check")
         self.until("node1", "hactl status | tr -s ' \\n' ' '", "/sbin/fsck.ext4 is missing on node2")
+
+    def test_a_user_neither_passes_for_the_server_nor_writes_after_the_halt(self):
+        self.boot(1)
+        self.machines.write("node1", "/etc/systemd/system/shop.service", "[Service]\nType=forking\nPIDFile=/srv/pid\n"
+                            "ExecStart=/bin/sh -c 'sleep 9000 & echo $$! >/srv/pid'\n")
+        self.machines.write("node1", "/root/shop.conf", "package_name shop\nauto_run no\nfs_name /opt\nfs_type none\n"
+                            "fs_directory /srv\nfs_mount_opt -obind\nresource_name r\nresource_plugin systemd-unit\n"
+                            "resource_param unit shop\n")
+        user = "setsid -f >/dev/null 2>&1 setpriv --reuid bin --regid bin --clear-groups"
+        self.on("node1", f"{INSTALL}; hactl cluster init one; hactl package add shop.conf; {user} sleep 8000")
+        self.until("node1", "pgrep -cu bin sleep", "1")
+        with self.subTest("a copy of the mount"):
+            self.on("node1", f"hactl package start shop; {user} unshare -Urm tail -f /dev/null")
+            self.until("node1", "pgrep -cu bin tail", "1")
+            self.on("node1", "hactl package halt shop")
+            self.refused("node1", "pgrep -r S tail")
+        for process in ("-u bin sleep", "-o mainstay-guard"):
+            with self.subTest(f"the pid file of another node names {process}"):
+                self.on("node1", f"pgrep {process} >/opt/pid; hactl package start shop; hactl package halt shop")

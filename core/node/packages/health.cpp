@@ -6,6 +6,7 @@
 #include "base/mutation.hpp"
 #include "base/unit_name.hpp"
 #include "cluster/service_warnings.hpp"
+#include "model/secrets.hpp"
 #include "node/packages/exit_text.hpp"
 
 namespace mainstay::node {
@@ -107,8 +108,9 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     bool gone_again = gone && (seen.gone || now.maintained);
     seen.gone = gone;
     if (!gone) seen.failed_tries = 0;
-    bool on_its_way = !gone && answer.text.ends_with(unit_on_its_way);
-    bool is_back = answer.outcome == call_outcome::ok && answer.text.ends_with(unit_was_restarted);
+    const bool is_own_word = answer.text.find(before_output) == std::string::npos;  // a user may choose an output
+    bool on_its_way = is_own_word && !gone && answer.text.ends_with(unit_on_its_way);
+    bool is_back = is_own_word && answer.outcome == call_outcome::ok && answer.text.ends_with(unit_was_restarted);
     seen.on_its_way = on_its_way || is_back ? std::min(seen.on_its_way, looked_at_) : never;
     // Of an address or storage, `failed` means that the look itself has failed.
     bool broken = answer.outcome == call_outcome::failed && held->what.kind == part_kind::resource;

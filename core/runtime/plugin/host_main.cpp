@@ -71,7 +71,7 @@ int main(int argc, char** argv) {
     const std::span<char*> args(argv, static_cast<std::size_t>(argc));
     std::optional<std::int64_t> socket;
     std::optional<std::string> directory;
-    std::string_view mode;
+    std::string mode;
     for (std::size_t i = 1; i < args.size(); ++i) {
         const std::string_view word(args[i]);
         if (word == "--describe" && i + 1 < args.size()) {
@@ -91,10 +91,10 @@ int main(int argc, char** argv) {
             return 2;
         }
     }
-    if (mode == "--users") return mainstay::plugin::keep_user_door(static_cast<int>(socket.value_or(3)));
     if (mode == "--try") return try_out(static_cast<int>(socket.value_or(0)));
     if (directory) return describe(*directory, static_cast<int>(socket.value_or(1)));
     (void)mainstay::machine::hide_own_arguments();  // the guard warns if that fails
+    if (mode == "--users") return mainstay::plugin::keep_user_door(static_cast<int>(socket.value_or(3)));
     outlive_sigterm();
     return mainstay::plugin::serve(static_cast<int>(socket.value_or(3)));
 }

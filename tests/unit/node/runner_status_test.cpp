@@ -390,6 +390,10 @@ TEST_CASE("a resource that is never restarted does not excuse its services for e
         CHECK(lab.item.seen_repair() == repair::likely);
         lab.look_with("", call_outcome::ok);
     }
+    SECTION("a script prints the words of a restart") {
+        lab.look_with("status nginx", call_outcome::unknown, std::string("exit code 4, said: x") + unit_on_its_way);
+        CHECK(lab.item.seen_repair() == repair::none);
+    }
     SECTION("its unit hangs in a start") {
         for (int look = 0; look < 13; ++look) {
             lab.look_with("status nginx", call_outcome::unknown, unit_on_its_way);
