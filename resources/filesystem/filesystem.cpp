@@ -282,7 +282,12 @@ private:
         if (type_ == "tmpfs" || unmounted.read_only ||
             (is_local() && !is_bind() && unmounted.source.starts_with("/dev/")))
             return;
-        end_holders([&unmounted] { return fs::users_with_copies(unmounted); });
+        auto find = [&unmounted] { return fs::users_with_copies(unmounted); };
+        const auto list = find();
+        if (list.empty()) return;
+        host_.log(sdk::severity::warning,
+                  "ends what still has a copy of the mount " + directory_ + ": " + kit::list_of(list));
+        kit::end_processes(find, 1s);
     }
 
     void unmount_inside(const std::string& directory) const {

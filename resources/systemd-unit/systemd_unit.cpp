@@ -293,7 +293,7 @@ private:
             dependents.add(unit_, unit);
             now.file == "enabled" ? was_enabled.set(unit) : was_enabled.clear(unit);
         }
-        note_begin_of_stop(unit, now);
+        note_begin_of_stop(systemd, unit);
         auto end = systemd.stop(unit, limit("stop_timeout"));
         if (end == "canceled" && !systemd.is_down_for_good(unit)) return {};
         if (end != "done" && end != "canceled") return unit + " did not stop: " + why(end);

@@ -49,7 +49,7 @@ bool is_on_mount_of(int file, const char* directory) {
 
 struct named_process {
     pid_t pid = 0;
-    bool is_file_local = false;       // if not, another node may have written it
+    bool is_sure = false;             // if not, another node may have written the file
     bool could_have_written = false;  // by its user and its age
 };
 
@@ -75,7 +75,12 @@ named_process named_in_pid_file(const unit_state& now) {
     auto start = pid > 1 && (info.st_uid == 0 || is_his) ? start_of(pid) : std::nullopt;
     if (!start || *start > info.st_mtime + rounding_s) return {};
     auto lies_on = [&place](const char* directory) { return is_on_mount_of(place.get(), directory); };
-    return {pid, lies_on("/run") || lies_on("/") || lies_on("/var"), is_his && info.st_mtime <= *start + start_max_s};
+    // A database works in the directory of its pid file.
+    std::error_code gone;
+    const bool works_there = is_his && std::filesystem::read_symlink("/proc/" + std::to_string(pid) + "/cwd", gone) ==
+                                           std::filesystem::path(now.pid_file).parent_path();
+    return {pid, lies_on("/run") || lies_on("/") || lies_on("/var") || (works_there && info.st_uid != 0),
+            is_his && info.st_mtime <= *start + start_max_s};
 }
 
 constexpr unit_note server_note("server");
@@ -166,7 +171,7 @@ std::string unit_of(const std::filesystem::path& process) {
 
 // A node that has crashed leaves its pid file on the package's disk. Here any process may have that number.
 bool is_its_server(const named_process& named) {
-    if (named.is_file_local) return true;
+    if (named.is_sure) return true;
     const std::filesystem::path process("/proc/" + std::to_string(named.pid));
     return named.could_have_written && !program_with(process, "cwd").empty() && !is_set_user_id(process) &&
            unit_of(process).empty();

@@ -92,7 +92,7 @@ undoing finish_stop(unit_manager& systemd, const std::string& unit, const unit_s
     auto end = is_failed ? judge_failed_unit(systemd, unit, before, limit) : undoing::done;
     // `systemctl reset-failed` makes a crashed unit look like one that was stopped.
     if (end == undoing::done && !owes_its_stop(unit) &&
-        (is_failed || (before.active == "inactive" && was_active.is_set(unit))) &&
+        (is_failed || (before.active == "inactive" && (was_active.is_set(unit) || has_crashed.is_set(unit)))) &&
         may_have_left_server(systemd, unit, before))
         end = run_stop_command(systemd, unit, limit);
     if (end == undoing::failed) return failed_stop.set(unit), end;
@@ -106,7 +106,7 @@ void note_stop_command(unit_manager& systemd, const std::string& unit, const uni
         return;
     needs_stop.set(unit);
     if (now.type == "oneshot") return now.active == "active" ? has_served.set(unit) : void();
-    if (now.active == "failed") has_crashed.set(unit);
+    if (now.active == "failed" && may_have_left_server(systemd, unit, now)) has_crashed.set(unit);
     if (now.active == "active") has_crashed.clear(unit);
     // The start of a part may still be under way when that of its unit has ended.
     if (!was_active.is_set(unit) && (now.active == "failed" || !systemd.is_down_for_good(unit)) &&
@@ -114,8 +114,13 @@ void note_stop_command(unit_manager& systemd, const std::string& unit, const uni
         was_active.set(unit);
 }
 
-void note_begin_of_stop(const std::string& unit, const unit_state& now) {
-    if (needs_stop_command(unit) && now.active == "active") has_served.set(unit);
+void note_begin_of_stop(unit_manager& systemd, const std::string& unit) {
+    units::word_list all{unit};
+    for (std::size_t i = 0; i < all.size(); ++i) {
+        if (needs_stop_command(all[i]) && systemd.look_at(all[i]).active == "active") has_served.set(all[i]);
+        for (auto& bound : systemd.related(all[i], {"BoundBy"}))
+            if (!units::has_word(all, bound)) all.push_back(std::move(bound));
+    }
 }
 
 bool needs_stop_command(const std::string& unit) { return needs_stop.is_set(unit); }

@@ -23,8 +23,8 @@ enum class undoing : std::uint8_t {
 // systemd forgets the stop command together with the unit's file, and then "stops" the unit without it. So a file
 // notes each unit that only this command can end, from its start until the command is known to have run.
 void note_stop_command(unit_manager& systemd, const std::string& unit, const unit_state& now);
-// The plugin may be ended before it sees how this stop ends.
-void note_begin_of_stop(const std::string& unit, const unit_state& now);
+// Nobody may see how this stop ends: the plugin can be ended, and systemd stops bound units by itself.
+void note_begin_of_stop(unit_manager& systemd, const std::string& unit);
 [[nodiscard]] bool needs_stop_command(const std::string& unit);
 void forget_stop_command(const std::string& unit);
 // For a noted unit: remembers that its file is away, and then returns a text with the remedy.

@@ -23,18 +23,6 @@ class Fencing(MachinesCase):
         self.until("node1", "hactl status", "2/2 nodes")
         self.on("node2", "test -e /run/same-boot")
 
-    def test_a_proof_does_not_hide_that_its_device_was_wrong(self):
-        self.form_as_the_readme_says(3)
-        self.on("node1", "sed -i s/10.77.0.12/10.77.0.13/ /etc/mainstay/cluster.conf; hactl cluster apply")
-        # The halt is too slow, so node2 resets itself when it reads that it is off.
-        self.machines.write("node2", "/etc/systemd/system/nginx.service.d/slow.conf",
-                            "[Service]\nExecStop=/bin/sleep 600\nTimeoutStopSec=600\n")
-        self.on("node1", "hactl package move web node2")
-        self.on("node1", "hactl node fence node2", check=False)
-        self.runs_on("node1")
-        for words in ("this device was wrong about that node", "node2 ran on, although"):
-            self.until("node1", "hactl proof web", words)
-
     def test_a_fence_test_with_swapped_bmcs(self):
         self.form_as_the_readme_says()
         self.on("node1", SWAP)

@@ -7,6 +7,7 @@ FOUND_BY_THE_CAMPAIGN = [
     "client,bound,kill-main",  # systemd skips the stop command after a crash
     "client,beside-server,kill-main,reset-failed",
     "client,bound,engine-fails",  # systemd stops a bound part before its turn
+    "client,bound-to-wrapper,engine-fails",
     "hands-over,bound,engine-fails,stop,reexec",  # systemd forgets that the stop command has failed
     "client,alone,freeze",
     "plain,beside-server,untie,kill",

@@ -92,6 +92,7 @@ class Round:
         self.machines.write("node1", "/root/p.conf", self.filled(PACKAGE))
         self.on("node1", "hactl package add p.conf")
         self.serves_on("node1")
+        self.case.until("node1", f"systemctl show -p ActiveState {self.name}", "=active")
         self.case.until("node2", f"systemctl show -p DropInPaths {self.name}", "zz-mainstay-lock.conf")
 
     def disturb(self):

@@ -34,13 +34,15 @@ class Place(typing.NamedTuple):
 
 WANTS = "[Unit]\nWants=NAME.service\n"
 IDLE = "[Service]\nExecStart=/usr/bin/tail -f /dev/null\n"
+EMPTY = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n"
 PLACES = {
     "alone": Place("NAME.service"),
     "in-target": Place("NAME.target", "PartOf=NAME.target", {"NAME.target": WANTS}),
     "bound": Place("NAME.target", "BindsTo=NAME.target", {"NAME.target": WANTS}),
     "propagated": Place("NAME.target", "", {"NAME.target": WANTS + "PropagatesStopTo=NAME.service\n"}),
-    "like-postgresql": Place("NAME_all.service", "PartOf=NAME_all.service", {
-        "NAME_all.service": WANTS + "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n"}),
+    "like-postgresql": Place("NAME_all.service", "PartOf=NAME_all.service", {"NAME_all.service": WANTS + EMPTY}),
+    "bound-to-wrapper": Place("NAME_all.service", "BindsTo=NAME_all.service", {
+        "NAME_all.service": WANTS + "After=NAME.service\n" + EMPTY}),
     "beside-server": Place("NAME_main.service", "PartOf=NAME_main.service", {"NAME_main.service": WANTS + IDLE}),
     "part-of-part": Place("NAME.target", "PartOf=NAME_main.service", {
         "NAME.target": "[Unit]\nWants=NAME_main.service\n",

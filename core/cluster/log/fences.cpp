@@ -21,6 +21,10 @@ void distrust_device(fold& at, node_id lives) {
     bool this_life = fence != at.state.fences.end() && node != at.state.nodes.end() &&
                      fence->second.request.boot.machine == node->second.boot.machine;
     if (!this_life) return;
+    auto& result = fence->second.result;
+    if (fence->second.done && result.outcome == fence_outcome::off_confirmed &&
+        !result.detail.ends_with(fence_was_wrong))
+        result.detail += fence_was_wrong;
     for (const auto& device : at.state.config.cluster.stonith)
         if (names_device(fence->second.result, device.name))
             distrust_device(at, device.name, at.state.node_name(lives));

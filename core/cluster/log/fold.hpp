@@ -72,6 +72,8 @@ void touch_packages_of(fold& at, node_id node);
 [[nodiscard]] std::string against_reason(const std::string& reason);
 
 // ---- fences.cpp
+// The detail of a fence ends so if its node has spoken afterwards.
+inline constexpr const char* fence_was_wrong = ", which was wrong: the node ran on";
 void distrust_device(fold& at, node_id lives);
 void distrust_device(fold& at, const std::string& device, const std::string& lives);
 void died_with_node(state& current, const std::string& package, proof_kind proof, provenance why);

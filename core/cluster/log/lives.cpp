@@ -28,6 +28,7 @@ void note_tie_fence(state& current, const consensus::voter_set& body) {
     auto& asked = current.fences[proof.node];
     if (asked.request.id != 0 && !asked.done && asked.request.boot == proof.boot) {
         off.request.id = asked.request.id;
+        current.alarms.erase(subject_of(alarm_kind::lived_on, current.node_name(proof.node)));
         auto took = between(asked.requested, body.when);
         if (took && current.off_times.request == asked.request.id)
             current.off_times.longest = std::max(current.off_times.longest, *took);
@@ -35,7 +36,16 @@ void note_tie_fence(state& current, const consensus::voter_set& body) {
     // The reason says whether the fence was a test.
     bool hit = !asked.done || asked.result.outcome == fence_outcome::off_confirmed;
     if (hit && asked.request.boot == proof.boot) off.request.reason = asked.request.reason;
+    if (asked.request.boot == proof.boot && asked.result.device == proof.device &&
+        asked.result.detail.ends_with(fence_was_wrong))
+        off.result.detail += fence_was_wrong;
     asked = std::move(off);
+}
+
+std::string correction_of(const state& current, node_id fenced) {
+    auto fence = current.fences.find(fenced);
+    if (fence == current.fences.end() || !fence->second.result.detail.ends_with(fence_was_wrong)) return {};
+    return std::string(fence_was_wrong) + ", and has fallen silent since";
 }
 
 // A machine that boots has power again, so earlier reports of its power source are out of date.
@@ -67,7 +77,8 @@ void apply_voters(state& current, const consensus::voter_set& body, log_index in
     if (body.proof) note_tie_fence(current, body);
     if (body.proof)
         proven_dead(current, outcome, body.proof->node, body.proof->boot, proof_kind::fenced,
-                    {"tie-break", body.when, "power off confirmed by " + body.proof->device});
+                    {"tie-break", body.when,
+                     "power off confirmed by " + body.proof->device + correction_of(current, body.proof->node)});
     if (!body.certified) return;
     current.lineages.insert(current.lineages.begin(), {body.certified->lineage, index});
     for (node_id node : body.certified->nodes) {
@@ -181,9 +192,7 @@ void describe_voters(story& told, const consensus::voter_set& set) {
     if (!told.state.formed()) names = std::to_string(set.voters.size()) + " voters";
     auto text = "voter set " + std::to_string(set.version) + ": " + names;
     if (set.proof) text += ", by a tie-break: " + told.node(set.proof->node) + " switched off by " + set.proof->device;
-    if (set.proof &&
-        told.state.alarms.contains(wrong_device_alarm(set.proof->device, told.state.node_name(set.proof->node))))
-        text += ", which was wrong: the node ran on, and has fallen silent since";
+    if (set.proof) text += correction_of(told.state, set.proof->node);
     if (set.certified) {
         for (auto item : set.certified->nodes)
             text += "; " + told.node(item) + " certified down by " + set.certified->by;

@@ -24,11 +24,7 @@ json fence_json(const cluster::state& state, const cluster::fence_state& fence) 
     if (!fence.done) return out;
     out["outcome"] = to_string(fence.result.outcome);
     out["device"] = fence.result.device;
-    const bool is_wrong =
-        fence.result.outcome == cluster::fence_outcome::off_confirmed &&
-        state.alarms.contains(cluster::wrong_device_alarm(fence.result.device, state.node_name(fence.request.node)));
-    out["detail"] =
-        fence.result.detail + (is_wrong ? "; but this device was wrong about that node: see hactl status" : "");
+    out["detail"] = fence.result.detail;
     out["confirmed"] = fence.confirmed.us;
     return out;
 }
@@ -84,7 +80,7 @@ json proven(const node::node& core, const std::string& package) {
     for (const auto& entry : core.history()) {
         bool tells = entry.package == package || entry.event == "tie_broken" || entry.event == "certified_down" ||
                      entry.event == "node_fenced" || entry.event == cluster::lived_on_event ||
-                     entry.event == "proof_broken" || entry.event == "self_reset";
+                     entry.event == "proof_broken";
         if (tells && !entry.refused) out["history"].push_back({{"time", entry.when.us}, {"text", entry.text}});
     }
     constexpr std::size_t shown = 20;
