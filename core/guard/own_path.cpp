@@ -41,6 +41,18 @@ std::string real_path(const std::string& path) {
     return std::filesystem::path(path).lexically_normal();
 }
 
+bool hides_its_owner(int file, const std::string& name) {
+    if (name.empty() || name == "." || name == "..") return false;
+    struct statx own {};
+    if (::statx(file, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, 0, &own) != 0) return true;
+    if ((own.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT) != 0)
+        return (own.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+    // A kernel before 5.8 tells only the device.
+    struct statx above {};
+    return ::statx(file, "..", AT_STATX_DONT_SYNC, 0, &above) != 0 || own.stx_dev_major != above.stx_dev_major ||
+           own.stx_dev_minor != above.stx_dev_minor;
+}
+
 bool may_be_mounted_by_a_user(int file) {
     constexpr long fuse_magic = 0x65735546;
     struct statfs kind {};
@@ -71,6 +83,7 @@ result<place> place_of(const std::string& path) {
         struct stat held {};
         if (!next || ::fstat(next.get(), &held) != 0) return wrong(std::strerror(errno));
         if (!S_ISLNK(held.st_mode)) {
+            movable = movable || (shared && hides_its_owner(next.get(), name));
             shared = !writers_by_mode("/proc/self/fd/" + std::to_string(next.get()), held).empty();
             movable = movable || !is_ours(held) || (shared && (held.st_mode & S_ISVTX) == 0) ||
                       may_be_mounted_by_a_user(next.get());

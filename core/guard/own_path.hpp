@@ -36,6 +36,10 @@ struct place {
 // links can keep std::filesystem::canonical busy for seconds.
 [[nodiscard]] std::string real_path(const std::string& path);
 
+// True if a mount covers the entry `name`, which `file` is open on. The kernel lets the owner of the covered directory
+// rename it, also in a sticky directory, and nobody can see who that is.
+[[nodiscard]] bool hides_its_owner(int file, const std::string& name);
+
 // True for a file system that a user may have mounted: FUSE with nosuid. It can show any file as root's.
 [[nodiscard]] bool may_be_mounted_by_a_user(int file);
 

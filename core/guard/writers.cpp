@@ -56,7 +56,8 @@ std::set<std::string> writers_on_the_way(const fs::path& path, bool sticky_prote
         }
         add_writers(next, info, out);
         // A user can move one of root's files or links into a sticky directory, but not one of root's directories.
-        if (struct stat above{}; !S_ISDIR(info.st_mode) && ::stat(here.c_str(), &above) == 0)
+        const bool is_movable = !S_ISDIR(info.st_mode) || hides_its_owner(file.get(), next.filename());
+        if (struct stat above{}; is_movable && ::stat(here.c_str(), &above) == 0)
             out.merge(writers_by_mode(here, above));
         if (!sticky_protects && S_ISDIR(info.st_mode)) out.merge(writers_by_mode(next, info));
         if (!S_ISLNK(info.st_mode)) {

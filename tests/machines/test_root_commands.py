@@ -1,5 +1,5 @@
 """Root writes a unit or a command line by which the owner of a file would become root."""
-from case import MachinesCase
+from case import INSTALL, MachinesCase
 
 UNITS = "/etc/systemd/system"
 HIS = "/var/lib/app/server"
@@ -306,3 +306,10 @@ class RootCommands(MachinesCase):
         self.assertIn("does not tell its settings", self.refused("node1", "hactl package start app"))
         self.on("node1", "test ! -e /etc/made; systemctl reload mainstay")  # a new daemon looks at once
         self.until("node1", "hactl status --json", "could not run package app")
+
+    def test_a_mount_does_not_hide_who_may_rename_it(self):
+        self.boot(1)
+        self.machines.write("node1", "/root/p.conf", "package_name p\nexternal_script /var/tmp/place/script\n")
+        self.on("node1", f"{INSTALL}; hactl cluster init one; install -do bin /var/tmp/place; "
+                         "mount -t tmpfs -o mode=755 x /var/tmp/place; cp /bin/true /var/tmp/place/script")
+        self.assertIn("anybody", self.refused("node1", "hactl package add p.conf"))
