@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <span>
 
 #include "cluster/apply.hpp"
 #include "cluster/dependents.hpp"
@@ -36,6 +37,32 @@ std::string why_it_fails_there(const cluster::state& state, const std::string& p
     return why.empty() ? awaited_resource(state, package, node) : why;
 }
 
+// The cause that keeps the package from starting would make it fail on every node in turn.
+std::string against_start_in_doubt(const cluster::state& state, const std::string& moved) {
+    auto found = state.packages.find(moved);
+    if (found == state.packages.end() || !found->second.active()) return {};
+    auto name = start_in_doubt(state, moved);
+    if (name.empty()) return {};
+    auto part = cluster::failed_to_add(state, name);
+    auto doubt =
+        part.empty() ? " fails a check that was changed while it ran" : " did not take " + part + " when it was added";
+    return fmt::format(
+        "package {0}{1}{2}, and may start nowhere any more: mend its configuration first. To try it all the same: "
+        "hactl package halt {0}, then hactl package start",
+        name, name == moved ? "" : " would be halted too. It", doubt);
+}
+
+// `moved`, and the active packages that it takes along.
+std::vector<std::string> moving_with(const cluster::state& state, const std::string& moved, const plan& before,
+                                     const plan& after) {
+    std::vector<std::string> all{moved};
+    for (const auto& name : cluster::tied_packages(state, moved))
+        if (const auto node = after.find(name)->where;
+            node && node != before.find(name)->where && state.packages.at(name).active())
+            all.push_back(name);
+    return all;
+}
+
 // A package that needs this one may not be able to follow it.
 std::string against_stranding(const cluster::state& state, const cluster::package_move& move) {
     auto found = state.packages.find(move.package);
@@ -49,15 +76,20 @@ std::string against_stranding(const cluster::state& state, const cluster::packag
     wish.anywhere = move.node.empty() || !found->second.switching;
     const plan before(state);
     const plan after(then);
-    for (const auto& name : halted)
-        if (const auto& item = *after.find(name); !item.where && before.find(name)->where)
-            return fmt::format(
-                "package {0} could not follow {1}, and would stay down ({2}). To move it all the same: hactl package "
-                "halt {0} first",
-                name, move.package, after.reason(item));
-    for (const auto& name : cluster::tied_packages(state, move.package)) {
+    const auto moving = moving_with(state, move.package, before, after);
+    for (const auto& needed : moving) {
+        if (auto wrong = against_leaving_down(state, needed); !wrong.empty()) return wrong;
+        if (auto wrong = against_start_in_doubt(state, needed); !wrong.empty()) return wrong;
+        for (const auto& name : cluster::all_active_dependents(state, needed))
+            if (const auto& item = *after.find(name); !item.where && before.find(name)->where)
+                return fmt::format(
+                    "package {0} could not follow {1}, and would stay down ({2}). To move it all the same: hactl "
+                    "package "
+                    "halt {0} first",
+                    name, needed, after.reason(item));
+    }
+    for (const auto& name : std::span(moving).subspan(1)) {
         const auto node = after.find(name)->where;
-        if (!node || node == before.find(name)->where || !state.packages.at(name).active()) continue;
         if (auto why = why_it_fails_there(state, name, node); !why.empty())
             return fmt::format(
                 "package {0} could not follow {1} to {2}: {3}. Mend that or name another node. To try it all the same, "
@@ -85,28 +117,16 @@ std::string against_failback_that_strands(const cluster::state& state, const clu
     const auto* moved = after.find(name);
     if (moved == nullptr || moved->why != subject::choice::back_to_first || moved->where == before.find(name)->where)
         return {};
-    for (const auto& other : cluster::all_active_dependents(state, name))
-        if (const auto& item = *after.find(other); before.find(other)->where && (!item.where || !item.wanted))
-            return fmt::format(
-                "package {0} would go back to {1} at once (failback_policy automatic). Package {2} needs it, and "
-                "would stay down ({3}). To do it all the same: hactl package halt {2} first",
-                name, state.node_name(moved->where), other, item.wanted ? after.reason(item) : "its switching is off");
+    for (const auto& needed : moving_with(state, name, before, after))
+        for (const auto& other : cluster::all_active_dependents(state, needed))
+            if (const auto& item = *after.find(other); before.find(other)->where && (!item.where || !item.wanted))
+                return fmt::format(
+                    "package {0} would go back to {1} at once (failback_policy automatic). Package {2} needs {4}, and "
+                    "would stay down ({3}). To do it all the same: hactl package halt {2} first",
+                    name, state.node_name(moved->where), other,
+                    item.wanted ? after.reason(item) : "its switching is off",
+                    needed == name ? "it" : needed + ", which goes with it");
     return {};
-}
-
-// The cause that keeps the package from starting would make it fail on every node in turn.
-std::string against_start_in_doubt(const cluster::state& state, const std::string& moved) {
-    auto found = state.packages.find(moved);
-    if (found == state.packages.end() || !found->second.active()) return {};
-    auto name = start_in_doubt(state, moved);
-    if (name.empty()) return {};
-    auto part = cluster::failed_to_add(state, name);
-    auto doubt =
-        part.empty() ? " fails a check that was changed while it ran" : " did not take " + part + " when it was added";
-    return fmt::format(
-        "package {0}{1}{2}, and may start nowhere any more: mend its configuration first. To try it all the same: "
-        "hactl package halt {0}, then hactl package start",
-        name, name == moved ? "" : " would be halted too. It", doubt);
 }
 
 std::string against_unable_node(const cluster::state& state, const cluster::package_move& move) {
@@ -147,6 +167,16 @@ std::string against_second_copy(const cluster::state& state, const cluster::comm
     return {};
 }
 
+// `cluster run` switches on each package with auto_run yes.
+std::string against_running_beside_strays(const cluster::state& state) {
+    for (const auto& package : state.config.packages)
+        if (auto wrong =
+                package.auto_run ? against_second_copy(state, cluster::package_switching{package.name, "", true}) : "";
+            !wrong.empty())
+            return wrong + ". To start only the other packages, give " + package.name + " auto_run no";
+    return {};
+}
+
 // A detached node breaks no tie, and it can't let go of a package in the middle of a step.
 std::string against_detaching_now(const cluster::state& state, const cluster::node_detach& asked) {
     for (const auto& [id, node] : state.nodes)
@@ -175,6 +205,8 @@ node_id next_nodes::of(const std::string& package) {
 std::string against_sending(const cluster::state& state, const cluster::command_body& asked) {
     if (auto wrong = against_second_copy(state, asked); !wrong.empty()) return wrong;
     if (auto wrong = against_failback_that_strands(state, asked); !wrong.empty()) return wrong;
+    if (const auto* whole = std::get_if<cluster::cluster_admin>(&asked); whole != nullptr && whole->run && state.halted)
+        return against_running_beside_strays(state);
     if (const auto* detach = std::get_if<cluster::node_detach>(&asked)) return against_detaching_now(state, *detach);
     const auto* move = std::get_if<cluster::package_move>(&asked);
     if (auto wrong = move == nullptr ? std::string() : against_leaving_down(state, move->package); !wrong.empty())

@@ -482,8 +482,7 @@ bool plan::may_fail_back(std::size_t index) const {
     if (cluster::gets_no_log(*state_, item.of->list.front())) return false;
     // A package that serves is not halted for a start that is known to fail.
     if (item.here && item.here != item.of->list.front() &&
-        (is_likely_to_fail_on(*state_, item.name(), item.of->list.front()) ||
-         !start_in_doubt(*state_, item.name()).empty()))
+        is_likely_to_fail_on(*state_, item.name(), item.of->list.front()))
         return false;
     return std::all_of(item.of->dependents.begin(), item.of->dependents.end(), [&](std::size_t other) {
         return !all_[other].now->active() || all_[other].of->rank > item.of->rank;

@@ -26,7 +26,10 @@ bool may_find_mount_point_busy(const cluster::state& state, const std::string& p
 }
 
 bool is_likely_to_fail_on(const cluster::state& state, const std::string& moved, node_id node) {
-    if (state.alarms.empty()) return false;
+    const auto& all = state.config.packages;
+    if (state.alarms.empty() &&
+        std::all_of(all.begin(), all.end(), [](const auto& item) { return item.generic_resources.empty(); }))
+        return false;
     std::vector<std::string> together{moved};
     auto add = [&](const std::string& name) {
         auto found = state.packages.find(name);  // a multi-node package is not found, and does not move
@@ -37,7 +40,8 @@ bool is_likely_to_fail_on(const cluster::state& state, const std::string& moved,
     for (std::size_t i = 0; i < together.size(); ++i) {
         const auto name = together[i];
         if (cluster::is_unfit(state, name, node) || cluster::has_failed_start(state, name, node) ||
-            may_find_mount_point_busy(state, name, node))
+            may_find_mount_point_busy(state, name, node) || !cluster::why_halt_fails(state, name).empty() ||
+            !awaited_resource(state, name, node).empty() || !start_in_doubt(state, name).empty())
             return true;
         for (const auto& package : state.config.packages)
             for (const auto& link : package.dependencies) {

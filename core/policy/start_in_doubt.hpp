@@ -10,7 +10,7 @@ namespace mainstay::policy {
 // Returns such a package among `moved` and those that halt with it, or empty.
 [[nodiscard]] std::string start_in_doubt(const cluster::state& state, const std::string& moved);
 
-// True if the start of `moved` is likely to fail on that node, or that of a package which would have to go with it.
+// True if the move of `moved` to that node is likely to fail, or that of a package which would have to go with it.
 [[nodiscard]] bool is_likely_to_fail_on(const cluster::state& state, const std::string& moved, node_id node);
 
 // A server of the package runs on that node outside the cluster. If it uses a mount point, the start will fail.

@@ -74,6 +74,15 @@ class Service(MachinesCase):
         self.machines.wait("node1 is off", lambda: not self.machines.has_power("node1"))
         self.assertNotRegex(self.on("node2", "hactl history"), "fence|service_failed")
 
+    def test_a_node_is_not_halted_without_a_word_if_its_halt_would_fail(self):
+        self.boot(1)
+        self.machines.write("node1", "/root/p.conf", "package_name p\nexternal_script /opt/true\n")
+        self.on("node1", f"{INSTALL}; hactl cluster init one; cp /bin/true /opt; hactl package add p.conf")
+        self.on("node1", "rm /opt/true; hactl cluster check", check=False)
+        self.until("node1", "hactl history", "could not run package p")
+        self.assertIn("A halt would fail", self.refused("node1", "hactl node halt node1"))
+        self.runs_on("node1", "p")
+
     def test_a_plugin_is_missing_on_the_standby(self):
         self.form_as_the_readme_says()
         self.on("node2", "mv /usr/lib/mainstay/plugins/relocatable-ip.so /root")

@@ -447,6 +447,38 @@ TEST_CASE("a package is not moved away from one that needs it and can't follow")
     CHECK_THAT(policy::against_sending(s.lab.state, move), Catch::StartsWith("package app could not follow web"));
 }
 
+TEST_CASE("what holds for a moved package also holds for one that it takes along") {
+    const std::string needs_web = "  dependency_name d\n  dependency_condition web = UP\n";
+    situation s(text(two_strips) + "package_name app\n" + needs_web + "package_name top\n  priority 1\n" + needs_web);
+    for (const char* name : {"app", "top"}) s.lab.run(name, n1);
+    auto refusal = [&s] { return policy::against_sending(s.lab.state, cluster::package_move{"top", "n2"}); };
+    REQUIRE(refusal().empty());
+    REQUIRE_FALSE(policy::is_likely_to_fail_on(s.lab.state, "top", n2));
+    SECTION("another user of it has its switching off") {
+        s.lab.state.packages.at("app").switching = false;
+        CHECK_THAT(refusal(), Catch::StartsWith("package app needs web"));
+    }
+    SECTION("another user of it can't follow") {
+        s.lab.say(cluster::package_switching{"app", "n2", false});
+        CHECK_THAT(refusal(), Catch::StartsWith("package app could not follow web"));
+    }
+    SECTION("its start is in doubt") {
+        s.lab.state.alarms["part web/service x"].text = "package web on n1: service not started: exit 1";
+        CHECK_THAT(refusal(), Catch::StartsWith("package web did not take"));
+        CHECK(policy::is_likely_to_fail_on(s.lab.state, "top", n2));
+    }
+}
+
+TEST_CASE("a halted cluster is not started beside a stray server") {
+    situation s(text(two_strips));
+    REQUIRE(s.lab.say(cluster::cluster_admin{.run = false}).accepted);
+    REQUIRE(s.lab.report("web", cluster::report::halted).accepted);
+    const cluster::cluster_admin run{.run = true};
+    CHECK(policy::against_sending(s.lab.state, run).empty());
+    s.lab.state.alarms["web stray_part n2"].text = "resource r (systemd-unit nginx) is running";
+    CHECK_THAT(policy::against_sending(s.lab.state, run), Catch::StartsWith("a start would make a second copy"));
+}
+
 TEST_CASE("a package that a failback is going to halt is not blamed on the loss of a node") {
     const std::string packages =
         "package_name app\n  dependency_name d\n  dependency_condition db = UP\n"
@@ -521,6 +553,7 @@ TEST_CASE("a package is not moved while its node lacks a script that the halt wo
     CHECK(policy::against_sending(s.lab.state, move).empty());
     alarm = "node n1 could not run package web: /p/ext is missing on n1";
     CHECK(policy::against_sending(s.lab.state, move).ends_with("the package would run nowhere"));
+    CHECK(policy::is_likely_to_fail_on(s.lab.state, "web", n2));  // so no failback goes there either
 }
 
 TEST_CASE("a package that has got a generic resource which nobody sets is not protected") {
@@ -539,6 +572,7 @@ TEST_CASE("a package whose address some node has by itself is not protected") {
                     n3, "web", cluster::stray_event, "alarm", {{"target", "n3"}, {"said", "10.77.0.100, on eth0"}}})
                 .accepted);
     CHECK(s.told().starts_with("n1: "));
+    CHECK(policy::is_likely_to_fail_on(s.lab.state, "web", n2));
     CHECK_THAT(policy::against_sending(s.lab.state, cluster::package_move{"web", "n2"}),
                Catch::Contains("n3 has a part"));
 }
