@@ -174,9 +174,8 @@ exit_code node_halt(context& c) {
                                    [](const json& step) { return text_of(step, "kind") == "package_failed"; });
     // A package that fails to halt keeps its node, so it is not among those above.
     for (const auto& step : steps)
-        if (risk.empty() && text_of(step, "kind") == "package_failed" &&
-            text_of(step, "text").find("halt_exit") != std::string::npos)
-            risk = "A halt would fail: " + text_of(step, "text") + ". ";
+        if (text_of(step, "kind") == "package_failed" && text_of(step, "text").find("halt_exit") != std::string::npos)
+            risk += "A halt would fail: " + text_of(step, "text") + ". ";
     if (fails && !risk.empty() && !may_ask(c))
         return refuse(c, risk + "Nothing was changed; --yes halts the node all the same");
     if (!risk.empty() && !may_ask(c)) c.to.err("warning: " + risk.substr(0, risk.size() - 1) + '\n');

@@ -78,7 +78,7 @@ std::string against_stranding(const cluster::state& state, const cluster::packag
     const plan after(then);
     const auto moving = moving_with(state, move.package, before, after);
     for (const auto& needed : moving) {
-        if (auto wrong = against_leaving_down(state, needed); !wrong.empty()) return wrong;
+        if (auto wrong = against_leaving_down(then, needed); !wrong.empty()) return wrong;
         if (auto wrong = against_start_in_doubt(state, needed); !wrong.empty()) return wrong;
         for (const auto& name : cluster::all_active_dependents(state, needed))
             if (const auto& item = *after.find(name); !item.where && before.find(name)->where)
@@ -96,6 +96,10 @@ std::string against_stranding(const cluster::state& state, const cluster::packag
                 "halt the packages and start them there",
                 name, move.package, state.node_name(node), why);
     }
+    for (const auto& needed : moving)
+        for (const auto& name : cluster::all_active_dependents(state, needed))
+            if (auto why = cluster::why_halt_fails(state, name); !why.empty())
+                return fmt::format("package {} needs {}, and its halt would fail: {}", name, needed, why);
     return {};
 }
 
@@ -224,6 +228,10 @@ std::string against_sending(const cluster::state& state, const cluster::command_
     // Plan with the state as it will be when the package runs there.
     auto then = state;
     auto& item = then.packages.at(name);
+    // Its own monitor sets these when it runs there.
+    for (auto& package : then.config.packages)
+        if (package.name == name && !item.active())
+            std::erase_if(package.generic_resources, [](const auto& each) { return !each.before_start; });
     item.phase = cluster::package_phase::running;
     item.owner = node;
     item.wish.node = item.wish.avoid = node_id{};

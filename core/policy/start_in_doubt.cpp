@@ -43,6 +43,11 @@ bool is_likely_to_fail_on(const cluster::state& state, const std::string& moved,
             may_find_mount_point_busy(state, name, node) || !cluster::why_halt_fails(state, name).empty() ||
             !awaited_resource(state, name, node).empty() || !start_in_doubt(state, name).empty())
             return true;
+        // A package on another node that needs this one is halted too, and starts again where it is.
+        for (const auto& other : cluster::all_active_dependents(state, name))
+            if (!cluster::why_halt_fails(state, other).empty() ||
+                !awaited_resource(state, other, state.packages.at(other).owner).empty())
+                return true;
         for (const auto& package : state.config.packages)
             for (const auto& link : package.dependencies) {
                 if (!link.up || link.location != dependency_config::place::same_node) continue;

@@ -454,6 +454,10 @@ TEST_CASE("what holds for a moved package also holds for one that it takes along
     auto refusal = [&s] { return policy::against_sending(s.lab.state, cluster::package_move{"top", "n2"}); };
     REQUIRE(refusal().empty());
     REQUIRE_FALSE(policy::is_likely_to_fail_on(s.lab.state, "top", n2));
+    SECTION("the move itself starts the moved one") {
+        s.lab.state.packages.at("top").switching = false;
+        CHECK(refusal().empty());
+    }
     SECTION("another user of it has its switching off") {
         s.lab.state.packages.at("app").switching = false;
         CHECK_THAT(refusal(), Catch::StartsWith("package app needs web"));
@@ -561,6 +565,7 @@ TEST_CASE("a package that has got a generic resource which nobody sets is not pr
     CHECK(s.told().starts_with("n1: web would go to n2, and its start would wait: generic resource lun"));
     CHECK(policy::against_sending(s.lab.state, cluster::package_move{"web", ""})
               .starts_with("the start on n2 would wait"));
+    CHECK(policy::is_likely_to_fail_on(s.lab.state, "web", n2));
     s.lab.state.resources["lun"][n1].value = 1;
     CHECK(s.told().starts_with("n1 ok"));
 }
@@ -572,7 +577,6 @@ TEST_CASE("a package whose address some node has by itself is not protected") {
                     n3, "web", cluster::stray_event, "alarm", {{"target", "n3"}, {"said", "10.77.0.100, on eth0"}}})
                 .accepted);
     CHECK(s.told().starts_with("n1: "));
-    CHECK(policy::is_likely_to_fail_on(s.lab.state, "web", n2));
     CHECK_THAT(policy::against_sending(s.lab.state, cluster::package_move{"web", "n2"}),
                Catch::Contains("n3 has a part"));
 }
