@@ -26,7 +26,7 @@ namespace {
 // In seconds since 1970; nothing for a process that is gone.
 std::optional<std::time_t> start_of(pid_t pid) {
     std::string line;
-    std::getline(std::ifstream("/proc/" + std::to_string(pid) + "/stat"), line);
+    std::getline(std::ifstream("/proc/" + std::to_string(pid) + "/stat"), line, '\0');
     // The process name may contain any character. The state is field 3, the start time field 22.
     std::istringstream fields(line.substr(line.rfind(')') + 1));
     std::string word;

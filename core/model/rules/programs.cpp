@@ -350,11 +350,21 @@ void spare_unchanged(std::vector<named_program>& programs, const configuration& 
     bool same_arbitrators = std::equal(before.begin(), before.end(), after.begin(), after.end(), same_values);
     bool same_cluster = print_cluster(kept.cluster) == print_cluster(wanted.cluster);
     std::set<std::pair<std::string, std::string>> known;
-    // A service's user can break their own program. That must not block other changes of the package.
-    std::set<std::tuple<std::string, std::string, std::vector<std::string>>> of_users;
-    auto is_of_user = [](const named_program& item) { return item.by_user || item.path.starts_with(user_prefix); };
-    for (const auto& item : programs_of(in_force)) {
-        if (is_of_user(item)) of_users.emplace(item.package, item.path, item.nodes);
+    // A user can spoil their own program, log or mount point. That must not block other changes of the package.
+    std::map<std::pair<std::string, std::string>, std::set<std::string>> of_users;  // the nodes, by package and path
+    auto is_place = [](const named_program& item) {
+        return item.keyword == log_keyword || item.keyword == "fs_directory";
+    };
+    auto is_of_user = [&](const named_program& item) {
+        return item.by_user || item.path.starts_with(user_prefix) || is_place(item);
+    };
+    auto key_of = [&](const named_program& item) {
+        return std::pair{item.package, (is_place(item) ? item.keyword : "") + item.path};
+    };
+    auto former = programs_of(in_force);
+    for (auto& item : places_of(former)) former.push_back(std::move(item));
+    for (const auto& item : former) {
+        if (is_of_user(item)) of_users[key_of(item)].insert(item.nodes.begin(), item.nodes.end());
         if (item.path.starts_with(unit_prefix))
             for (const auto& node : item.nodes) known.emplace(item.path, node);
     }
@@ -368,8 +378,11 @@ void spare_unchanged(std::vector<named_program>& programs, const configuration& 
         program.in_force = program.package.empty() ? same_cluster : unchanged.contains(program.package);
         if (program.data && same_arbitrators) program.required = false;
         bool in_use = program.keyword == heartbeat_address && addresses.contains({program.nodes.front(), program.path});
-        in_use = in_use || (is_of_user(program) && of_users.contains({program.package, program.path, program.nodes}));
-        if (in_use || unchanged.contains(program.package)) program.required = program.alone = false;
+        auto had_it = [&](const auto& node) { return of_users[key_of(program)].contains(node); };
+        const bool is_as_before =
+            is_of_user(program) && std::all_of(program.nodes.begin(), program.nodes.end(), had_it);
+        if (is_as_before && program.keyword == log_keyword) program.in_force = true;
+        if (in_use || is_as_before || unchanged.contains(program.package)) program.required = program.alone = false;
     }
 }
 

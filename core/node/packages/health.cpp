@@ -146,11 +146,13 @@ bool health::seen_part::is_news(const char* event, const std::string& text, time
     constexpr duration quiet_min{15'000'000};
     constexpr duration quiet_max{3'600'000'000};
     const bool is_same = doubt == event && is_taken == text.ends_with(has_address_too);
-    if (is_same && (doubt.empty() || text == said || at < said_at + quiet)) return false;
+    // A program's output is not compared. Passwords are hidden in it, so its user could test guesses.
+    auto own_words = text.substr(0, text.find(before_output));
+    if (is_same && (doubt.empty() || own_words == said || at < said_at + quiet)) return false;
     quiet = is_same ? std::clamp(2 * quiet, quiet_min, quiet_max) : quiet_min;
     doubt = event;
     is_taken = text.ends_with(has_address_too);
-    said = text;
+    said = std::move(own_words);
     said_at = at;
     return true;
 }

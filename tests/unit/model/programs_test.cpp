@@ -423,6 +423,17 @@ TEST_CASE("the owner of a program can neither block a change, nor get it past th
     spare_unchanged(changed.programs, parsed(head + service), changed.config);
     CHECK_FALSE(is_refused(changed));
 
+    const std::string log = "script_log_file /srv/app.log\n";
+    lab shorter(head + log + service);
+    for (auto& item : places_of(shorter.programs)) shorter.programs.push_back(std::move(item));
+    auto& there = shorter.looks["n1"].seen;
+    there["/srv/run"].what = program_seen::kind::not_executable;
+    there["/srv/app.log"].error = EISDIR;
+    there[std::string(place_prefix) + "/srv/app.log"].digest = "/etc/mainstay";
+    CHECK(is_refused(shorter));
+    spare_unchanged(shorter.programs, parsed(head + "node_name n2\n" + log + service), shorter.config);
+    CHECK_FALSE(is_refused(shorter));
+
     lab looped(head + "external_script /srv/ext\n");
     looped.looks["n1"].seen["/srv/ext"] = {.what = program_seen::kind::unreadable, .error = ELOOP, .writer = "uid 7"};
     CHECK(is_refused(looped));

@@ -152,6 +152,17 @@ TEST_CASE("a doubt is told again when its cause has changed, but less and less o
     CHECK(reports == 6);
 }
 
+TEST_CASE("the history does not show whether a script has printed a password") {
+    status_lab lab;
+    lab.up();
+    lab.look_with("status nginx", call_outcome::unknown, "exit code 4, said: (hidden)");
+    CHECK_FALSE(lab.told().empty());
+    for (const std::string guess : {"(hidden)", "wrong"}) {
+        lab.look_with("status nginx", call_outcome::unknown, "exit code 4, said: " + guess);
+        CHECK(lab.told().empty());
+    }
+}
+
 TEST_CASE("what dies before the first look at it fails the package: its start has seen it running") {
     auto config = web_package();
     config.resource_check_interval = package_config{}.resource_check_interval;
