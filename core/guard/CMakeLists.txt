@@ -1,5 +1,5 @@
 # Plugins that run programs or mount use the same rules as the guard.
-mainstay_library(paths elf_needs.cpp own_path.cpp writers.cpp LINK mainstay_base)
+mainstay_library(paths elf_needs.cpp overlay.cpp own_path.cpp writers.cpp LINK mainstay_base)
 mainstay_small(mainstay_paths)
 
 mainstay_library(guard

@@ -13,12 +13,14 @@
 #include <fstream>
 #include <set>
 #include <sstream>
+#include <utility>
 
 #include "base/command_line.hpp"
 #include "base/mount_programs.hpp"
 #include "base/named_paths.hpp"
 #include "base/system_folders.hpp"
 #include "guard/elf_needs.hpp"
+#include "guard/overlay.hpp"
 #include "guard/own_path.hpp"
 #include "guard/unique_fd.hpp"
 
@@ -30,12 +32,13 @@ namespace fs = std::filesystem;
 
 void add_writers(const fs::path& path, const struct stat& info, std::set<std::string>& out) {
     if (info.st_uid != 0 && info.st_uid != ::geteuid()) out.insert("uid " + std::to_string(info.st_uid));
-    // In a sticky directory nobody can replace a directory of somebody else. For files, see writers_on_the_way().
+    // In a sticky directory nobody can replace a directory of somebody else. For files, see writers_as_shown().
     bool sticky = S_ISDIR(info.st_mode) && (info.st_mode & S_ISVTX) != 0;
     if (!S_ISLNK(info.st_mode) && !sticky) out.merge(writers_by_mode(path, info));
 }
 
-std::set<std::string> writers_on_the_way(const fs::path& path, bool sticky_protects = true) {
+// Adds each directory on the way to `passed`, with the name that is looked up in it.
+std::set<std::string> writers_as_shown(const fs::path& path, bool sticky_protects, std::vector<fs::path>& passed) {
     std::set<std::string> out;
     std::deque<fs::path> rest(path.begin(), path.end());
     fs::path here;
@@ -44,6 +47,7 @@ std::set<std::string> writers_on_the_way(const fs::path& path, bool sticky_prote
         if (!out.empty() && --steps_left < 0) return out;
         auto next = here / rest.front();
         rest.pop_front();
+        passed.push_back(next);
         struct stat info {};
         // One descriptor for all questions, because a user can mount and unmount between two of them.
         const unique_fd file(::open(next.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
@@ -76,6 +80,33 @@ std::set<std::string> writers_on_the_way(const fs::path& path, bool sticky_prote
     // The way ends in a directory. Even if that is sticky, others can make the file that is missing there.
     if (struct stat last{}; ::stat(here.c_str(), &last) == 0 && S_ISDIR(last.st_mode))
         out.merge(writers_by_mode(here, last));
+    passed.push_back(here / "");
+    return out;
+}
+
+// Returns the paths in the layers of overlays that stand for these entries.
+std::set<fs::path> in_layers(const std::vector<fs::path>& entries) {
+    std::set<fs::path> all;
+    for (const auto& entry : entries) {
+        if (entry.filename() == "..") continue;
+        const auto found = overlay_place_of(entry.parent_path());
+        const auto inside = (found.inside / entry.filename()).lexically_normal();
+        for (const auto& layer : found.layers) all.insert(layer / inside);
+    }
+    return all;
+}
+
+std::set<std::string> writers_on_the_way(const fs::path& path, bool sticky_protects = true) {
+    constexpr int overlays_max = 2;  // Linux stacks no more
+    std::vector<fs::path> passed;
+    auto out = writers_as_shown(path, sticky_protects, passed);
+    for (int depth = 0; depth < overlays_max && out.empty(); ++depth)
+        for (const auto& place : in_layers(std::exchange(passed, {}))) {
+            if (place.is_relative())
+                return {"whoever owns the overlay's layer " + place.begin()->string() + " (mount it by its full path)"};
+            for (const auto& who : writers_as_shown(place, sticky_protects, passed))
+                out.insert(who + " (through " + place.string() + ", in a layer of an overlay)");
+        }
     return out;
 }
 

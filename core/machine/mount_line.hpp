@@ -18,6 +18,21 @@ namespace mainstay::machine {
     return fields;
 }
 
+// The kernel writes blanks and the like as \040.
+[[nodiscard]] inline std::string without_escapes(const std::string& text) {
+    std::string out;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        bool escape = text[i] == '\\' && i + 3 < text.size() && text[i + 1] >= '0' && text[i + 1] <= '3';
+        if (!escape) {
+            out += text[i];
+            continue;
+        }
+        out += static_cast<char>((text[i + 1] - '0') * 64 + (text[i + 2] - '0') * 8 + (text[i + 3] - '0'));
+        i += 3;
+    }
+    return out;
+}
+
 // The paths still have their escapes, such as \040. A field is empty if the line ends before it.
 struct mount_line {
     std::string id, device, root, directory, type, source, options;

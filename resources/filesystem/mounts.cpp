@@ -19,21 +19,6 @@ namespace mainstay::filesystem {
 
 namespace {
 
-// The kernel writes blanks and the like as \040.
-std::string plain(const std::string& text) {
-    std::string out;
-    for (std::size_t i = 0; i < text.size(); ++i) {
-        bool escape = text[i] == '\\' && i + 3 < text.size() && text[i + 1] >= '0' && text[i + 1] <= '3';
-        if (!escape) {
-            out += text[i];
-            continue;
-        }
-        out += static_cast<char>((text[i + 1] - '0') * 64 + (text[i + 2] - '0') * 8 + (text[i + 3] - '0'));
-        i += 3;
-    }
-    return out;
-}
-
 std::optional<struct stat> look_at(const std::string& path) {
     struct stat info {};
     if (::stat(path.c_str(), &info) != 0) return std::nullopt;
@@ -131,8 +116,8 @@ std::vector<mount_entry> mounts_in(const std::string& mountinfo) {
             options.find(",ro,") != std::string::npos || options.find(",emergency_ro,") != std::string::npos;
         bool of_a_user =
             options.find(",user_id=") != std::string::npos && options.find(",user_id=0,") == std::string::npos;
-        found.push_back({plain(item.source), item.type, plain(item.directory), plain(item.root), read_only, item.id,
-                         item.device, of_a_user});
+        found.push_back({machine::without_escapes(item.source), item.type, machine::without_escapes(item.directory),
+                         machine::without_escapes(item.root), read_only, item.id, item.device, of_a_user});
     }
     return found;
 }

@@ -313,3 +313,20 @@ class RootCommands(MachinesCase):
         self.on("node1", f"{INSTALL}; hactl cluster init one; install -do bin /var/tmp/place; "
                          "mount -t tmpfs -o mode=755 x /var/tmp/place; cp /bin/true /var/tmp/place/script")
         self.assertIn("anybody", self.refused("node1", "hactl package add p.conf"))
+
+    def test_the_owner_of_a_layer_of_an_overlay_counts(self):
+        self.boot(1)
+        self.machines.write("node1", "/root/p.conf", "package_name p\nexternal_script /mnt/script\n")
+        self.on("node1", f"{INSTALL}; hactl cluster init one; mount -t tmpfs -o mode=755 x /srv; cd /srv; "
+                         "mkdir -p all empty top/bin 'l o:w/bin'; cp /bin/true 'l o:w/bin/script'")
+        both = r"'/srv/top:/srv/l o\:w'"
+        stacked = f"{both} /srv/all; mount -t overlay x -o lowerdir=/srv/empty:/srv/all"
+        for lower, his, words in ((both, "l*w", "uid 2 (through /srv/l o:w/bin"), (both, "l*w/bin", "in a layer"),
+                                  (stacked, "l*w", "uid 2"), (r"'top:l o\:w'", "empty", "by its full path"),
+                                  (both, "empty", "accepted")):
+            with self.subTest(lower=lower, his=his):
+                self.on("node1", f"cd /srv; chown bin {his}; mount -t overlay x -o lowerdir={lower} /opt; "
+                                 "mount --bind /opt/bin /mnt")
+                said = self.on("node1", "hactl cluster check /etc/mainstay/cluster.conf p.conf && echo accepted", False)
+                self.on("node1", f"umount -l /mnt /opt; cd /srv; chown root {his}")
+                self.assertIn(words, " ".join(said.split()))
