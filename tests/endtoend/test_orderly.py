@@ -352,9 +352,10 @@ class Orderly(Services):
 
     def boot_without_new_addresses(self):
         """They were changed on the running cluster, and forgotten in the machines' own files."""
-        self.write_everywhere(cluster_text(3, extra="subnet 10.77.0.0/24"))
         for node in self.lab.names:
             self.lab.power_off(node)
+        # Not earlier: a daemon that follows the last change would write the new addresses into the file again.
+        self.write_everywhere(cluster_text(3, extra="subnet 10.77.0.0/24"))
         for node in self.lab.names:
             self.lab.power_on(node)
         boots = self.boots()

@@ -55,7 +55,7 @@ class Disks(MachinesCase):
         self.on("node2", "hactl cluster check")
         self.until("node2", "hactl status --check; true", "is in /etc/fstab on node2")
         self.until("node1", "hactl status | tr -s ' \\n' ' '", "another file system is mounted on /srv on node2")
-        self.on("node2", "umount /srv; rm /sbin/fsck.ext4; hactl cluster check")
+        self.on("node2", "umount -l /srv; rm /sbin/fsck.ext4; hactl cluster check")
         self.until("node1", "hactl status | tr -s ' \\n' ' '", "/sbin/fsck.ext4 is missing on node2")
 
     def test_a_user_neither_passes_for_the_server_nor_writes_after_the_halt(self):

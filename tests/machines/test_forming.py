@@ -103,7 +103,7 @@ class Forming(MachinesCase):
         """node2 gets the key and loses it. Without its secret it is like another machine with its name and address."""
         self.on("node2", "mount --bind /bin/false /usr/bin/systemctl")
         self.refused("node2", join)
-        self.on("node2", "umount /usr/bin/systemctl; test -e /etc/mainstay/key; find /etc/mainstay -type f -delete; "
+        self.on("node2", "umount -l /usr/bin/systemctl; test -e /etc/mainstay/key; find /etc/mainstay -type f -delete; "
                          "mv /run/mainstay-join kept")
         self.leaves_nothing("node2", join, "a machine has used it")
         self.on("node2", "mv kept /run/mainstay-join")

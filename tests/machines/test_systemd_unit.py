@@ -400,7 +400,7 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "systemctl disable y; mount -o bind,ro /etc/systemd/system /etc/systemd/system")
         self.on("node1", "hactl package add p.conf; hactl package halt z")
         self.until("node2", "hactl status --check", "can't lock the unit of package z")
-        self.on("node1", "umount /etc/systemd/system")
+        self.on("node1", "umount --lazy /etc/systemd/system")  # the daemon may be trying again
         self.wait_for_the_lock("node1", "y")
         self.refused("node1", "systemctl start y; pgrep -x sleep")
         self.until("node2", "hactl history", "has locked the unit of package z")
