@@ -364,6 +364,12 @@ class Orderly(Services):
         for _ in range(40):
             for word in ("disable", "enable"):
                 self.lab.hactl("node1", "package", word, "web", "--node", "node2")
+        # A node that hears nobody for a moment must keep the only links that work.
+        self.lab.cut("node3")
+        self.lab.wait("node3 hears nobody", lambda: self.lab.status("node3")["quorum"]["present"] == 1)
+        self.lab.wait("node3 is lost", lambda: self.lab.node_state("node3", "node1") == "lost")
+        self.lab.mend("node3")
+        self.lab.wait_nodes({n: "running" for n in self.lab.names})
         self.assertEqual(self.boots(), boots)
 
     def change_timeouts(self):

@@ -65,7 +65,8 @@ void own_links::tell_cut_off(turn& now, bool was) {
 
 // A node that works through an old log reads outdated configurations. So it keeps the links of its own file until it
 // finds its present life in the log. After that it keeps them until the links of the log reach all nodes that it hears:
-// machines may have booted without the addresses that they were given since.
+// machines may have booted without the addresses that they were given since. While those links reach nobody, silence
+// says nothing about them.
 void own_links::keep_file_links(const view& now) {
     if (!now.settled()) {
         by_file_since_ = log_index{};
@@ -74,6 +75,7 @@ void own_links::keep_file_links(const view& now) {
         by_file_since_ = now.state.applied;
     }
     if (!by_file_since_ || !by_file_ || reached_since_ != links_told_.since || !links_told_.since) return;
+    if (reached_.empty() && now.state.nodes.size() > 1) return;
     by_file_ = std::any_of(now.state.nodes.begin(), now.state.nodes.end(), [&](const auto& item) {
         return item.first != now.self.id && !reached_.contains(item.second.name) &&
                beat_to_each_other(now, now.self.id, item.first) && !now.is_silent(item.first);
