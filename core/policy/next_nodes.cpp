@@ -83,9 +83,8 @@ std::string against_stranding(const cluster::state& state, const cluster::packag
         for (const auto& name : cluster::all_active_dependents(state, needed))
             if (const auto& item = *after.find(name); !item.where && before.find(name)->where)
                 return fmt::format(
-                    "package {0} could not follow {1}, and would stay down ({2}). To move it all the same: hactl "
-                    "package "
-                    "halt {0} first",
+                    "package {0} could not follow {1}, and would stay down ({2}). To move it all the same: "
+                    "hactl package halt {0} first",
                     name, needed, after.reason(item));
     }
     for (const auto& name : std::span(moving).subspan(1)) {
@@ -153,6 +152,13 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
            ", then hactl package start";
 }
 
+std::string against_moving(const cluster::state& state, const cluster::package_move& move) {
+    if (auto wrong = against_leaving_down(state, move.package); !wrong.empty()) return wrong;
+    if (auto wrong = against_start_in_doubt(state, move.package); !wrong.empty()) return wrong;
+    if (auto wrong = against_unable_node(state, move); !wrong.empty()) return wrong;
+    return against_stranding(state, move);
+}
+
 // A server of the package runs outside of Mainstay. A start on that node takes it over or fails; a start elsewhere
 // makes a second copy.
 std::string against_second_copy(const cluster::state& state, const cluster::command_body& asked) {
@@ -213,12 +219,7 @@ std::string against_sending(const cluster::state& state, const cluster::command_
         return against_running_beside_strays(state);
     if (const auto* detach = std::get_if<cluster::node_detach>(&asked)) return against_detaching_now(state, *detach);
     const auto* move = std::get_if<cluster::package_move>(&asked);
-    if (auto wrong = move == nullptr ? std::string() : against_leaving_down(state, move->package); !wrong.empty())
-        return wrong;
-    if (auto wrong = move == nullptr ? std::string() : against_start_in_doubt(state, move->package); !wrong.empty())
-        return wrong;
-    if (auto wrong = move == nullptr ? std::string() : against_unable_node(state, *move); !wrong.empty()) return wrong;
-    if (auto wrong = move == nullptr ? std::string() : against_stranding(state, *move); !wrong.empty()) return wrong;
+    if (auto wrong = move == nullptr ? std::string() : against_moving(state, *move); !wrong.empty()) return wrong;
     const auto* start = std::get_if<cluster::package_start_asked>(&asked);
     if (move == nullptr && start == nullptr) return {};
     const auto& name = move != nullptr ? move->package : start->package;

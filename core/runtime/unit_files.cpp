@@ -166,7 +166,7 @@ std::string triggered_by(const std::string& unit) {
     return real_name(named.empty() ? std::filesystem::path(unit).replace_extension(".service").string() : named.back());
 }
 
-std::vector<std::string> wanted_by(const std::string& unit) {
+std::vector<std::string> units_pulled_in_by(const std::string& unit) {
     auto out = named_by(unit, {"Wants", "Requires", "BindsTo", "Upholds"});
     for (const char* list : {".wants", ".requires"})
         for (const auto& link : entries_in(unit, list)) out.push_back(link.filename());
@@ -183,7 +183,7 @@ std::string started_with(const std::string& unit) {
         auto name = real_name(units[i]);
         if (!seen.insert(name).second || name == "sysinit.target") continue;
         text += name + ' ';
-        for (auto& other : wanted_by(name)) units.push_back(std::move(other));
+        for (auto& other : units_pulled_in_by(name)) units.push_back(std::move(other));
         for (auto& other : mounts_for(named_by(name, {"RequiresMountsFor"}))) units.push_back(std::move(other));
         if (auto other = triggered_by(name); !other.empty()) units.push_back(std::move(other));
     }
@@ -372,7 +372,7 @@ std::string loose_units_of(const std::set<std::string>& family) {
     std::set<std::string> words;
     for (const auto& name : family) {
         if (units::is_shipped(file_of_unit(name)) && !name.ends_with(".target")) continue;
-        for (const auto& other : wanted_by(name))
+        for (const auto& other : units_pulled_in_by(name))
             if (auto real = real_name(other);
                 words.size() < named_max && !family.contains(real) && is_server_that_stays(real, family))
                 words.insert(std::string(loose_unit) + real + ' ');
