@@ -22,10 +22,9 @@ class Detached(MainstayCase):
 
     def stop_service(self, node):
         """As the service manager does: SIGTERM to the guard. What is left of it is the keeper."""
-        [(guard, _)] = self.lab.processes(node, "mainstay-guard")
+        guard = self.lab.guard(node)
         os.kill(guard, signal.SIGTERM)
-        self.lab.wait(f"the guard of {node} has ended",
-                      lambda: guard not in [pid for pid, _ in self.lab.processes(node, "mainstay-guard")])
+        self.lab.wait_ended(f"the guard of {node}", guard)
 
     def start_service(self, node):
         with open(self.lab.path(node, "/var/log/mainstay/second.log"), "ab") as log:

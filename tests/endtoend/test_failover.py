@@ -100,7 +100,7 @@ class FailoverFull(MainstayCase):
         before = self.prober.answered_by()
         boots = self.lab.nodes()["node1"]["boots"]
         self.lab.fault("node1", "fail")
-        self.assertEqual(self.lab.kill("node1", "mainstay-guard"), 1)
+        os.kill(self.lab.guard("node1"), signal.SIGKILL)
         self.lab.wait("node1 begins a new life", lambda: self.lab.nodes()["node1"]["boots"] > boots)
         # It may be back before anybody missed it, and then it is the first of the list again.
         after = self.prober.wait_move(before)
@@ -130,7 +130,7 @@ class FailoverFull(MainstayCase):
 
     def stop_service(self, node):
         """As the service manager does: SIGTERM to the guard."""
-        guard = min(pid for pid, _ in self.lab.processes(node, "mainstay-guard"))
+        guard = self.lab.guard(node)
         os.kill(guard, signal.SIGTERM)
         self.lab.wait_ended(f"the guard of {node}", guard)
 

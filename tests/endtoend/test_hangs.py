@@ -75,7 +75,7 @@ class Hangs(MainstayCase):
 
     def stopped_guard(self):
         boots = self.lab.nodes()["node1"]["boots"]
-        [(guard, _)] = self.lab.processes("node1", "mainstay-guard")
+        guard = self.lab.guard("node1")
         os.kill(guard, signal.SIGSTOP)
         for pid, argv in self.lab.processes("node1", "sh"):
             if "sleep 0.2" in " ".join(argv):

@@ -41,6 +41,7 @@ class OneChange(MainstayCase):
         self.lab.write("node2", f"{PACKAGES}/web.conf", draft)
         self.lab.write("node2", "/var/mail.conf", MAIL.replace("# Ask Bob.\n", "") + "priority 9\n")
         self.assertNotIn("web", self.hactl("node2", "package", "change", "/var/mail.conf", "--exit-code", code=7))
+        self.lab.wait("node1 has the change", lambda: "priority" in self.text("node1", f"{PACKAGES}/mail.conf"))
         self.files_follow("node1")
         self.assertIn("# Ask Bob.", self.text("node1", f"{PACKAGES}/mail.conf"))
         self.lab.write("node1", "/var/yesterday.conf", self.hactl("node1", "cluster", "get"))
@@ -75,7 +76,7 @@ class OneChange(MainstayCase):
         self.lab.wait("node3 has it", lambda: "log_level" in self.hactl("node3", "cluster", "check"))
         self.assertIn("may lack the newest", self.hactl("node3", "cluster", "apply", "--wait", "1s", code=1))
         self.lab.wait("its status says so", lambda: "not what is in force" in str(self.lab.status("node3")["hints"]))
-        self.lab.run("node3", "sh", "-c", f"umount {PACKAGES}; echo '# A note.' >>{PACKAGES}/mail.conf")
+        self.lab.run("node3", "sh", "-c", f"umount -l {PACKAGES}; echo '# A note.' >>{PACKAGES}/mail.conf")
         self.hactl("node3", "cluster", "apply", "--exit-code")
 
     def a_file_of_a_user_does_not_become_roots(self):
@@ -170,7 +171,7 @@ class OneChange(MainstayCase):
             self.hactl("node1", "edit", "web", "--yes", variables=["EDITOR=echo pev_withdrawn 1 >>"])
             self.lab.wait("it says so", lambda: "not what is in force" in str(self.lab.status("node3")["hints"]))
             self.hactl("node1", "edit", "web", "--yes", variables=["EDITOR=sed -i /withdrawn/Id"])
-            self.lab.run("node3", "umount" if blocked == record else "rmdir", blocked)
+            self.lab.run("node3", *(["umount", "-l"] if blocked == record else ["rmdir"]), blocked)
             self.lab.wait("it has caught up", lambda: "not what is" not in str(self.lab.status("node3")["hints"]))
             self.hactl("node3", "cluster", "apply", "--exit-code")
 

@@ -18,8 +18,7 @@ service_name batch_s
 class Services(MainstayCase):
     """Stopped and started as the service manager does: SIGTERM to the guard, and later a new one."""
     def tell_to_end(self, node):
-        # What it has just begun still has its name for a moment.
-        guard = min(pid for pid, _ in self.lab.processes(node, "mainstay-guard"))
+        guard = self.lab.guard(node)
         os.kill(guard, signal.SIGTERM)
         return guard
 
@@ -174,7 +173,7 @@ class NewKey(Services):
         self.lab.run("node3", "mount", "--bind", "/etc/mainstay/key", "/etc/mainstay/key")
         self.lab.hactl("node1", "cluster", "key", "new")
         self.assertIn("can't be written", self.lab.hactl("node3", "cluster", "key", "new", check=False).stderr)
-        self.lab.run("node3", "umount", "/etc/mainstay/key")
+        self.lab.run("node3", "umount", "-l", "/etc/mainstay/key")
         self.lab.hactl("node1", "cluster", "key", "new")
         self.lab.wait("all have the same key", lambda: len(set(self.keys().values())) == 1)
 
@@ -194,9 +193,9 @@ class NewKey(Services):
         self.lab.run("node2", "mount", "--bind", file, file)
         self.lab.hactl("node1", "cluster", "key", "new")
         self.lab.wait("node2 warns", lambda: "is not the key that this daemon uses" in str(self.lab.status("node2")))
-        self.lab.run("node2", "umount", file)
+        self.lab.run("node2", "umount", "-l", file)
         self.lab.run("node2", "mv", file + ".next", file)
-        self.assertEqual(len(set(self.keys().values())), 1)
+        self.lab.wait("all have the same key", lambda: len(set(self.keys().values())) == 1)
         self.assertNotIn("is not the key", str(self.lab.status("node2")))
 
     def test_nobody_notices(self):
@@ -286,8 +285,7 @@ class Orderly(Services):
 
     def stop_and_start(self, node):
         boots = self.boots()
-        [(guard, _)] = self.lab.processes(node, "mainstay-guard")
-        os.kill(guard, signal.SIGTERM)
+        self.stop(node)
         self.lab.wait(f"{node} has left", lambda: "node_left" in self.kinds("node1", node=node))
         self.assertEqual(self.lab.node_state(node, "node1"), "left")
         self.assertEqual(self.boots(), boots)
@@ -316,9 +314,7 @@ class Orderly(Services):
         without_it += ["--remove", "node3"]
         refused = self.lab.hactl("node1", *without_it, check=False)
         self.assertIn("node node3 runs: stop the service there first", refused.stderr + refused.stdout)
-        [(guard, _)] = self.lab.processes("node3", "mainstay-guard")
-        os.kill(guard, signal.SIGTERM)
-        self.lab.wait_ended("the guard of node3", guard)
+        self.stop("node3")
         self.lab.hactl("node1", *without_it)
         self.lab.wait("node3's vote has gone", lambda: set(self.lab.status("node1")["quorum"]["members"]) == voters)
         self.assertNotIn("node3", {n["name"] for n in self.lab.status("node1")["nodes"]})

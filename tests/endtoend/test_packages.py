@@ -120,7 +120,8 @@ class OnlineChange(PackageCase):
         self.lab.write("node2", "/etc/mainstay/packages/one.conf",
                        ONE.replace("halt_script_timeout 3", "halt_script_timeout 4\npriority 7"))
         self.lab.apply("node2")
-        self.assertRegex(self.lab.hactl("node3", "cluster", "get").stdout, "halt_script_timeout +4s")
+        self.lab.wait("node3 has the change", lambda: "halt_script_timeout 4s" in " ".join(
+            self.lab.hactl("node3", "cluster", "get").stdout.split()))
         # What was started has to be halted by the same steps.
         self.lab.write("node2", "/etc/mainstay/packages/one.conf",
                        ONE.replace("external_pre_script", "external_script").replace("run_script /etc/mainstay/main",

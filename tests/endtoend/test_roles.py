@@ -176,7 +176,7 @@ class Roles(MainstayCase):
                                   start_new_session=True)
         self.addCleanup(self.lab.end, holder)
         self.assertEqual(holder.stdout.readline(), b"held\n")
-        ((guard, _),) = self.lab.processes("node3", "mainstay-guard")
+        guard = self.lab.guard("node3")
         os.kill(guard, signal.SIGTERM)
         self.lab.wait("the service has stopped", lambda: not self.lab.processes("node3", "mainstay-guard"))
         self.lab.end(holder)

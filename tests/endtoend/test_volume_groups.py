@@ -39,12 +39,14 @@ class VolumeGroups(MainstayCase):
     def test_a_group_that_is_not_there_fails_the_start_with_the_reason(self):
         self.assertNotIn("data.conf", self.hactl("check", code=0))
         self.hactl("apply", code=0)
+        self.lab.wait("all know the package", lambda: all(self.lab.package("data", n) for n in self.lab.names))
         printed = self.lab.hactl("node2", "cluster", "get").stdout
         self.assertRegex(printed, r"vgchange_cmd +vgchange -a y\ndeactivation_retry_count +2\n")
         self.assertRegex(printed, r"\nvg +vg01\n")
         self.lab.hactl("node3", "package", "enable", "data")
-        self.lab.wait("nobody can start it", lambda: self.lab.package("data")["disabled_on"] == ["node1", "node2"])
-        self.lab.wait("it waits for a node", lambda: self.lab.package("data")["state"] == "waiting")
+        self.lab.wait("nobody can start it",
+                      lambda: self.lab.package("data", "node3")["disabled_on"] == ["node1", "node2"])
+        self.lab.wait("it waits for a node", lambda: self.lab.package("data", "node3")["state"] == "waiting")
         self.assertIn("there is no volume group vg01 on this node", self.lab.hactl("node3", "explain", "data").stdout)
         self.check_safety()
 

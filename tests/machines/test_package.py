@@ -80,7 +80,7 @@ class Package(MachinesCase):
         self.on("node1", "\n".join([*re.findall(r"(?m)^    (\S.*)", said), INSTALL, "systemctl is-enabled mainstay"]))
         self.assertEqual("/usr/sbin/mainstayd", self.on("node1", daemon).strip())
         # A user who reads their command lines could stall them.
-        lines = self.on("node1", "for p in $(pgrep -x 'mainstayd|mainstay-guard'); do cat /proc/$p/cmdline; done")
+        lines = self.on("node1", "for p in mainstayd mainstay-guard; do p=$(pgrep -xo $p); cat /proc/$p/cmdline; done")
         self.assertEqual("", lines.strip())
         self.until("node1", "hactl status", "1/1 node")
 

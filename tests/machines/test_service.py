@@ -41,7 +41,7 @@ class Service(MachinesCase):
         self.make_the_daemon_slow("node1")
         self.on("node1", "logrotate --force /etc/logrotate.d/mainstay; ls /var/log/mainstay/mainstayd.log-*")
         self.assertEqual(self.on("node1", "stat -c %a /var/log/mainstay /var/log/mainstay/mainstayd.log"), "750\n640\n")
-        staying = "pgrep -x 'mainstay-guard|nginx'"
+        staying = "pgrep -xo mainstay-guard; pgrep -x nginx"
         before = self.on("node1", staying)
         with self.no_outage():
             self.on("node1", "systemctl reload mainstay")

@@ -308,7 +308,8 @@ class SystemdUnit(MachinesCase):
         with self.subTest("a tie of a unit that it requires"):
             self.assertIn("PartOf=nginx.service", added)
         with self.subTest("the locks"):
-            self.wait_for_the_lock("node2", "inner")
+            for unit in ("inner", "by-prefix"):
+                self.wait_for_the_lock("node2", unit)
             self.refused("node2", "systemctl start inner by-prefix; pgrep -x sleep")
         with self.subTest("a program without its mode"):
             self.on("node2", "chmod 644 /usr/local/bin/nap")
@@ -332,6 +333,7 @@ class SystemdUnit(MachinesCase):
         both = "[Service]\nExecStartPre=/bin/touch /run/%N.up\nExecStop=/opt/docker %N\n"
         once = both + "Type=oneshot\nRemainAfterExit=yes\n"
         self.assertIn("did not start", self.add_unit("half", {"half.service": once + "ExecStart=/bin/false\n"}))
+        self.wait_for_the_lock("node1", "half")
         self.on("node1", "test ! -e /run/half.up && systemctl start half && test ! -e /run/half.up")  # still locked
         for name, text in (("stack", once + "ExecStart=/bin/true\n"), ("client", both + "ExecStart=tail -F /none\n")):
             self.add_unit(name, {f"{name}.service": text})

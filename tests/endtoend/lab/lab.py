@@ -7,6 +7,7 @@
 Everything belongs to a supervisor process (supervisor.py); this is its client. A lab made here ends with this process,
 whatever ends it. Times are CLOCK_MONOTONIC seconds.
 """
+import contextlib
 import json
 import os
 import select
@@ -326,6 +327,11 @@ class Lab:
                 found.append((pid, argv))
         return found
 
+    def guard(self, node):
+        """The pid of the guard. Its children have the same name until their exec, so this takes the oldest."""
+        begun = [(start_time(pid), pid) for pid, _ in self.processes(node, "mainstay-guard")]
+        return min((int(at), pid) for at, pid in begun if at)[1]
+
     def wait_process(self, node, program, argument):
         """The pid of its process with that argument: a service is a shell for a moment before it is what it becomes."""
         return wait(f"{program} {argument} runs on {node}",
@@ -347,7 +353,8 @@ class Lab:
         """Sends a signal to the processes of `node` called `program`; how many there were."""
         found = self.processes(node, program)
         for pid, _ in found:
-            os.kill(pid, number)
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, number)
         return len(found)
 
 
