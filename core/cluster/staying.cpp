@@ -79,6 +79,12 @@ bool gives_vote_up(const state& now, node_id node, stay longest) {
     return own > longest || own == stay::halted;
 }
 
+bool has_finished_its_halt(const state& now) {
+    return now.halted && std::all_of(now.nodes.begin(), now.nodes.end(), [&now](const auto& item) {
+               return item.second.status != node_status::up || has_only_failed_halts(now, item.first);
+           });
+}
+
 bool all_rest_for_power(const state& now) {
     std::size_t up = 0;
     for (const auto& [id, item] : now.nodes) {

@@ -42,6 +42,9 @@ void note_that_it_stops(state& now, node_id node, boot_id life);
 // The node should leave its vote to others, whose stay is `longest`.
 [[nodiscard]] bool gives_vote_up(const state& now, node_id node, stay longest);
 
+// The cluster is halted, and no node that is up needs its lease for a halt any more.
+[[nodiscard]] bool has_finished_its_halt(const state& now);
+
 // More than two nodes are up, all of them are halted for lack of power, and no package is active. As in a halted
 // cluster, no node has more to do than the others.
 [[nodiscard]] bool all_rest_for_power(const state& now);

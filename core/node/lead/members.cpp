@@ -122,6 +122,10 @@ consensus::voter_wish voter_wish(const view& now, const std::map<std::string, ar
     // If the leader goes before the nodes that an administrator has halted, it leaves the cluster to them.
     bool leader_goes =
         (wish.leader == now.self.id ? own_stay(now) : cluster::stay_of(now.state, wish.leader)) > longest;
+    // In a halted cluster no node has to go on. The votes stay, so that any majority of the machines may start it
+    // again.
+    const bool rests =
+        (cluster::has_finished_its_halt(now.state) && base.voters.size() > 2) || cluster::all_rest_for_power(now.state);
     const bool votes_stay = only_fenced_nodes_stay(now);
     for (const auto& [id, item] : now.state.nodes) {
         consensus::candidate_voter member;
@@ -133,9 +137,6 @@ consensus::voter_wish voter_wish(const view& now, const std::map<std::string, ar
         bool heir = leader_goes && cluster::stay_of(now.state, id) == longest;
         member.leaving = id == wish.leader ? leader_goes : !heir && cluster::gives_vote_up(now.state, id, longest);
         if (votes_stay) member.leaving = !base.contains(id);
-        // In a halted cluster no node has to go on. The votes stay, so that any majority of the machines may start it
-        // again.
-        bool rests = (now.state.halted && base.voters.size() > 2) || cluster::all_rest_for_power(now.state);
         if (rests) member.leaving = false;
         if (rests) member.alive = member.alive || base.contains(id);
         wish.members.push_back(member);
