@@ -150,7 +150,33 @@ bool was_test_of_another(const state& now, const std::string& device, node_id ta
            !found->second.result.device.empty() && !names_device(found->second.result, device);
 }
 
+std::string failed_test_alarm(const std::string& device, const std::string& node) {
+    return subject_of(alarm_kind::failed_test, device + ' ' + node);
+}
+
+std::string failed_test_text(const std::string& device, const std::string& node) {
+    return fmt::format(
+        "fencing device {0} did not switch {1} off when it was last asked to. Repair it, then: "
+        "hactl node fence {1} --device {0}",
+        device, node);
+}
+
+void keep_failed_tests(state& now, node_id target) {
+    const auto node = now.node_name(target);
+    for (const auto& device : now.config.cluster.stonith)
+        if (has_failed_its_test(now, device.name, target))
+            now.alarms.try_emplace(failed_test_alarm(device.name, node),
+                                   alarm{failed_test_text(device.name, node), now.fences[target].confirmed});
+}
+
+void end_failed_tests(state& now, node_id target) {
+    for (const auto& device : now.config.cluster.stonith)
+        if (names_device(now.fences.at(target).result, device.name))
+            now.alarms.erase(failed_test_alarm(device.name, now.node_name(target)));
+}
+
 bool has_failed_its_test(const state& now, const std::string& device, node_id target) {
+    if (now.alarms.contains(failed_test_alarm(device, now.node_name(target)))) return true;
     auto found = now.fences.find(target);
     if (found == now.fences.end() || !found->second.done) return false;
     const auto& fence = found->second;

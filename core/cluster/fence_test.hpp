@@ -36,9 +36,15 @@ namespace mainstay::cluster {
 // the failure says nothing about a fence by another node.
 [[nodiscard]] bool failed_by_executor(const state& now, node_id target);
 
-// The last fence of this node was a test, in which the device took the command and was not seen to switch the node off.
-// Such a device may still answer every status request.
+// In a test the device took the command and was not seen to switch this node off, and it has not done so since. Such a
+// device may still answer every status request.
 [[nodiscard]] bool has_failed_its_test(const state& now, const std::string& device, node_id target);
+[[nodiscard]] std::string failed_test_alarm(const std::string& device, const std::string& node);
+[[nodiscard]] std::string failed_test_text(const std::string& device, const std::string& node);
+// The state holds only the last fence of a node. Call this before that is replaced: its failure becomes an alarm.
+void keep_failed_tests(state& now, node_id target);
+// Call this when the last fence has switched the node off.
+void end_failed_tests(state& now, node_id target);
 
 // The last fence of this node has shown that the device switches this very machine.
 [[nodiscard]] bool has_hit(const state& now, node_id target);

@@ -54,10 +54,13 @@ class Fencing(MachinesCase):
         self.on("node2", "test -e /run/same-boot")
         self.on("node1", "hactl node fence node2 --device bmc --yes")
         self.until("node1", "hactl status --json | tr -d ' \\n'", '"verified_with":["bmc"]')
+        self.assertIn("pdu did not switch node2 off", self.on("node1", "hactl status --json"))
         self.assertIn("settings of node1 were seen to switch node2 off", self.on("node1", SWAP + " 2>&1"))
         self.assertIn("fences nobody by itself", self.refused("node1", "hactl status --check"))
         self.on("node1", SWAP)
         self.assertNotIn("fences nobody", self.on("node1", "hactl status --json"))
+        self.on("node1", "EDITOR=\"sed -i 's/command true/command true again/'\" hactl edit --yes")
+        self.assertNotIn("pdu did not switch", self.on("node1", "hactl status --json"))
 
     def test_the_standby_loses_its_way_to_the_bmcs(self):
         self.form_as_the_readme_says(networks=2)

@@ -69,6 +69,8 @@ void forget_what_it_did(state& state, const configuration& former) {
         bool was_wrong = is_distrusted(state, device.name);
         for (const auto& node : former.cluster.nodes) {
             auto known = state.nodes.find(state.find_node(node.name));
+            if (known == state.nodes.end() || !switches_as_before(devices, device, node.name))
+                state.alarms.erase(failed_test_alarm(device.name, node.name));
             if (known != state.nodes.end() && !may_be_corrected(devices, device, node.name)) continue;
             // "Mend the device" has been done, and nothing waits for a fence of a node that is up.
             bool was_blamed = state.alarms.erase(wrong_device_alarm(device.name, node.name)) > 0;

@@ -275,7 +275,8 @@ void describe(story& told, const cluster_event& body) {
                         detail_of(body, "user") + " was not allowed " + detail_of(body, "said"));
     if (body.event == "command_given_up" && body.source.empty())
         return told.say(body.event, body.severity,
-                        "a command on " + told.node(body.node) + " has timed out, and can't take effect from now on");
+                        "a command on " + told.node(body.node) +
+                            " has timed out, and can't take effect from now on. The lines above show whether it has");
     if (body.event == "key_given")
         return told.say(body.event, body.severity,
                         "node " + told.node(body.node) + " gives the cluster's key to " + detail_of(body, "to"));

@@ -100,6 +100,7 @@ std::string why_unproven(const waiting& now, const std::string& package, const p
 void apply(fold& at, const fence_request& body) {
     auto* node = at.life(body.node, body.boot);
     if (node == nullptr) return;
+    keep_failed_tests(at.state, body.node);
     auto& fence = at.state.fences[body.node];
     fence = {body, false, {}, at.entry.when, {}};
     at.state.fence_ids = std::max(at.state.fence_ids, body.id);
@@ -133,6 +134,7 @@ void apply(fold& at, const fence_result& body) {
         }
         at.state.alarms.erase(subject_of(alarm_kind::fence_failed, at.state.node_name(target)));
         at.state.alarms.erase(subject_of(alarm_kind::lived_on, at.state.node_name(target)));
+        end_failed_tests(at.state, target);
         auto took = between(fence.requested, fence.confirmed);
         if (took && at.state.off_times.request == body.id)
             at.state.off_times.longest = std::max(at.state.off_times.longest, *took);

@@ -39,7 +39,9 @@ void note_tie_fence(state& current, const consensus::voter_set& body) {
     if (asked.request.boot == proof.boot && asked.result.device == proof.device &&
         asked.result.detail.ends_with(fence_was_wrong))
         off.result.detail += fence_was_wrong;
+    keep_failed_tests(current, proof.node);
     asked = std::move(off);
+    end_failed_tests(current, proof.node);
 }
 
 std::string correction_of(const state& current, node_id fenced) {

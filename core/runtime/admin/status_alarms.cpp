@@ -87,13 +87,11 @@ private:
         for (const auto& device : state_.config.cluster.stonith)
             for (const auto& [id, item] : state_.nodes)
                 if (cluster::has_failed_its_test(state_, device.name, id) &&
+                    !state_.alarms.contains(cluster::failed_test_alarm(device.name, item.name)) &&
                     !state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::fence_failed, item.name)))
-                    alarms.push_back(
-                        {{"severity", "warning"},
-                         {"since", state_.fences.at(id).confirmed.us},
-                         {"text", "fencing device " + device.name + " did not switch " + item.name +
-                                      " off when it was last asked to. Repair it, then: hactl node fence " + item.name +
-                                      " --device " + device.name}});
+                    alarms.push_back({{"severity", "warning"},
+                                      {"since", state_.fences.at(id).confirmed.us},
+                                      {"text", cluster::failed_test_text(device.name, item.name)}});
     }
 
     [[nodiscard]] bool has_subnet_down(node_id id) const {
