@@ -63,7 +63,7 @@ void service_watch::begin(const terms& now) {
     if (now.starting) return;
     awaited_since_ = never;
     // At once: the package counts as running, and the next daemon goes by this warning.
-    warn("service_not_ready", "has started and does not answer yet");
+    warn("service_not_ready", unproven_ ? cluster::never_answered : "has started and does not answer yet");
 }
 
 void service_watch::resume(const terms& now, const std::string& warning) {

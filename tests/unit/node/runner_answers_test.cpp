@@ -263,6 +263,19 @@ TEST_CASE("a check that is changed while the service runs ends nothing until it 
     CHECK(lab.check(1) == words{"kill service:s"});
 }
 
+TEST_CASE("the next daemon can learn at any moment of a restart that a changed check has never passed") {
+    auto config = db_package(1);
+    answers_lab lab(config);
+    lab.serve();
+    config.services[0].probes.check_command = "/typo";
+    lab.item.take_config(config, {}, lab.out);
+    lab.pass(0);
+    lab.ends("run check:s", 2);
+    lab.ends("run service:s", 1);
+    lab.pass(1);
+    CHECK_THAT(lab.told(), Contains("has not since the package was changed"));
+}
+
 TEST_CASE("a ready command that is changed while the service runs is tried at once, and ends nothing") {
     answers_lab lab;
     lab.serve();
