@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <iterator>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <thread>
 
 #include "hactl/command.hpp"
@@ -143,6 +144,17 @@ reply<std::string> followed_configuration(const context& c, std::int64_t wait_ms
     }
 }
 
+// The edits that the daemon has replaced by a change of the configuration.
+std::set<std::string> edits_set_aside(const context& c) {
+    std::set<std::string> names;
+    for (const auto& folder : {c.around.config_dir, c.around.config_dir + "/packages"}) {
+        std::error_code wrong;
+        for (std::filesystem::directory_iterator at(folder, wrong), end; !wrong && at != end; at.increment(wrong))
+            if (at->path().filename().string().find(".unapplied") != std::string::npos) names.insert(at->path());
+    }
+    return names;
+}
+
 json asked_of(const context& c, const std::vector<named_text>& files) {
     json asked{{"files", files_json(files)}};
     if (!c.given.remove.empty()) asked["remove"] = names_in(c.given.remove);
@@ -172,15 +184,25 @@ exit_code cluster_check(context& c) {
 }
 
 exit_code cluster_apply(context& c) {
+    const auto aside_before = edits_set_aside(c);
     auto since = c.given.words.empty() ? followed_configuration(c, c.given.wait_ms) : reply<std::string>();
     if (!since) return report(c, since.error());
     auto asked = asked_of(c, read_files(c, c.given.words));
+    const auto aside = c.given.words.empty() ? edits_set_aside(c) : std::set<std::string>();
+    for (const auto& file : aside)
+        if (!aside_before.contains(file))
+            return refuse(
+                c, "nothing was applied, because an earlier change has just replaced your edit. The edit is kept as " +
+                       file + ". Make it again, then apply");
     if (!since->empty()) asked["since"] = *since;
     if (c.given.plan) return act(c, "cluster.apply", std::move(asked));
     auto applied = perform(c, "cluster.apply", std::move(asked));
     // A script may edit the files next. If they can't be updated, the status says so.
     constexpr std::int64_t usual_wait_ms = 5000;
     if (applied) (void)followed_configuration(c, std::min<std::int64_t>(c.given.wait_ms, usual_wait_ms));
+    if (applied && !is_set(*applied, "changed", true) && !c.to.json)
+        for (const auto& file : aside)
+            c.to.err("hactl: " + file + " holds an edit that another change has replaced. It was not read\n");
     return show_result(c, applied);
 }
 

@@ -102,34 +102,11 @@ std::string against_stranding(const cluster::state& state, const cluster::packag
     return {};
 }
 
-// `unpin` and `enable` may set off a failback, which halts a less important package that can't follow (SG 5.7).
-std::string against_failback_that_strands(const cluster::state& state, const cluster::command_body& asked) {
-    const auto* pin = std::get_if<cluster::package_pin>(&asked);
+// These may set off a failback, or start a package that takes others along.
+bool may_move_others(const cluster::command_body& asked) {
     const auto* flag = std::get_if<cluster::package_switching>(&asked);
-    if ((pin == nullptr || !pin->node.empty()) && (flag == nullptr || !flag->enabled)) return {};
-    const auto& name = pin != nullptr ? pin->package : flag->package;
-    const auto* config = state.find_package(name);
-    if (config == nullptr || config->failback_policy != package_config::failback::automatic) return {};
-    auto then = state;
-    cluster::command entry;
-    entry.body = asked;
-    if (!cluster::apply(then, log_index{state.applied.value + 1}, {{}, consensus::payload{encode(entry)}}).accepted)
-        return {};
-    const plan before(state);
-    const plan after(then);
-    const auto* moved = after.find(name);
-    if (moved == nullptr || moved->why != subject::choice::back_to_first || moved->where == before.find(name)->where)
-        return {};
-    for (const auto& needed : moving_with(state, name, before, after))
-        for (const auto& other : cluster::all_active_dependents(state, needed))
-            if (const auto& item = *after.find(other); before.find(other)->where && (!item.where || !item.wanted))
-                return fmt::format(
-                    "package {0} would go back to {1} at once (failback_policy automatic). Package {2} needs {4}, and "
-                    "would stay down ({3}). To do it all the same: hactl package halt {2} first",
-                    name, state.node_name(moved->where), other,
-                    item.wanted ? after.reason(item) : "its switching is off",
-                    needed == name ? "it" : needed + ", which goes with it");
-    return {};
+    return (flag != nullptr && flag->enabled) || std::holds_alternative<cluster::package_pin>(asked) ||
+           std::holds_alternative<cluster::package_start_asked>(asked);
 }
 
 std::string against_unable_node(const cluster::state& state, const cluster::package_move& move) {
@@ -212,9 +189,36 @@ node_id next_nodes::of(const std::string& package) {
     return known->second.find(package)->where;
 }
 
+std::string against_moves_that_strand(const cluster::state& state, const cluster::command_body& asked) {
+    const auto& all = state.config.packages;
+    if (std::all_of(all.begin(), all.end(), [](const auto& item) { return item.dependencies.empty(); })) return {};
+    auto then = state;
+    cluster::command entry;
+    entry.body = asked;
+    // The plan asks whether a start came after the command: see plan::prepared_node().
+    for (const auto& [name, item] : state.packages) entry.when.us = std::max(entry.when.us, item.start_by.when.us + 1);
+    if (!cluster::apply(then, log_index{state.applied.value + 1}, {{}, consensus::payload{encode(entry)}}).accepted)
+        return {};
+    const plan before(state);
+    const plan after(then);
+    for (const auto& moved : after.all()) {
+        if (!moved.here || !moved.where || moved.where == moved.here || before.find(moved.name())->where != moved.here)
+            continue;
+        for (const auto& other : cluster::all_active_dependents(then, moved.name()))
+            if (const auto& item = *after.find(other); before.find(other)->where && (!item.where || !item.wanted))
+                return fmt::format(
+                    "package {0} would go to {1} at once: {4}. Package {2} needs it, and would stay down ({3}). "
+                    "To do it all the same: hactl package halt {2} first",
+                    moved.name(), then.node_name(moved.where), other,
+                    item.wanted ? after.reason(item) : "its switching is off", after.reason(moved));
+    }
+    return {};
+}
+
 std::string against_sending(const cluster::state& state, const cluster::command_body& asked) {
     if (auto wrong = against_second_copy(state, asked); !wrong.empty()) return wrong;
-    if (auto wrong = against_failback_that_strands(state, asked); !wrong.empty()) return wrong;
+    if (auto wrong = may_move_others(asked) ? against_moves_that_strand(state, asked) : ""; !wrong.empty())
+        return wrong;
     if (const auto* whole = std::get_if<cluster::cluster_admin>(&asked); whole != nullptr && whole->run && state.halted)
         return against_running_beside_strays(state);
     if (const auto* detach = std::get_if<cluster::node_detach>(&asked)) return against_detaching_now(state, *detach);

@@ -27,6 +27,10 @@ private:
     std::map<node_id, plan> without_;
 };
 
+// Compares the plans before and after any command. Returns a refusal if a package would move, and one that needs it
+// could not follow (SG 5.7). For a new configuration this takes long, so against_sending() leaves that to its caller.
+[[nodiscard]] std::string against_moves_that_strand(const cluster::state& state, const cluster::command_body& asked);
+
 // Checks a command that sends a package to a node. Returns a refusal with advice if failback_policy would take the
 // package back at once, or if another package would stay down because of it. Otherwise returns an empty string.
 [[nodiscard]] std::string against_sending(const cluster::state& state, const cluster::command_body& asked);

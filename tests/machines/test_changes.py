@@ -59,3 +59,21 @@ class Changes(MachinesCase):
     def package(self, verb, text):
         self.machines.write("node1", "/root/app.conf", text)
         self.on("node1", f"hactl package {verb} app.conf")
+
+    def test_an_edit_that_is_replaced_and_a_change_that_strands_a_package(self):
+        self.form_as_the_readme_says()
+        with self.subTest("an edit that is replaced"):
+            self.until("node1", "hactl cluster apply", "in force already")
+            self.on("node1", "systemd-run -u hold flock /run/mainstay/files.lock sleep 9000")
+            self.until("node1", "pgrep -ax sleep", "9000")
+            self.until("node2", "EDITOR='echo priority 70 >>' hactl edit web --yes && echo changed", "changed")
+            self.until("node1", "hactl cluster get", "priority")
+            said = self.on("node1", "echo package_description new >>/etc/mainstay/packages/web.conf; "
+                                    "systemctl stop hold & hactl cluster apply", check=False)
+            self.assertIn("web.conf.unapplied", said)
+        needs_web = "dependency_name web\ndependency_condition web = UP\nexternal_script /bin/true\n"
+        self.machines.write("node1", "/root/a", f"package_name a\nnode_name node1\n{needs_web}")
+        self.machines.write("node1", "/root/b", "package_name b\nnode_name node2\nnode_name node1\n"
+                                                f"priority 1\n{needs_web}")
+        self.on("node1", "hactl package add a; hactl package add b; echo failback_policy automatic >>b")
+        self.assertIn("hactl package halt a first", self.refused("node1", "hactl package change b"))

@@ -9,6 +9,7 @@
 #include "cluster/fence_test.hpp"
 #include "cluster/newer_keywords.hpp"
 #include "cluster/plan_id.hpp"
+#include "cluster/unfit_node.hpp"
 #include "model/links_in_use.hpp"
 #include "model/rules/check.hpp"
 #include "model/rules/root_commands.hpp"
@@ -47,6 +48,7 @@ struct comparison {
     problems wrong_now;
     problems gone;
     std::vector<std::string> changes;
+    std::string strands;  // why a package that runs would stay down
 };
 
 // Tells which packages move or stop. A new priority or policy shows its meaning only by that.
@@ -144,6 +146,23 @@ problems nodes_added_with_links(const cluster::state& now, const cluster_config&
     return found;
 }
 
+// A node that does not get the change goes on with its slow beats, and the others would fence it.
+problems against_shorter_timeout(const cluster::state& now, const cluster_config& wanted, const program_looks& looks) {
+    problems found;
+    if (!now.formed() || wanted.member_timeout >= now.config.cluster.member_timeout) return found;
+    for (const auto& node : wanted.nodes) {
+        const auto id = now.find_node(node.name);
+        const auto look = looks.find(node.name);
+        const bool is_mute = look != looks.end() && !look->second.silence.empty() && look->second.silence != not_heard;
+        if (id && now.nodes.at(id).status == cluster::node_status::up && (is_mute || cluster::gets_no_log(now, id)))
+            checking::add_error(
+                found, node.where, "member_timeout",
+                node.name + " does not answer in time, so it may miss the shorter timeout and be fenced",
+                "first repair that node's links (see hactl status), or stop its service");
+    }
+    return found;
+}
+
 std::string first_changes(const json& changes) {
     constexpr std::size_t shown = 5;
     std::string out;
@@ -216,6 +235,8 @@ void compare_with_present(const shared_candidate& c) {
     add_problems(c->checked, c->files, failing_devices(*now, c->checked.config));
     add_problems(c->checked, c->files, cluster::against_swapped_targets(*now, c->checked.config.cluster));
     if (c->checked.ok()) add_problems(c->checked, c->files, nodes_added_with_links(*now, c->checked.config.cluster));
+    if (c->checked.ok())
+        add_problems(c->checked, c->files, against_shorter_timeout(*now, c->checked.config.cluster, c->looks));
     auto work = [now, wanted = c->checked.config, good = c->checked.ok(), meant = r.names_in("remove"),
                  standing = standing_of(r.core(), r.backend().links(), boot_now()),
                  from = outset_of(r.core(), r.backend().links(), boot_now(), wall_now()),
@@ -228,10 +249,13 @@ void compare_with_present(const shared_candidate& c) {
         for (auto& line : cluster::effects_on_packages(*now, wanted)) out.changes.push_back(std::move(line));
         if (!out.changes.empty())
             for (auto& line : moves_of(*now, from, asked)) out.changes.push_back(std::move(line));
+        if (!out.changes.empty()) out.strands = policy::against_moves_that_strand(*now, asked.body);
         for (auto& line : policy::protection_lost(*now, standing, wanted)) out.changes.push_back(std::move(line));
         return out;
     };
     r.beside_core(std::move(work), [c](admin_request& self, comparison found) {
+        if (!found.strands.empty())
+            add_problems(c->checked, c->files, {{problem::level::error, {}, {}, found.strands, {}, {}}});
         if (c->apply) return answer_apply(self, *c, std::move(found));
         answer_check(self, *c, std::move(found));
     });
