@@ -151,6 +151,8 @@ exit_code node_fence(context& c) {
     if (auto stopped = text_of(plan, "stopped"); !stopped.empty())
         return refuse(c, "the cluster would stop without " + node + " (" + stopped +
                              "). Bring the other nodes back first. To switch it off all the same: --force");
+    if (auto why = text_of(plan, "relays"); !why.empty())
+        return refuse(c, why + ". Repair the network first. To switch it off all the same: --force");
     json asked{{"node", node}};
     if (!c.given.device.empty()) asked["device"] = c.given.device;
     if (c.given.plan) return act(c, "node.fence", asked);

@@ -59,6 +59,13 @@ cluster::verdict verdict_after_start(const std::string& package, const happened&
                                            : cluster::verdict{};
 }
 
+// The node that runs a package which is put into maintenance; or none.
+node_id maintained_on(const cluster::state& state, const cluster::command_body& asked) {
+    const auto* body = std::get_if<cluster::package_maintenance>(&asked);
+    const auto found = body != nullptr && body->on ? state.packages.find(body->package) : state.packages.end();
+    return found != state.packages.end() && found->second.active() ? found->second.owner : node_id{};
+}
+
 }  // namespace
 
 std::string changes_since(const std::deque<happened>& history, log_index entry) {
@@ -126,7 +133,10 @@ void operations::overtaken(std::uint64_t serial, effects& out) {
 
 void operations::check(std::uint64_t id, operation& item, const cluster::state& state, effects& out) {
     auto found = verdict_on(state, item.asked, item.before, item.self, item.followers);
-    if (found.is_done() && (is_worth_watching(state, item.asked) || !item.followers.empty())) {
+    if (const auto owner = maintained_on(state, item.asked); found.is_done() && owner && owner != item.self) {
+        unconfirmed_[id] = {owner, state.node_name(owner), state.applied, std::move(found.text)};
+        finished_.push_back(id);
+    } else if (found.is_done() && (is_worth_watching(state, item.asked) || !item.followers.empty())) {
         item.answer = std::move(found.text);
     } else {
         finish_if_over(id, found, out);
@@ -157,6 +167,22 @@ void operations::applied(const cluster::state& state, const happened& what, effe
     for (auto id : std::exchange(finished_, {})) waiting_.erase(id);
 }
 
+void operations::confirm(time_point now, duration limit, effects& out,
+                         const std::function<log_index(node_id)>& commit_of) {
+    for (auto& [id, item] : std::exchange(unconfirmed_, {})) {
+        item.deadline = std::min(item.deadline, now + limit);
+        if (commit_of(item.owner) >= item.entry)
+            out.add(admin_done{id, admin_result::done, item.answer});
+        else if (now < item.deadline)
+            unconfirmed_[id] = std::move(item);
+        else
+            out.add(admin_done{id, admin_result::unconfirmed,
+                               "node " + item.owner_name +
+                                   " has not confirmed the maintenance, and may still halt the package if a part "
+                                   "stops. Wait until hactl status on that node shows the maintenance"});
+    }
+}
+
 std::vector<std::uint64_t> operations::expire(time_point now, bool has_leader, effects& out) {
     std::vector<std::uint64_t> serials;
     for (auto& [id, item] : waiting_) {
@@ -180,6 +206,7 @@ std::vector<std::uint64_t> operations::expire(time_point now, bool has_leader, e
 time_point operations::deadline() const {
     auto due = never;
     for (const auto& [id, item] : waiting_) due = std::min(due, item.deadline);
+    for (const auto& [id, item] : unconfirmed_) due = std::min(due, item.deadline);
     return due;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -32,11 +33,13 @@ public:
     void overtaken(std::uint64_t serial, effects& out);
     // Another entry was applied; `what` is its text, for the progress of those it concerns.
     void applied(const cluster::state& state, const happened& what, effects& out);
+    // Answers the commands that wait until another node has their entry. `commit_of` says how far a node is.
+    void confirm(time_point now, duration limit, effects& out, const std::function<log_index(node_id)>& commit_of);
     // Serials given up because nobody wrote them down in time.
     [[nodiscard]] std::vector<std::uint64_t> expire(time_point now, bool has_leader, effects& out);
     [[nodiscard]] time_point deadline() const;
 
-    MAINSTAY_FIELDS(waiting_)
+    MAINSTAY_FIELDS(waiting_, unconfirmed_)
 
 private:
     struct operation {
@@ -51,10 +54,20 @@ private:
         std::vector<std::string> followers;  // those that were halted
         MAINSTAY_FIELDS(serial, asked, deadline, accepted, before, self, answer, tied, followers)
     };
+    // The administrator stops a server as soon as `maintenance on` is done. So its node has to know by then.
+    struct confirmation {
+        node_id owner;
+        std::string owner_name;
+        log_index entry;
+        std::string answer;
+        time_point deadline = never;
+        MAINSTAY_FIELDS(owner, owner_name, entry, answer, deadline)
+    };
     void check(std::uint64_t id, operation& item, const cluster::state& state, effects& out);
     void finish_if_over(std::uint64_t id, const cluster::verdict& found, effects& out);
 
     std::map<std::uint64_t, operation> waiting_;
+    std::map<std::uint64_t, confirmation> unconfirmed_;
     std::vector<std::uint64_t> finished_;  // within one call
 };
 

@@ -8,6 +8,7 @@
 #include "cluster/plan_id.hpp"
 #include "node/admission.hpp"
 #include "node/packages/lease.hpp"
+#include "node/peers/audience.hpp"
 #include "node/peers/hearing.hpp"
 #include "node/peers/transport.hpp"
 #include "policy/next_nodes.hpp"
@@ -44,6 +45,24 @@ bool awaits_nodes(const view& now, const admin_call& item) {
         bool there = id == now.self.id || !now.is_silent(id);
         return there && (is_joining(now, id) || now.state.subnets_untold(*package, id));
     });
+}
+
+// A voter that has just failed still counts as there. The fence of one more could end the quorum. So each other voter
+// has to be heard after `since`. Returns the first one that was not.
+node_id unheard_before_fence(const view& now, const admin_call& item, time_point since) {
+    const auto asked = cluster::asked_of(std::get<cluster::command_body>(item.body));
+    const auto* fence = std::get_if<cluster::fence_node>(&asked);
+    if (fence == nullptr) return {};
+    const auto target = now.state.find_node(fence->node);
+    if (!now.raft.is_voter(target) || (target != now.self.id && now.is_silent(target))) return {};
+    for (const auto& [id, other] : now.state.nodes) {
+        const auto* known = now.heard.find(id);
+        if (known == nullptr || id == target || id == now.self.id) continue;
+        // It may have lost its vote since.
+        const bool counts = now.raft.is_voter(id) || (other.status != cluster::node_status::up && !other.halted);
+        if (counts && known->heard <= since && known->heard > since - 2 * now.times.member_timeout) return id;
+    }
+    return {};
 }
 
 // A message in pieces gets through a slow or lossy link only if each copy has the same bytes. So it carries no time.
@@ -96,6 +115,13 @@ void requests::snapshot_loaded(turn& now) {
 
 // Somebody may have kept a copy of a command that timed out. Once a newer entry of ours is in the log, it can't count.
 void requests::expire(turn& now) {
+    operations_.confirm(now.at, std::max(duration{10'000'000}, now.times.member_timeout), now.out, [&now](node_id id) {
+        const auto* known = now.heard.find(id);
+        // In a large cluster this node may get no beats from the owner, and so can't know.
+        return !beat_to_each_other(now, now.self.id, id) ? now.state.applied
+               : known != nullptr                        ? known->last.commit
+                                                         : log_index{};
+    });
     for (auto serial : operations_.expire(now.at, static_cast<bool>(now.raft.leader()), now.out)) {
         if (!submissions_.withdraw(serial) || !now.state.formed()) continue;
         submissions_.withdraw(given_up_);
@@ -166,6 +192,10 @@ void requests::write_events(turn& now) {
 void requests::take(turn& now, const admin_call& item, const std::string& waits_for) {
     constexpr duration report_time{5'000'000};
     if (says_nothing_new(now, item)) return;
+    if (unheard_before_fence(now, item, now.at)) {
+        held_.push_back({item, "", now.at, now.at + now.times.member_timeout});
+        return;
+    }
     if (!awaits_nodes(now, item)) return hand_in(now, item, waits_for);
     held_.push_back({item, "", now.at, now.at + std::min(report_time, item.patience / 2)});
 }
@@ -212,8 +242,15 @@ void requests::release_held(turn& now, const std::function<std::string()>& waits
     for (auto& item : std::exchange(held_, {})) {
         bool waits =
             item.leaving.empty() ? awaits_nodes(now, item.call) : cluster::leaves_just_now(now.state, item.leaving);
-        if (waits && now.at < item.until) {
+        const auto unheard = item.leaving.empty() ? unheard_before_fence(now, item.call, item.since) : node_id{};
+        if ((waits || unheard) && now.at < item.until) {
             held_.push_back(std::move(item));
+            continue;
+        }
+        if (unheard) {
+            now.out.add(admin_done{item.call.id, admin_result::refused,
+                                   "nobody was fenced, because node " + now.state.node_name(unheard) +
+                                       " has just fallen silent. See hactl status, then try again"});
             continue;
         }
         item.call.patience = std::max(item.call.patience - (now.at - item.since), duration{0});

@@ -14,7 +14,7 @@ namespace mainstay::node {
 // A command that would be refused now, but not in a moment. It is not submitted yet.
 struct held_call {
     admin_call call;
-    std::string leaving;  // a change waits until this node has left; empty: a start waits for its nodes' reports
+    std::string leaving;  // a change waits until this node has left; empty: a start or a fence waits for other nodes
     time_point since;
     time_point until;
     MAINSTAY_FIELDS(call, leaving, since, until)

@@ -9,10 +9,19 @@
 #include "runtime/admin/json_text.hpp"
 #include "runtime/admin/quorum.hpp"
 #include "runtime/admin/script_calls.hpp"
+#include "runtime/admin/standing.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/host_addresses.hpp"
 
 namespace mainstay::runtime::handlers {
+
+namespace {
+
+std::string relay_text(const admin_request& r, node_id node) {
+    return needs_as_relay(r.state(), standing_of(r.core(), r.backend().links(), boot_now()), node);
+}
+
+}  // namespace
 
 bool look_up_package(admin_request& r) {
     auto name = r.text("package");
@@ -94,7 +103,18 @@ void node_run(admin_request& r) {
     submit(r, cluster::node_admin{name, true});
 }
 
-// Without `confirm` it only shows what the administrator has to see first (R5).
+// Its daemon may end at any time afterwards.
+void node_detach(admin_request& r) {
+    auto name = r.text("node");
+    const auto id = r.state().find_node(name);
+    const bool is_in_cluster = cluster::stay_of(r.state(), id) == cluster::stay::in_cluster;
+    if (auto why = is_in_cluster ? relay_text(r, id) : ""; !why.empty())
+        return r.error(refused, why +
+                                    ". Without its daemon, one of them may be fenced. Repair the network first, or "
+                                    "detach all nodes: hactl cluster detach");
+    submit(r, cluster::node_detach{name, r.text("reason")});
+}
+
 void node_fence(admin_request& r) {
     auto node = r.text("node");
     if (auto name = r.text("device"); !name.empty() && r.state().find_node(node)) {
@@ -108,9 +128,13 @@ void node_fence(admin_request& r) {
         if (!found) return r.error(refused, "node " + node + " has no fencing device " + name + others);
         r.act_as(cluster::actor_with_device(r.actor(), name));
     }
-    submit(r, cluster::fence_node{node});
+    auto more = json::object();
+    if (auto why = r.is_true("plan") ? relay_text(r, r.state().find_node(node)) : ""; !why.empty())
+        more["relays"] = why;
+    ask_node(r, cluster::command_body{cluster::fence_node{node}}, more, json());
 }
 
+// Without `confirm` it only shows what the administrator has to see first (R5).
 void cluster_certify(admin_request& r) {
     node::certify_down asked;
     asked.nodes = r.names_in("nodes");

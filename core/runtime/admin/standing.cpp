@@ -58,6 +58,20 @@ bool has_fenced(const cluster::state& state, const std::string& device) {
     });
 }
 
+std::string needs_as_relay(const cluster::state& state, const policy::standing& now, node_id node) {
+    for (const auto& pair : now.apart) {
+        auto joins_them = [&](node_id middle) {
+            return !now.apart.contains(std::minmax(pair.first, middle)) &&
+                   !now.apart.contains(std::minmax(pair.second, middle));
+        };
+        if (now.present.contains(node) && joins_them(node) &&
+            std::count_if(now.present.begin(), now.present.end(), joins_them) == 1)
+            return state.node_name(pair.first) + " and " + state.node_name(pair.second) +
+                   " hear each other only through " + state.node_name(node);
+    }
+    return {};
+}
+
 policy::standing standing_of(const node::node& core, const std::vector<link_status>& links, time_point now) {
     const auto& state = core.state();
     policy::standing out;

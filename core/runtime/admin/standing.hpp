@@ -20,4 +20,7 @@ namespace mainstay::runtime {
 [[nodiscard]] policy::standing standing_of(const node::node& core, const std::vector<link_status>& links,
                                            time_point now);
 
+// Returns "A and B hear each other only through C" if that is so for this node; or empty.
+[[nodiscard]] std::string needs_as_relay(const cluster::state& state, const policy::standing& now, node_id node);
+
 }  // namespace mainstay::runtime

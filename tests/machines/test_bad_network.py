@@ -1,0 +1,48 @@
+"""Commands that are harmless on a good network, given while a node gets no log, or is heard only through another."""
+from case import MachinesCase
+from page import Page
+
+
+class BadNetwork(MachinesCase):
+    def form_of_three(self):
+        """web runs on node3, which has joined last and so does not lead."""
+        self.form_as_the_readme_says(3)
+        self.on("node1", self.with_timeout("3s"))
+        Page("docs/manual.md", "Adding a machine").run(self.machines)
+        self.until("node3", "hactl status --check", "nodes up: 3")
+        self.on("node1", "EDITOR=\"sed -i '/^node_name/d'\" hactl edit web --yes")
+        self.on("node1", "hactl package move web node3")
+
+    @staticmethod
+    def with_timeout(time):
+        return (f"sed -i '/^member_timeout/d; s/^cluster_name.*/&\\nmember_timeout {time}/' "
+                "/etc/mainstay/cluster.conf; hactl cluster apply")
+
+    def test_a_node_that_gets_no_log(self):
+        self.form_of_three()
+        self.on("node3", "ip link set eth0 mtu 400")
+        self.on("node1", "EDITOR='echo priority 7 >>' hactl edit web --yes; hactl package disable web")
+        with self.subTest("maintenance"):
+            self.assertIn("node3 has not confirmed", self.refused("node1", "hactl package maintenance on web"))
+        with self.subTest("a shorter timeout"):
+            self.until("node1", "hactl status --json", "log does not arrive")
+            self.assertIn("may miss the shorter timeout", self.refused("node1", self.with_timeout("2s")))
+
+    def test_a_reload_that_never_hears_of_its_detach(self):
+        self.form_of_three()
+        self.on("node3", "ip link set eth0 mtu 400")
+        self.on("node1", "EDITOR='echo priority 7 >>' hactl edit web --yes")
+        self.refused("node3", "systemctl reload mainstay")
+        # The job has had its first look when it asks the cluster, or has ended.
+        self.until("node3", "pgrep -x timeout || ! systemctl is-active attach-mainstay && echo looked", "looked")
+        self.on("node3", "ip link set eth0 mtu 1500")
+        self.until("node3", "systemctl is-active attach-mainstay", "inactive")
+        self.until("node1", "hactl status | grep -q detached || echo attached", "attached")
+
+    def test_the_node_in_the_middle_is_not_taken_away(self):
+        self.form_of_three()
+        self.on("node3", "ip route add blackhole 10.77.0.1")
+        for command in ("detach", "fence"):
+            self.until("node1", f"hactl node {command} node2 --plan", "only through node2")
+        self.on("node3", "ip route del blackhole 10.77.0.1")
+        self.until("node1", "hactl node detach node2 && echo accepted", "accepted")
