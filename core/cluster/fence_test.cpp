@@ -162,11 +162,14 @@ std::string failed_test_text(const std::string& device, const std::string& node)
 }
 
 void keep_failed_tests(state& now, node_id target) {
+    // If the node was silent before, its BMC may have lost the power with it.
+    auto last = now.fences.find(target);
+    if (last == now.fences.end() || is_blind(last->second.request)) return;
     const auto node = now.node_name(target);
     for (const auto& device : now.config.cluster.stonith)
         if (has_failed_its_test(now, device.name, target))
             now.alarms.try_emplace(failed_test_alarm(device.name, node),
-                                   alarm{failed_test_text(device.name, node), now.fences[target].confirmed});
+                                   alarm{failed_test_text(device.name, node), last->second.confirmed});
 }
 
 void end_failed_tests(state& now, node_id target) {

@@ -1,5 +1,6 @@
 // cluster check, apply: configuration files from this node's disk.
 #include <fmt/core.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -144,13 +145,20 @@ reply<std::string> followed_configuration(const context& c, std::int64_t wait_ms
     }
 }
 
-// The edits that the daemon has replaced by a change of the configuration.
+// The edits that were set aside by the last change of the configuration, or since then.
 std::set<std::string> edits_set_aside(const context& c) {
+    struct stat followed {};
+    if (::stat(runtime::followed_file(c.given.state_dir).c_str(), &followed) != 0) return {};
+    auto is_new = [&followed](const std::filesystem::path& file) {
+        struct stat info {};
+        return ::lstat(file.c_str(), &info) == 0 && info.st_ctime >= followed.st_mtime;
+    };
     std::set<std::string> names;
     for (const auto& folder : {c.around.config_dir, c.around.config_dir + "/packages"}) {
         std::error_code wrong;
         for (std::filesystem::directory_iterator at(folder, wrong), end; !wrong && at != end; at.increment(wrong))
-            if (at->path().filename().string().find(".unapplied") != std::string::npos) names.insert(at->path());
+            if (at->path().filename().string().find(".unapplied") != std::string::npos && is_new(at->path()))
+                names.insert(at->path());
     }
     return names;
 }
@@ -194,15 +202,13 @@ exit_code cluster_apply(context& c) {
             return refuse(
                 c, "nothing was applied, because an earlier change has just replaced your edit. The edit is kept as " +
                        file + ". Make it again, then apply");
+    for (const auto& file : aside) c.to.err("hactl: warning: this leaves out the edit in " + file + '\n');
     if (!since->empty()) asked["since"] = *since;
     if (c.given.plan) return act(c, "cluster.apply", std::move(asked));
     auto applied = perform(c, "cluster.apply", std::move(asked));
     // A script may edit the files next. If they can't be updated, the status says so.
     constexpr std::int64_t usual_wait_ms = 5000;
     if (applied) (void)followed_configuration(c, std::min<std::int64_t>(c.given.wait_ms, usual_wait_ms));
-    if (applied && !is_set(*applied, "changed", true) && !c.to.json)
-        for (const auto& file : aside)
-            c.to.err("hactl: " + file + " holds an edit that another change has replaced. It was not read\n");
     return show_result(c, applied);
 }
 

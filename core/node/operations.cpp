@@ -59,11 +59,13 @@ cluster::verdict verdict_after_start(const std::string& package, const happened&
                                            : cluster::verdict{};
 }
 
-// The node that runs a package which is put into maintenance; or none.
+// The node that runs a package which is put into maintenance, if it is up; or none.
 node_id maintained_on(const cluster::state& state, const cluster::command_body& asked) {
     const auto* body = std::get_if<cluster::package_maintenance>(&asked);
     const auto found = body != nullptr && body->on ? state.packages.find(body->package) : state.packages.end();
-    return found != state.packages.end() && found->second.active() ? found->second.owner : node_id{};
+    if (found == state.packages.end() || !found->second.active()) return {};
+    const auto owner = state.nodes.find(found->second.owner);
+    return owner != state.nodes.end() && owner->second.status == cluster::node_status::up ? owner->first : node_id{};
 }
 
 }  // namespace
@@ -176,10 +178,11 @@ void operations::confirm(time_point now, duration limit, effects& out,
         else if (now < item.deadline)
             unconfirmed_[id] = std::move(item);
         else
-            out.add(admin_done{id, admin_result::unconfirmed,
-                               "node " + item.owner_name +
-                                   " has not confirmed the maintenance, and may still halt the package if a part "
-                                   "stops. Wait until hactl status on that node shows the maintenance"});
+            out.add(
+                admin_done{id, admin_result::unconfirmed,
+                           "the maintenance is recorded, but node " + item.owner_name +
+                               " has not confirmed it. "
+                               "Until hactl status on that node shows it, the node halts the package if a part stops"});
     }
 }
 

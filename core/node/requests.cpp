@@ -47,14 +47,20 @@ bool awaits_nodes(const view& now, const admin_call& item) {
     });
 }
 
-// A voter that has just failed still counts as there. The fence of one more could end the quorum. So each other voter
-// has to be heard after `since`. Returns the first one that was not.
+// A voter that has just failed still counts as there. The fence of one more could end the quorum. So a majority of
+// the voters, or all that are there, have to be heard after `since`. Else this returns one that was not.
 node_id unheard_before_fence(const view& now, const admin_call& item, time_point since) {
     const auto asked = cluster::asked_of(std::get<cluster::command_body>(item.body));
     const auto* fence = std::get_if<cluster::fence_node>(&asked);
     if (fence == nullptr) return {};
     const auto target = now.state.find_node(fence->node);
     if (!now.raft.is_voter(target) || (target != now.self.id && now.is_silent(target))) return {};
+    const auto& voters = now.raft.active().back().set.voters;
+    const auto staying = std::count_if(voters.begin(), voters.end(), [&](const auto& voter) {
+        const auto* known = now.heard.find(voter.node);
+        return voter.node != target && (voter.node == now.self.id || (known != nullptr && known->heard > since));
+    });
+    if (2 * staying > std::ssize(voters)) return {};
     for (const auto& [id, other] : now.state.nodes) {
         const auto* known = now.heard.find(id);
         if (known == nullptr || id == target || id == now.self.id) continue;
@@ -243,7 +249,7 @@ void requests::release_held(turn& now, const std::function<std::string()>& waits
         bool waits =
             item.leaving.empty() ? awaits_nodes(now, item.call) : cluster::leaves_just_now(now.state, item.leaving);
         const auto unheard = item.leaving.empty() ? unheard_before_fence(now, item.call, item.since) : node_id{};
-        if ((waits || unheard) && now.at < item.until) {
+        if ((waits || (unheard && !now.is_silent(unheard))) && now.at < item.until) {
             held_.push_back(std::move(item));
             continue;
         }

@@ -191,7 +191,9 @@ node_id next_nodes::of(const std::string& package) {
 
 std::string against_moves_that_strand(const cluster::state& state, const cluster::command_body& asked) {
     const auto& all = state.config.packages;
-    if (std::all_of(all.begin(), all.end(), [](const auto& item) { return item.dependencies.empty(); })) return {};
+    const bool has_ties =
+        std::any_of(all.begin(), all.end(), [](const auto& item) { return !item.dependencies.empty(); });
+    if (!has_ties && !std::holds_alternative<cluster::configure>(asked)) return {};
     auto then = state;
     cluster::command entry;
     entry.body = asked;

@@ -33,8 +33,10 @@ class BadNetwork(MachinesCase):
         self.on("node3", "ip link set eth0 mtu 400")
         self.on("node1", "EDITOR='echo priority 7 >>' hactl edit web --yes")
         self.refused("node3", "systemctl reload mainstay")
-        # The job has had its first look when it asks the cluster, or has ended.
-        self.until("node3", "pgrep -x timeout || ! systemctl is-active attach-mainstay && echo looked", "looked")
+        # The job has had a look when one of its pauses is followed by another.
+        pauses = set()
+        self.machines.wait("the job looks again", lambda: pauses.update(
+            self.on("node3", "pgrep -fx 'sleep 5'", check=False).split()) or len(pauses) > 1)
         self.on("node3", "ip link set eth0 mtu 1500")
         self.until("node3", "systemctl is-active attach-mainstay", "inactive")
         self.until("node1", "hactl status | grep -q detached || echo attached", "attached")

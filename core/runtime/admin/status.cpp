@@ -98,6 +98,8 @@ private:
         auto leader = core_.log().leader();
         bool fresh = is_fresh();
         out["quorum"] = {{"have", fresh}, {"needed", voters / 2 + 1}, {"voters", voters}, {"present", here}};
+        const auto* leading = core_.look(now_).heard.find(leader);
+        out["quorum"]["behind"] = !fresh || (leading != nullptr && leading->last.commit > state_.applied);
         if (!core_.log().active().empty()) {
             const auto& set = core_.log().active().back().set;
             out["quorum"]["tie_break"] = to_string(set.kind);
