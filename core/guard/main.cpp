@@ -37,7 +37,7 @@ constexpr const char* usage =
     "  --plugin-dir DIR      where plugins are (default: mainstayd's)\n"
     "  --node NAME           name of this node (default: host name)\n"
     "  --reset-command PATH  resets this node instead of reboot(2); gets the reason\n"
-    "  --reserve-port PORT   keep this UDP port from other users while no daemon has it\n"
+    "  --reserve-port PORT   keep this UDP port and port 699 from other users\n"
     "  --allow-reboot        reboot(2) may reset this machine\n"
     "  --foreground          stay in the foreground and log to standard error\n";
 

@@ -4,6 +4,8 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include "machine/root_port.hpp"
+
 namespace mainstay::guard {
 
 namespace {
@@ -27,10 +29,12 @@ std::vector<unique_fd> reserve_port(std::uint16_t port) {
     sockaddr_in6 any_ipv6{};
     any_ipv4.sin_family = AF_INET;
     any_ipv6.sin6_family = AF_INET6;
-    any_ipv4.sin_port = any_ipv6.sin6_port = htons(port);
     std::vector<unique_fd> out;
-    out.push_back(deaf_socket(reinterpret_cast<const sockaddr*>(&any_ipv4), sizeof any_ipv4));
-    out.push_back(deaf_socket(reinterpret_cast<const sockaddr*>(&any_ipv6), sizeof any_ipv6));
+    for (const auto each : {port, machine::spare_port}) {
+        any_ipv4.sin_port = any_ipv6.sin6_port = htons(each);
+        out.push_back(deaf_socket(reinterpret_cast<const sockaddr*>(&any_ipv4), sizeof any_ipv4));
+        out.push_back(deaf_socket(reinterpret_cast<const sockaddr*>(&any_ipv6), sizeof any_ipv6));
+    }
     std::erase_if(out, [](const unique_fd& socket) { return !socket; });
     return out;
 }

@@ -11,6 +11,7 @@ namespace mainstay::guard {
 
 // Binds the UDP port on all addresses, with sockets that receive nothing. Only our own user can still bind it, with
 // SO_REUSEPORT. A port that is taken already is left out; the heartbeat link reports that.
+// It also reserves machine::spare_port, for fencing devices and arbitrators.
 [[nodiscard]] std::vector<unique_fd> reserve_port(std::uint16_t port);
 
 }  // namespace mainstay::guard

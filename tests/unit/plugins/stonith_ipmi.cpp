@@ -7,7 +7,9 @@
 #include <catch2/catch.hpp>
 #include <csignal>
 
+#include "guard/reserved_port.hpp"
 #include "host_process.hpp"
+#include "machine/root_port.hpp"
 
 using namespace mainstay;
 using Catch::Matchers::Contains;
@@ -340,6 +342,27 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: it works when a user holds all the usua
         [this] { net.enter(); });
     REQUIRE(test::eventually([this] { return !net.shell("ss -Hlun sport = 40000").empty(); }));
     CHECK(test::host_process(config(), &net).call(verb::off, "b").outcome == outcome::off);
+}
+
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: it works when a server holds the ports of root as well") {
+    net.shell("echo 40000 40000 >/proc/sys/net/ipv4/ip_local_port_range");
+    std::vector<guard::unique_fd> held;
+    auto new_socket = [&held] { return held.emplace_back(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)).get(); };
+    net.run([&] {
+        held = guard::reserve_port(405);
+        machine::bind_port(new_socket(), AF_INET, 0);
+        for (std::uint16_t port = 690; port < IPPORT_RESERVED; ++port) machine::bind_port(new_socket(), AF_INET, port);
+    });
+    CHECK(test::host_process(config(), &net).call(verb::off, "b").outcome == outcome::off);
+    // The client of an arbitrator does not connect its socket, and must get the answers from any port.
+    net.run([&] { machine::bind_any_port(new_socket(), AF_INET); });
+    const sockaddr_in spare{AF_INET, htons(machine::spare_port), {htonl(INADDR_LOOPBACK)}, {}};
+    for (std::size_t i = 2; i < 20; ++i) {
+        char word = 'a';
+        REQUIRE(::sendto(held[held.size() - i].get(), &word, 1, 0, reinterpret_cast<const sockaddr*>(&spare),
+                         sizeof spare) == 1);
+        REQUIRE(test::eventually([&] { return ::recv(held.back().get(), &word, 1, MSG_DONTWAIT) == 1; }));
+    }
 }
 
 // Runs only when it is asked for. It gives the figures in docs/measured.md, and needs Debian's fence-agents.
