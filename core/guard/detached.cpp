@@ -128,7 +128,7 @@ void guard::be_keeper(keeper& door) {
         item.reader = {};  // its thread has stayed with the guard
         // Anew: what the guard has open is closed below.
         auto& log = logs[item.log->path()];
-        if (!log) log = std::make_shared<log_file>(item.log->path(), options_.log_bytes_max, &log_patience_);
+        if (!log) log = new_log(item.log->path());
         item.log = log;
     }
     close_all_but(open);

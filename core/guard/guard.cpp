@@ -19,6 +19,7 @@
 #include <limits>
 #include <set>
 
+#include "base/safe_log.hpp"
 #include "guard/brand.hpp"
 #include "guard/directories.hpp"
 #include "guard/record.hpp"
@@ -667,6 +668,14 @@ void guard::step_shutdown() {
 
 // ---- logs --------------------------------------------------------------------------------------
 
+std::shared_ptr<log_file> guard::new_log(const std::string& path) {
+    log_rules rules{"# This is a log of Mainstay.\n", {}};
+    const auto own = options_.log_dir + '/';
+    if (!path.starts_with(own) || path.find('/', own.size()) != std::string::npos)
+        rules.safe_path = own + safe_log_name(path);
+    return std::make_shared<log_file>(path, options_.log_bytes_max, &log_patience_, std::move(rules));
+}
+
 std::shared_ptr<log_file> guard::log_of(const std::string& path) {
     std::erase_if(logs_, [](const auto& entry) { return entry.second.expired(); });
     auto& known = logs_[path];
@@ -674,7 +683,7 @@ std::shared_ptr<log_file> guard::log_of(const std::string& path) {
     if (!log) {
         // Who empties /var/log because a disk is full must not lose all that comes afterwards.
         (void)make_directories(options_.log_dir, log_directory_mode);
-        log = std::make_shared<log_file>(path, options_.log_bytes_max, &log_patience_);
+        log = new_log(path);
         known = log;
     }
     return log;

@@ -136,6 +136,7 @@ private:
     [[noreturn]] void be_keeper(keeper& door);
 
     void log(const std::string& text);
+    std::shared_ptr<log_file> new_log(const std::string& path);
     std::shared_ptr<log_file> log_of(const std::string& path);
 
     guard_options options_;

@@ -23,7 +23,8 @@ constexpr std::size_t waiting_max = 1U << 20U;
 // One file, as it is written at once.
 class open_file {
 public:
-    open_file(const std::string& path, std::uint64_t bytes_max) : path_(path), bytes_max_(bytes_max) {}
+    open_file(const std::string& path, std::uint64_t bytes_max, const log_rules& rules)
+        : path_(path), bytes_max_(bytes_max), rules_(rules) {}
 
     // Why not all of it was written, or empty.
     std::string write(std::string_view text) {
@@ -32,7 +33,8 @@ public:
                 rotate();
                 if ((!fd_ && !open()) || bytes_ >= bytes_max_) break;
             }
-            auto part = text.substr(0, bytes_max_ - bytes_);
+            const bool begins = bytes_ == 0 && !rules_.first_line.empty() && rules_.first_line.size() < bytes_max_;
+            auto part = begins ? std::string_view(rules_.first_line) : text.substr(0, bytes_max_ - bytes_);
             auto written = ::write(fd_.get(), part.data(), part.size());
             if (written < 0 && errno == EINTR) continue;
             if (written <= 0) {
@@ -40,7 +42,7 @@ public:
                 break;
             }
             bytes_ += static_cast<std::uint64_t>(written);
-            text.remove_prefix(static_cast<std::size_t>(written));
+            if (!begins) text.remove_prefix(static_cast<std::size_t>(written));
         }
         return trouble_;
     }
@@ -48,6 +50,7 @@ public:
 private:
     bool open() {
         auto found = place_of(path_);
+        if (found && found->is_users && !rules_.safe_path.empty()) found = place_of(rules_.safe_path);
         if (!found) return trouble_ = found.error().message, false;
         place_ = std::move(*found);
         auto file = open_to_append(place_);
@@ -72,6 +75,7 @@ private:
 
     const std::string& path_;
     std::uint64_t bytes_max_;
+    const log_rules& rules_;
     std::uint64_t bytes_ = 0;
     place place_;
     unique_fd fd_;
@@ -82,7 +86,8 @@ private:
 
 class log_file::writer {
 public:
-    writer(std::string path, std::uint64_t bytes_max) : path_(std::move(path)), bytes_max_(bytes_max) {}
+    writer(std::string path, std::uint64_t bytes_max, log_rules rules)
+        : path_(std::move(path)), bytes_max_(bytes_max), rules_(std::move(rules)) {}
 
     static void take(const std::shared_ptr<writer>& self, std::string_view text, log_patience& patience) {
         std::unique_lock lock(self->mutex_);
@@ -124,7 +129,7 @@ private:
             auto text = std::exchange(waiting_, {});
             if (lost_ != 0) text += "(" + std::to_string(std::exchange(lost_, 0)) + " bytes were lost here)\n";
             lock.unlock();
-            auto wrong = open_file(path_, bytes_max_).write(text);
+            auto wrong = open_file(path_, bytes_max_, rules_).write(text);
             lock.lock();
             trouble_ = std::move(wrong);
         }
@@ -134,6 +139,7 @@ private:
 
     const std::string path_;
     const std::uint64_t bytes_max_;
+    const log_rules rules_;
     std::mutex mutex_;
     std::condition_variable wake_;
     std::condition_variable written_;
@@ -145,8 +151,8 @@ private:
     std::chrono::steady_clock::time_point behind_since_;
 };
 
-log_file::log_file(std::string path, std::uint64_t bytes_max, log_patience* shared)
-    : path_(std::move(path)), shared_(shared), writer_(std::make_shared<writer>(path_, bytes_max)) {}
+log_file::log_file(std::string path, std::uint64_t bytes_max, log_patience* shared, log_rules rules)
+    : path_(std::move(path)), shared_(shared), writer_(std::make_shared<writer>(path_, bytes_max, std::move(rules))) {}
 
 void log_file::write(std::string_view text) {
     log_patience own;

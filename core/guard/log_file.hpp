@@ -20,12 +20,20 @@ struct log_patience {
     std::chrono::nanoseconds left = whole;
 };
 
+// A service chooses what its log says, and programs trust a file because root owns it. So the user of a service must
+// get no file of root's that they can rename, and none that begins with their own words, as a pid file would.
+struct log_rules {
+    std::string first_line;  // of each new file
+    std::string safe_path;   // gets the text while a user may change the log's directory; empty = there is none
+};
+
 class log_file {
 public:
     static constexpr std::uint64_t bytes_max_default = 10U << 20U;
 
     // Without `shared`, each write has the whole patience.
-    explicit log_file(std::string path, std::uint64_t bytes_max = bytes_max_default, log_patience* shared = nullptr);
+    explicit log_file(std::string path, std::uint64_t bytes_max = bytes_max_default, log_patience* shared = nullptr,
+                      log_rules rules = {});
 
     // Returns when the text is written. If the patience ends before, the text is written later or lost.
     void write(std::string_view text);

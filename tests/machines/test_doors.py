@@ -144,9 +144,12 @@ class Doors(MachinesCase):
                                 f"external_script /opt/tell\nscript_log_file {folder}/package.log\n")
             self.on("node1", "hactl package add log.conf")
             with self.subTest(folder):
-                self.assertIn("/dev/stderr /dev/stderr\n", self.on("node1", f"cat {folder}/package.log"))
-        with self.subTest("the owner of the directory reads the log"):
-            self.refused("node1", f"{USER} cat /srv/his/package.log")
+                log = f"{folder}/package.log"
+                if name != "data":  # its owner could pass it off as a pid file of root's
+                    self.on("node1", f"test ! -e {log}")
+                    log = "/var/log/mainstay/" + log.replace("/", "_")
+                self.until("node1", f"cat {log}", "/dev/stderr /dev/stderr\n")
+                self.assertIn("log of Mainstay", self.on("node1", f"head -n 1 {log}"))
         # systemd can't list such processes: its answer would be too large for D-Bus.
         self.machines.write("node1", "/opt/long", LONG_LINES)
         self.on("node1", "systemd-run -p User=postgres -p PAMName=login perl /opt/long")

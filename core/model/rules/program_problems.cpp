@@ -3,6 +3,7 @@
 #include <system_error>
 
 #include "base/limits.hpp"
+#include "base/safe_log.hpp"
 #include "model/mount_path.hpp"
 #include "model/node_changes.hpp"
 #include "model/parts.hpp"
@@ -159,9 +160,12 @@ void judge_writers_of_data(const named_program& item, const program_looks& looks
         if (seen == nullptr || (seen->what == program_seen::kind::no_file && is_device && !is_port)) continue;
         if (!seen->writer.empty()) writers[seen->writer].push_back(node);
     }
-    const char* remedy = is_port ? ", and so put it out of service; give the port mode 0600 with a udev rule "
+    std::string remedy = is_port ? ", and so put it out of service; give the port mode 0600 with a udev rule "
                                    "(see heartbeat-serial in plugins.md)"
                                  : "; use a file and directories that only root can write (namei -l shows them)";
+    if (item.keyword == log_keyword && !lies_below(item.path, "/var/log/mainstay"))
+        remedy +=
+            ". While a user may change the directory, the output goes to /var/log/mainstay/" + safe_log_name(item.path);
     for (const auto& [who, nodes] : writers)
         checking::add_warning(
             found, item.where, item.keyword,

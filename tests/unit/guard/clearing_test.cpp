@@ -241,7 +241,8 @@ TEST_CASE("a line of the daemon's goes into the log of a package, with its date"
     g.send(write_log{g.path("web.log"), "starting package web"});
     g.run("cat " + script.log_file, script);
     auto end = g.expect<exited>();
-    CHECK(end.tail.find("  starting package web\n") == std::string("2026-11-30 07:59:23").size());
+    CHECK(end.tail.find("  starting package web\n") ==
+          std::string("# This is a log of Mainstay.\n2026-11-30 07:59:23").size());
 }
 
 TEST_CASE("whoever leaves by itself in time is not told to, and not told of") {

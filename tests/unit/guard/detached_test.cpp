@@ -82,7 +82,7 @@ TEST_CASE("a detached service goes on, and prints, while no guard is there; the 
         CHECK(ended.request == service.request);
         CHECK(ended.exit_code == 255);
         CHECK(ended.tail.find("nobody saw how it ended") != std::string::npos);
-        CHECK(text_of(g.path("web.log")) == "said first\nsaid second\nsaid third\n");
+        CHECK(text_of(g.path("web.log")) == "# This is a log of Mainstay.\nsaid first\nsaid second\nsaid third\n");
     }
     SECTION("it is ended like any other") {
         g.send(kill_process{service.request, duration{0}, true});

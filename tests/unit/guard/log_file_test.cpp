@@ -140,6 +140,23 @@ TEST_CASE("a log leads to no other file, whoever owns its directory") {
     CHECK(std::filesystem::status(d.file("theirs/roots/a.log")).permissions() == std::filesystem::perms{0600});
 }
 
+TEST_CASE("a service gets no file of root's that it can rename, or that begins with its words") {
+    directory d;
+    std::filesystem::create_directory(d.file("open"));
+    log_file log(d.file("open/a.log"), 10, nullptr, {"# log\n", d.file("safe.log")});
+    auto becomes = [&d](const char* name, const std::string& text) {
+        for (int i = 0; i < 6000 && read_file(d.file(name)) != text; ++i) ::poll(nullptr, 0, 10);  // pace: no event
+        return read_file(d.file(name)) == text;
+    };
+    log.write("111\n222\n");
+    CHECK(becomes("open/a.log", "# log\n222\n"));
+    CHECK(becomes("open/a.log.1", "# log\n111\n"));
+    REQUIRE(::chmod(d.file("open").c_str(), 0777) == 0);
+    log.write("333\n");
+    CHECK(becomes("safe.log", "# log\n333\n"));
+    CHECK(becomes("open/a.log", "# log\n222\n"));
+}
+
 TEST_CASE("the tail is the last bytes, from a whole line on") {
     tail_buffer tail(20);
     tail.append("short\n");

@@ -35,6 +35,7 @@ TEST_CASE("a process runs with its environment and directory, and its end is tol
     CHECK(end.tail == "web /usr none web/1\n0\n1\n2\n3\n");
     std::ifstream log(g.path("test.log"));
     std::string line;
+    std::getline(log, line);  // the first line is ours
     std::getline(log, line);
     CHECK(line == "web /usr none web/1");
 }
