@@ -9,6 +9,7 @@ void key_talk::resume(const cluster_keys& keys, time_point now) {
 void key_talk::spread(const seal_key& item, const std::vector<std::string>& nodes, time_point now) {
     if (!coming_.takes(name_, item, now)) return out_.tell(key_spread_end{{}, coming_.holder()});
     sealing_.accept(item);
+    sealing_.doubt_halves();
     spreading_.begin(item, nodes, now);
 }
 
@@ -35,9 +36,11 @@ void key_talk::drop_next() {
 }
 
 void key_talk::tick(time_point now) {
-    for (const auto& node : spreading_.due(now))
+    for (const auto& node : spreading_.due(now)) {
+        for (const auto& word : sealing_.challenges_for(node, now)) out_.greet(node, word);
         if (auto sealed = sealing_.seal_for(node, secret::view_of(spreading_.key())))
             out_.send(node, frame_kind::key_offered, std::move(*sealed));
+    }
     if (auto end = spreading_.ended(now)) {
         if (!end->missing.empty() || !end->busy.empty()) {
             drop_next();

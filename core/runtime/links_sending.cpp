@@ -57,6 +57,11 @@ void links::worker::everywhere(const std::string& to, frame_kind frame, bytes bo
     }
 }
 
+void links::worker::greet_everywhere(const std::string& to, const bytes& datagram) {
+    for (auto& item : list)
+        for (auto end : ends_of(*item, to)) give(*item, end, send_kind::log, datagram);
+}
+
 // The next one comes by the new period: others have it already.
 void links::worker::beats_every(duration period, time_point now) {
     beat_period = period;

@@ -142,7 +142,7 @@ bool seals::window::accept(std::uint64_t counter) {
     };
     if (counter > newest) {
         auto from = counter - newest > span ? counter - span : newest;
-        for (auto at = from + 1; at <= counter; ++at) {
+        for (auto at = counter; at > from; --at) {
             auto [word, mask] = bit(at);
             word &= ~mask;
         }
@@ -229,7 +229,7 @@ std::optional<seals::greeted> seals::hear(std::string_view datagram, time_point 
     greeted out{item->sender, {}, with != &keys_.key};
     if (!on_link.empty() && std::count(on_link.begin(), on_link.end(), item->sender) == 0) return out;
     if (!out.by_next && shut_out_.contains(item->sender)) return out;
-    if (*session == own_.id || (coming_ && *session == coming_->id)) return out;
+    if (item->sender == name_ || *session == own_.id || (coming_ && *session == coming_->id)) return out;
     auto add = [&out](std::optional<bytes> answer) {
         if (answer) out.answers.push_back(std::move(*answer));
     };
@@ -238,18 +238,18 @@ std::optional<seals::greeted> seals::hear(std::string_view datagram, time_point 
     if (item->kind == says::challenge && is_to_answer(*item, now, pause / 2)) add(answer(*with, *item));
     if (key_holders_.size() >= answered_max) key_holders_.clear();
     out.is_new_holder = !out.answers.empty() && key_holders_.insert(item->half + item->sender).second;
-    if (item->kind == says::echo && !known_.contains(*session)) {
+    if (item->kind == says::echo) {
+        const bool was_known = known_.contains(*session);
         trust(*with, *item, now);
-        out.is_new_session = known_.contains(*session);
+        out.is_new_session = !was_known && known_.contains(*session);
     }
-    add(ask(*with, *session, now, item->kind == says::hello ? pause : asked_again));
+    if (!known_.contains(*session)) add(ask(*with, *session, now, item->kind == says::hello ? pause : asked_again));
     out.for_slow_links = by_slow_link || now >= slow_links_free_;
     if (out.for_slow_links && !by_slow_link && !out.answers.empty()) slow_links_free_ = now + slow_answer_pause;
     return out;
 }
 
 std::optional<bytes> seals::ask(const seal_key& with, const session_id& who, time_point now, duration pause) {
-    if (known_.contains(who)) return std::nullopt;
     if (!challenged_.contains(who) && challenged_.size() >= challenged_max) challenged_.erase(challenged_.begin());
     auto& asked = challenged_[who];
     if (asked.random.empty() || now - asked.made > echo_patience_) {
@@ -308,6 +308,13 @@ void seals::trust(const seal_key& with, const greeting& echo, time_point now) {
     auto raw = agreed ? secret::open(*agreed, echo.session + echo.random, echo.key) : std::nullopt;
     auto key = raw ? secret::key_from(raw->substr(0, sizeof(seal_key))) : std::nullopt;
     if (!key) return;
+    if (auto known = known_.find(*id); known != known_.end()) {
+        auto& item = known->second;
+        if (item.sender == echo.sender && item.key == *key && std::exchange(item.half_in_doubt, false))
+            item.half = *other;
+        challenged_.erase(asked);
+        return;
+    }
     std::erase_if(known_, [&](const auto& item) { return !item.second.spoke && item.second.sender == echo.sender; });
     window fresh;
     fresh.sender = echo.sender;
@@ -324,12 +331,26 @@ void seals::trust(const seal_key& with, const greeting& echo, time_point now) {
 
 // ---- another key -----------------------------------------------------------------------------------------
 
+void seals::doubt_halves() {
+    for (auto& [id, item] : known_) item.half_in_doubt = true;
+}
+
+std::vector<bytes> seals::challenges_for(const std::string& node, time_point now) {
+    std::vector<bytes> out;
+    for (const auto& [id, item] : known_)
+        if (item.sender == node && item.half_in_doubt && item.introduced_by == keys_.key)
+            if (auto word = ask(keys_.key, id, now, asked_again)) out.push_back(std::move(*word));
+    return out;
+}
+
 std::optional<bytes> seals::seal_for(const std::string& node, std::string_view text) const {
     // Anybody who has had a key may have left a silent session under that name. But in a large cluster the node's own
     // session may be silent too, so such a one counts if there is no other.
     const window* chosen = nullptr;
     for (const auto& [id, item] : known_)
-        if (item.sender == node && item.introduced_by == keys_.key && (chosen == nullptr || item.spoke)) chosen = &item;
+        if (item.sender == node && item.introduced_by == keys_.key && !item.half_in_doubt &&
+            (chosen == nullptr || item.spoke))
+            chosen = &item;
     auto agreed = chosen != nullptr ? secret::agree({}, half_, chosen->half) : std::nullopt;
     return agreed ? std::optional(secret::seal(*agreed, for_one, text)) : std::nullopt;
 }

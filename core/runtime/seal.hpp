@@ -113,6 +113,11 @@ public:
     [[nodiscard]] std::optional<greeted> hear(std::string_view datagram, time_point now, bool by_slow_link = false,
                                               const std::vector<std::string>& on_link = {});
 
+    // Somebody with the key may have left their own half under a node's name, and could read from a recording what is
+    // sealed for that node. After this call, seal_for() uses a session only when its daemon has answered again.
+    void doubt_halves();
+    // Returns the whole datagrams that ask for those answers.
+    [[nodiscard]] std::vector<bytes> challenges_for(const std::string& node, time_point now);
     // Seals for one node alone: other nodes that know this session can't open it. Returns nothing for a node
     // that has not shown the present key.
     [[nodiscard]] std::optional<bytes> seal_for(const std::string& node, std::string_view text) const;
@@ -146,6 +151,7 @@ private:
         seal_key introduced_by{};         // the cluster key that introduced the session
         std::uint64_t introduced_at = 0;  // its counter at that time; frames up to it may be replays
         bool spoke = false;
+        bool half_in_doubt = false;
         std::uint64_t newest = 0;
         std::uint64_t overdue_below = 0;
         std::uint64_t soon_overdue_below = 0;

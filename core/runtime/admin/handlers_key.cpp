@@ -19,7 +19,8 @@ struct key_answer {
 
     void step_done() {
         if (--steps_left > 0) return;
-        if (behind.empty()) return request->answer({{"text", text}, {"key", key}});
+        if (behind.empty())
+            return request->answer({{"text", text + ". Sessions of the former key end within 20 s"}, {"key", key}});
         request->error(failed, text + ". But " + behind +
                                    " was not seen to use it in 15 s, and may still accept the former key: look at the "
                                    "heartbeat links, and compare /etc/mainstay/key there with this node's");

@@ -581,3 +581,33 @@ TEST_CASE("it shows when somebody has pushed the counter of a session ahead") {
     CHECK_FALSE(two.n1.open(long_form(sealed_at(session_of(10), 1ULL << 40U, "forged")))->far_behind);
     CHECK(two.n1.open(two.n2.say("real"))->far_behind);
 }
+
+TEST_CASE("the largest counter hangs nobody, and no session counts under the node's own name") {
+    pair_of two;
+    two.meet();
+    CHECK(two.n1.open(long_form(sealed_at(session_of(10), ~0ULL, "forged"))));
+    node_at rogue{"n1", 77};
+    greets(rogue, two.n1, rogue.sealing.hello().front());
+    CHECK_FALSE(two.n1.open(rogue.say("a")));
+}
+
+TEST_CASE("a new key is sealed only for a daemon that answers during the change") {
+    pair_of two;
+    // Somebody has spoken as n2, with its real session or with another one, and has left.
+    node_at rogue{"n2", static_cast<unsigned char>(GENERATE(10, 77))};
+    greets(rogue, two.n1, rogue.sealing.hello().front());
+    REQUIRE(two.n1.open(rogue.say("a")));
+    greets(two.n2, two.n1, two.n2.sealing.hello().front());
+    std::vector<bytes> offers;
+    auto at = now + std::chrono::seconds(9);
+    key_talk talk("n1", two.n1.sealing,
+                  {.send = [&](const auto&, frame_kind, bytes body) { offers.push_back(std::move(body)); },
+                   .greet = [&](const auto&, const bytes& word) { greets(two.n1, two.n2, word, at); }});
+    talk.spread(key_of(2), {"n2"}, at);
+    for (int round = 0; round < 2; ++round) talk.tick(at += std::chrono::seconds(1));
+    REQUIRE_FALSE(offers.empty());
+    for (const auto& offer : offers) {
+        CHECK(two.n2.sealing.open_from(two.n1.sealing.session_now(), offer));
+        CHECK_FALSE(rogue.sealing.open_from(two.n1.sealing.session_now(), offer));
+    }
+}
