@@ -176,6 +176,10 @@ private:
                 !state_.too_old(id))
                 able.push_back(id);
         if (able.empty()) return {};
+        // A halted node has no vote. Its proof would break no tie, so the other voter would cut the power once more.
+        std::stable_partition(able.begin(), able.end(), [&](node_id id) {
+            return target != seen_.self || cluster::stay_of(state_, id) == cluster::stay::in_cluster;
+        });
         // A node that has reported a failing device would only use up the device's time limit.
         const auto& devices = state_.config.cluster.stonith;
         auto broken = std::stable_partition(able.begin(), able.end(), [&](node_id id) {
@@ -268,7 +272,8 @@ private:
         if (item.now->phase == package_phase::starting || item.now->phase == package_phase::halting) return;
         if (state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::maintenance_overdue, item.name()))) return;
         if (item.now->phase == package_phase::running && state_.may_host(item.now->owner)) {
-            if (!item.now->maintained->look) return add(cluster::parts_look{item.name(), {}});
+            if (!item.now->maintained->look || seen_.looked_too_early.contains(item.name()))
+                return add(cluster::parts_look{item.name(), {}});
             if (item.now->maintained->awaits_look()) return;
         }
         auto wrong = state_.against_leaving_maintenance(item.name());
@@ -622,9 +627,10 @@ private:
 bool view::same_but_later(const view& other) const {
     return self == other.self && silent == other.silent && heard_again == other.heard_again && deaf == other.deaf &&
            unconfirmed == other.unconfirmed && unheard == other.unheard && untried == other.untried &&
-           lost_for_sure == other.lost_for_sure && heard_dead == other.heard_dead && dead_after == other.dead_after &&
-           fence_again == other.fence_again && fence_tries == other.fence_tries &&
-           heard_by_majority == other.heard_by_majority && cut_off == other.cut_off && unreached == other.unreached &&
+           looked_too_early == other.looked_too_early && lost_for_sure == other.lost_for_sure &&
+           heard_dead == other.heard_dead && dead_after == other.dead_after && fence_again == other.fence_again &&
+           fence_tries == other.fence_tries && heard_by_majority == other.heard_by_majority &&
+           cut_off == other.cut_off && unreached == other.unreached &&
            founders_come_until == other.founders_come_until && unheard_since_asked == other.unheard_since_asked;
 }
 

@@ -32,6 +32,8 @@ struct view {
     std::set<node_id> unheard;
     // These nodes have just joined, and one of their links has not worked since. A failback waits for it or its alarm.
     std::set<node_id> untried;
+    // The maintenance of these packages is due to end, and the last look at their parts is from before that time.
+    std::set<std::string> looked_too_early;
     std::map<node_id, bool> heard_again;  // lost in the log, but the same life is heard again and hears others
     // When the node's lease, and its watchdog if one is armed, have certainly run out: proof (3) in quorum.md.
     std::map<node_id, time_point> lost_for_sure;

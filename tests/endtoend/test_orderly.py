@@ -202,7 +202,7 @@ class NewKey(Services):
         former = self.keys()["node1"]
         serves = self.prober.answered_by()
         self.lab.run("node3", "nft", "add table ip t; add chain ip t i { type filter hook input priority 0; }; "
-                                     "add rule ip t i meta l4proto udp @th,64,8 2 drop")  # greetings
+                                     "add rule ip t i udp length < 80 @th,64,8 2 drop")  # hellos
         self.assertIn("has a new key", self.lab.hactl("node1", "cluster", "key", "new").stdout)
         self.lab.wait("all have it", lambda: len(set(self.keys().values()) - {former}) == 1
                       and former not in self.keys().values())

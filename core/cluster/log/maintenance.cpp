@@ -38,6 +38,9 @@ node_id maintenance_node(fold& at, const std::string& name, const package_state&
 
 void end_maintenance(state& current, const std::string& name, package_state& item) {
     if (!item.maintained) return;
+    // Nobody would start these parts again. The halt of the node may be taken back before it reaches this package.
+    if (item.phase == package_phase::running && !item.maintained->services_down.empty() && item.wish.halt_by.empty())
+        item.wish.halt_by = "the end of its maintenance, " + *item.maintained->services_down.begin() + " is down";
     item.maintained.reset();
     // A package that was started partly may run only in maintenance (SG 7.2).
     if (current.runs_partly(name) != nullptr) {

@@ -175,6 +175,9 @@ void apply(fold& at, const node_admin& body) {
     bool takes_over = !body.run && (by_policy || by_stop);
     // With on_battery_action drain, a low battery keeps packages away from a node that is not halted.
     bool is_drained = body.run && !node.halted && at.state.lacks_power(id) && at.entry.actor != decided_by;
+    if (!body.run && !takes_over && is_shutting_down(at.state, id) && !is_shutdown(at.entry.actor))
+        return at.refuse("the service of node " + body.node +
+                         " is stopping. To keep the node halted, repeat this when it has left");
     if (node.halted == !body.run && !takes_over && !is_drained)
         return at.refuse("node " + body.node +
                          (!body.run         ? " is halted already"
@@ -265,7 +268,8 @@ std::string already_so(const state& current, const node_admin& asked) {
     if (!id || current.is_detached(id) || current.nodes.at(id).halted == asked.run) return {};
     if (asked.run)
         return takes_part(current, id) && !current.lacks_power(id) ? "node " + asked.node + " runs already" : "";
-    return runs_nothing(current, id) ? "node " + asked.node + " is halted already" : "";
+    return runs_nothing(current, id) && !is_shutting_down(current, id) ? "node " + asked.node + " is halted already"
+                                                                       : "";
 }
 
 // ---- cluster_admin ------------------------------------------------------------------------------

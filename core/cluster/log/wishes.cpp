@@ -445,6 +445,10 @@ void apply(fold& at, const package_move& body) {
         item->wish.avoid = item->owner;
         item->wish.anywhere = true;
     } else {
+        const bool is_to_leave = item->wish.avoid == item->owner || (item->wish.node && item->wish.node != item->owner);
+        if (at.state.find_node(body.node) == item->owner && is_to_leave)
+            return at.refuse("package " + body.package + " is being moved away from " + body.node +
+                             ". Move it back when that is done");
         if (at.state.find_node(body.node) == item->owner && item->owner)
             return at.refuse(item->phase == package_phase::running &&
                                      at.state.nodes[item->owner].status == node_status::up

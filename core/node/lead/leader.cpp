@@ -65,6 +65,19 @@ bool endless_there(const view& now, node_id other) {
     });
 }
 
+std::set<std::string> looked_too_early(const view& now) {
+    std::set<std::string> names;
+    const auto& history = now.replicated.history();
+    for (const auto& [name, item] : now.state.packages) {
+        const auto& known = item.maintained;
+        if (!known || !known->until || now.wall < *known->until || known->awaits_look()) continue;
+        const auto asked = std::find_if(history.rbegin(), history.rend(),
+                                        [&known](const auto& each) { return each.index <= known->look; });
+        if (asked == history.rend() || asked->when < *known->until) names.insert(name);
+    }
+    return names;
+}
+
 }  // namespace
 
 void leader::lead(turn& now, arbitrators& arbiters, fencing& fences, stall_watch& stalls) {
@@ -257,6 +270,7 @@ void leader::decide(turn& now, const stall_watch& stalls) {
     auto seen = look(now, changes);
     note_asked_fences(now, seen);
     seen.unconfirmed = stalls.unconfirmed(now);
+    seen.looked_too_early = looked_too_early(now);
     seen.untried = now.links.untried(now);
     // The same state and the same view give the same answer until a timer is due. Most turns are like that.
     bool same = decided_ && decided_->applied == now.state.applied && decided_->term == now.raft.current_term() &&

@@ -199,6 +199,8 @@ bool vote_is_awaited(const view& now, time_point quiet_since) {
             return now.raft.is_voter(item.first) && !now.is_silent(item.first);
         });
     if (somebody_may_be_gone(now, quiet_since)) return true;
+    // The end of that fence decides who gets the vote.
+    if (only_fenced_nodes_stay(now) && !cluster::awaits_its_fence(now.state, now.self.id)) return true;
     for (const auto& [id, known] : now.heard.all()) {
         auto found = now.state.nodes.find(id);
         if (found == now.state.nodes.end() || now.is_silent(id)) continue;
