@@ -61,14 +61,17 @@ node_id unheard_before_fence(const view& now, const admin_call& item, time_point
         return voter.node != target && (voter.node == now.self.id || (known != nullptr && known->heard > since));
     });
     if (2 * staying > std::ssize(voters)) return {};
+    node_id unheard;
     for (const auto& [id, other] : now.state.nodes) {
         const auto* known = now.heard.find(id);
         if (known == nullptr || id == target || id == now.self.id) continue;
         // It may have lost its vote since.
         const bool counts = now.raft.is_voter(id) || (other.status != cluster::node_status::up && !other.halted);
-        if (counts && known->heard <= since && known->heard > since - 2 * now.times.member_timeout) return id;
+        if (!counts || known->heard > since || known->heard <= since - 2 * now.times.member_timeout) continue;
+        if (!now.is_silent(id)) return id;  // its next beat may complete the majority
+        unheard = id;
     }
-    return {};
+    return unheard;
 }
 
 // A message in pieces gets through a slow or lossy link only if each copy has the same bytes. So it carries no time.

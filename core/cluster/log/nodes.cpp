@@ -177,7 +177,9 @@ void apply(fold& at, const node_admin& body) {
     bool is_drained = body.run && !node.halted && at.state.lacks_power(id) && at.entry.actor != decided_by;
     if (!body.run && !takes_over && is_shutting_down(at.state, id) && !is_shutdown(at.entry.actor))
         return at.refuse("the service of node " + body.node +
-                         " is stopping. To keep the node halted, repeat this when it has left");
+                         (node.status == node_status::up
+                              ? " is stopping. To keep the node halted, repeat this when it has left"
+                              : " did not finish its stop. To keep the node halted, repeat this when it is back"));
     if (node.halted == !body.run && !takes_over && !is_drained)
         return at.refuse("node " + body.node +
                          (!body.run         ? " is halted already"

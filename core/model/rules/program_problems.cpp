@@ -163,7 +163,7 @@ void judge_writers_of_data(const named_program& item, const program_looks& looks
     std::string remedy = is_port ? ", and so put it out of service; give the port mode 0600 with a udev rule "
                                    "(see heartbeat-serial in plugins.md)"
                                  : "; use a file and directories that only root can write (namei -l shows them)";
-    if (item.keyword == log_keyword && !lies_below(item.path, "/var/log/mainstay"))
+    if (item.keyword == log_keyword && item.path.substr(0, item.path.rfind('/')) != "/var/log/mainstay")
         remedy +=
             ". While a user may change the directory, the output goes to /var/log/mainstay/" + safe_log_name(item.path);
     for (const auto& [who, nodes] : writers)
