@@ -117,7 +117,7 @@ def quick_checks():
 def suites(level):
     yield "unit tests and transcripts", lambda: programs.suite(BUILD)
     if level == "full":
-        yield "end to end", lambda: counted(["tests/endtoend/run.py"], 2000)
+        yield "end to end", lambda: counted(["tests/endtoend/run.py"], 2400)
         yield "Debian packages on machines that boot", lambda: counted(["tests/machines/run.py"], 1800)
         yield "campaign", campaign
         return

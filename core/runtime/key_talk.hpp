@@ -31,7 +31,7 @@ public:
         std::function<void(const std::string& to, frame_kind, bytes)> send;  // on all links; "" = to all nodes
         std::function<void(key_news)> tell;
         std::function<void(time_point)> session_began;
-        std::function<void(const std::string& to, const bytes& datagram)> greet;  // on all links
+        std::function<void(const std::string& to, const bytes& datagram)> greet;  // on the fast links
     };
     key_talk(std::string own_name, seals& sealing, handlers out)
         : name_(std::move(own_name)), sealing_(sealing), out_(std::move(out)) {}

@@ -57,9 +57,14 @@ void links::worker::everywhere(const std::string& to, frame_kind frame, bytes bo
     }
 }
 
-void links::worker::greet_everywhere(const std::string& to, const bytes& datagram) {
+// A change of the key begins with this. It must not go on over a slow link when the network has just failed, because
+// the new sessions would be known too late.
+void links::worker::greet_on_fast_links(const std::string& to, const bytes& datagram) {
+    const bool has_fast = std::any_of(list.begin(), list.end(),
+                                      [&to](const auto& item) { return !item->slow && !ends_of(*item, to).empty(); });
     for (auto& item : list)
-        for (auto end : ends_of(*item, to)) give(*item, end, send_kind::log, datagram);
+        if (!item->slow || !has_fast)
+            for (auto end : ends_of(*item, to)) give(*item, end, send_kind::log, datagram);
 }
 
 // The next one comes by the new period: others have it already.

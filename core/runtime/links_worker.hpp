@@ -115,7 +115,7 @@ struct links::worker {
                                   bytes body) { everywhere(to, frame, std::move(body)); },
                    .tell = [this](key_news news) { tell.keys(std::move(news)); },
                    .session_began = [this](time_point now) { known_at = now + session_known; },
-                   .greet = [this](const std::string& to, const bytes& word) { greet_everywhere(to, word); }}};
+                   .greet = [this](const std::string& to, const bytes& word) { greet_on_fast_links(to, word); }}};
 
     worker(const cluster_keys& keys, const std::string& own) : name(own), sealing(keys, new_session(), own) {}
 
@@ -127,7 +127,7 @@ struct links::worker {
     static void give(link& on, std::uint32_t peer, send_kind kind, const bytes& datagram);
     static void put(link& on, std::uint32_t peer, send_kind kind, const bytes& sealed);
     void everywhere(const std::string& to, frame_kind frame, bytes body);
-    void greet_everywhere(const std::string& to, const bytes& datagram);
+    void greet_on_fast_links(const std::string& to, const bytes& datagram);
     void beats_every(duration period, time_point now);
     void send_beat(const bytes& published, duration waited, time_point now, bool all);
     void serve(link& ready, time_point now);

@@ -12,7 +12,7 @@ import time
 import unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-FILE_LIMIT_S = 420
+FILE_LIMIT_S = 600
 COUNTS = re.compile(r"\d+ passed, ")
 sys.path[:0] = [HERE, os.path.join(HERE, "lab")]
 

@@ -132,6 +132,20 @@ class ToldTwice(Services):
         self.assertEqual(self.kinds("node2", kind="node_fenced"), [])
 
 
+class NewKeyOfTen(MainstayCase):
+    """Among more than eight nodes, most get no beats from each other."""
+    nodes = 10
+    options = {"member_timeout": "3s"}
+
+    def test_the_last_node_changes_the_key(self):
+        self.lab.hactl("node10", "cluster", "key", "new")
+        self.lab.wait("the former sessions have ended", lambda: "is not heard any more" in self.lab.run(
+            "node9", "cat", "/var/log/mainstay/mainstayd.log").stdout)
+        self.lab.hactl("node9", "cluster", "key", "new")
+        self.lab.hactl("node8", "package", "move", "web", "node2")
+        self.assertNotIn("node_lost", self.kinds("node8"))
+
+
 class NewKey(Services):
     """The cluster's key changes while everything runs, and a node that was off is left with the former one."""
     def keys(self):

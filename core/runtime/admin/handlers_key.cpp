@@ -64,6 +64,10 @@ void cluster_key(admin_request& r) {
             return r.error(refused, "node " + node.name +
                                         " is not heard, and would be left with the former key: start " +
                                         "it first, or leave it out with --without " + node.name);
+        if (is_narrow(r.core().look(boot_now()), r.state().find_node(node.name)))
+            return r.error(refused, "node " + node.name +
+                                        " is heard only over a serial cable. That is too slow for a change of the "
+                                        "key, and the node could be lost. Repair its network first");
         nodes.push_back(node.name);
     }
     // The nodes that are left out go on with the former key, so they must not be able to win.
