@@ -102,6 +102,8 @@ public:
     void set_learners(std::vector<node_id> learners, time_point now);
     // Asks one of these voters that has the whole log to stand for election. Repeats that until another node leads.
     void transfer(const std::vector<node_id>& to, time_point now);
+    // Stands for election as if the leader had asked for it. Call it when that request would come too late.
+    void relieve_leader(time_point now);
     // The leader says that we lack entries that we had acknowledged. The owner must give the store a new id (R7).
     [[nodiscard]] bool lost_end() const { return lost_end_; }
     // Gives up leadership at once. Call it when the leader can't do its work.

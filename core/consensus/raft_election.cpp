@@ -323,6 +323,8 @@ void raft::transfer(const std::vector<node_id>& to, time_point now) {
     }
 }
 
+void raft::relieve_leader(time_point now) { handle(leader_, stand_now{term_}, now); }
+
 void raft::handle(node_id from, const stand_now& request, time_point now) {
     if (request.term != term_ || from != leader_ || role_ != role::follower || !may_stand()) return;
     stand(false, true, now);

@@ -6,6 +6,7 @@
 #include "base/assert.hpp"
 #include "base/codec.hpp"
 #include "base/mutation.hpp"
+#include "node/lead/members.hpp"
 #include "node/peers/audience.hpp"
 #include "node/waiting.hpp"
 
@@ -74,6 +75,7 @@ void node::finish_turn(turn& now) {
     now.log.set_mute(foreign || now.raft.lost_end());
     now.log.set_narrow(narrow_peers(now));
     now.log.set_barred(note_outlived(now) || replica_.stopped_applying() || foreign, now.at);
+    if (should_relieve_leader(now)) now.log.relieve_leader(now.at);
     now.log.tick(now.at);
     replica_.judge_snapshot(now);
     for (const auto& fence : fencing_.pursue_ties(now, packages_.relied_on())) packages_.probe_addresses(now, fence);

@@ -76,6 +76,30 @@ class SerialCable(MainstayCase):
         self.assertEqual(self.prober.answered_by(), before)
         self.check_safety()
 
+    def test_a_new_key_needs_the_network_and_then_counts_on_the_cable(self):
+        self.lab.hactl("node2", "cluster", "key", "new")
+        self.lab.wait("the former sessions have ended", lambda: "is not heard any more" in self.lab.run(
+            "node1", "cat", "/var/log/mainstay/mainstayd.log").stdout)
+        self.lab.wait_cable_free("node1", "node2")
+        self.lab.split(["node1"], ["node2", "node3"])
+        self.lab.wait("the network is missed", lambda: "link_down" in self.kinds("node2"))
+        refused = self.lab.hactl("node2", "cluster", "key", "new", check=False)
+        self.assertIn("node1 is heard only over a serial cable", refused.stderr)
+        self.assertNotIn("node_lost", self.kinds("node2"))
+        self.check_safety()
+
+    def test_the_third_keeps_its_package_when_the_leader_has_only_the_cable(self):
+        self.lab.hactl("node3", "package", "move", "web", "node3")
+        self.prober.wait_answer("node3")
+        self.lab.wait_cable_free("node1", "node2")
+        self.lab.split(["node1"], ["node2", "node3"])
+        for _ in range(3):
+            self.lab.hactl("node3", "package", "pin", "web", "node3", "--wait", "1m", limit_s=90)
+            self.lab.hactl("node3", "package", "unpin", "web", "--wait", "1m", limit_s=90)
+        self.prober.wait_served(1500)
+        self.assertNotIn("node_lost", self.kinds("node2"))
+        self.check_safety()
+
     def test_a_bad_cable_loses_beats_and_nothing_else(self):
         self.lab.cable("node1", "node2", "flip 0.01")
         self.lab.cable("node1", "node2", "loss 0.01")

@@ -6,6 +6,7 @@
 #include "cluster/configuration.hpp"
 #include "cluster/staying.hpp"
 #include "consensus/voters.hpp"
+#include "node/peers/transport.hpp"
 #include "node/replica.hpp"
 
 namespace mainstay::node {
@@ -212,6 +213,21 @@ bool vote_is_awaited(const view& now, time_point quiet_since) {
     if (now.raft.leads()) return false;
     auto next = consensus::next_voters(now.raft.active().back().set, voter_wish(now, {}));
     return now.raft.active().size() > 1 || (next && !next->contains(now.self.id));
+}
+
+// The beats of the others wait behind the log on that cable, so their leases would end. A request of the leader to take
+// over would wait there too.
+bool should_relieve_leader(const view& now) {
+    const auto leader = now.raft.leader();
+    const auto limit = now.times.member_timeout / 2;
+    if (!is_narrow_within(now, leader, limit) || !now.heard.direct(leader, now.at, limit / 2)) return false;
+    if (!now.settled() || !now.raft.is_voter(now.self.id) || own_stay(now) != cluster::stay::in_cluster) return false;
+    const auto& voters = now.raft.active().back().set.voters;
+    const auto behind_us = std::count_if(voters.begin(), voters.end(), [&](const auto& voter) {
+        return now.heard.direct(voter.node, now.at, limit) && !is_narrow_within(now, voter.node, limit) &&
+               !now.heard.direct_to(voter.node, leader, limit);
+    });
+    return 2 * (behind_us + 1) > std::ssize(voters);
 }
 
 void tend_members(turn& now, arbitrators& arbiters) {

@@ -8,6 +8,8 @@ namespace mainstay::node {
 [[nodiscard]] bool founders_come(const view& now);
 // For a node that leaves, and has nothing active since `quiet_since`.
 [[nodiscard]] bool vote_is_awaited(const view& now, time_point quiet_since);
+// The leader has only its serial cable left, and this node is at the other end, with a majority on its network.
+[[nodiscard]] bool should_relieve_leader(const view& now);
 // The leader's part of each turn.
 void tend_members(turn& now, arbitrators& arbiters);
 

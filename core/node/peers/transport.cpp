@@ -157,18 +157,6 @@ duration frame_of_serial(const view& now) {
     return frame;
 }
 
-bool is_narrow_within(const view& now, node_id to, duration limit) {
-    const auto* known = now.heard.find(to);
-    if (known == nullptr) return false;
-    bool any = false;
-    for (const auto& [link, heard] : known->links) {
-        if (now.at - heard > limit) continue;
-        if (!is_serial(now, link)) return false;
-        any = true;
-    }
-    return any;
-}
-
 void note_cluster_of(const view& now, peers& heard, const std::string& name, const envelope& said) {
     if (said.cluster == now.state.cluster || std::holds_alternative<form_hello>(said.body))
         return heard.note_not_elsewhere(name);
@@ -278,6 +266,18 @@ std::optional<received> transport::follow_relay(turn& now, peers& heard, const r
     auto inner = open_datagram(item.data);
     if (!inner || std::holds_alternative<relay>(inner->message.body)) return now.out.drop(), std::nullopt;
     return admit(now, heard, std::move(*inner), {relay_link, came.at});
+}
+
+bool is_narrow_within(const view& now, node_id to, duration limit) {
+    const auto* known = now.heard.find(to);
+    if (known == nullptr) return false;
+    bool any = false;
+    for (const auto& [link, heard] : known->links) {
+        if (now.at - heard > limit) continue;
+        if (!is_serial(now, link)) return false;
+        any = true;
+    }
+    return any;
 }
 
 bool is_narrow(const view& now, node_id to) { return is_narrow_within(now, to, now.times.member_timeout); }

@@ -63,6 +63,7 @@ private:
 
 // That node is heard over a serial cable alone.
 [[nodiscard]] bool is_narrow(const view& now, node_id to);
+[[nodiscard]] bool is_narrow_within(const view& now, node_id to, duration limit);
 [[nodiscard]] std::vector<node_id> narrow_peers(const view& now);
 // A warning for an entry of that size; empty if none is needed.
 [[nodiscard]] std::string slow_over_serial(const view& now, std::size_t size);
