@@ -31,6 +31,7 @@ constexpr duration overtaken_patience{500'000};
 // A serial line needs seconds to carry what introduces a session.
 constexpr duration both_sessions{10'000'000};
 constexpr duration former_key{20'000'000};
+constexpr duration last_frames = former_key - both_sessions - echo_patience_max;  // may still be on their way
 
 std::string_view view_of(const session_id& id) { return {reinterpret_cast<const char*>(id.data()), id.size()}; }
 
@@ -113,7 +114,7 @@ bytes short_form(std::string_view sealed) {
 bool is_greeting(std::string_view datagram) { return !datagram.empty() && datagram.front() == greeting_mark; }
 
 seals::seals(const cluster_keys& keys, const session& own, std::string name)
-    : keys_(keys), own_(own), half_(secret::new_half()), name_(std::move(name)) {
+    : keys_(keys), own_(own), own_made_under_(keys.key), half_(secret::new_half()), name_(std::move(name)) {
     expect_echoes_within({});
 }
 
@@ -235,7 +236,7 @@ std::optional<seals::greeted> seals::hear(std::string_view datagram, time_point 
     };
     // A slow link limits itself. Copies on another link must not use up the turn of what comes over it.
     auto pause = by_slow_link ? duration{0} : asked_again;
-    if (item->kind == says::challenge && is_to_answer(*item, now, pause / 2)) add(answer(*with, *item));
+    if (item->kind == says::challenge && is_to_answer(*item, now, pause / 2)) add(answer(*with, *item, now));
     if (key_holders_.size() >= answered_max) key_holders_.clear();
     out.is_new_holder = !out.answers.empty() && key_holders_.insert(item->half + item->sender).second;
     if (item->kind == says::echo) {
@@ -280,7 +281,7 @@ bool seals::is_to_answer(const greeting& asked, time_point now, duration pause) 
     return true;
 }
 
-std::optional<bytes> seals::answer(const seal_key& with, const greeting& asked) const {
+std::optional<bytes> seals::answer(const seal_key& with, const greeting& asked, time_point now) const {
     auto other = secret::key_from(asked.half);
     const auto* own = asked.asked == view_of(own_.id)                  ? &own_
                       : coming_ && asked.asked == view_of(coming_->id) ? &*coming_
@@ -293,7 +294,14 @@ std::optional<bytes> seals::answer(const seal_key& with, const greeting& asked) 
     item.random = asked.random;
     item.half = secret::view_of(half_.open);
     bytes told(secret::view_of(own->key));
-    if (asked.session.ends_with(newer_session)) told += as_little(own->counter);
+    if (asked.session.ends_with(newer_session)) {
+        told += as_little(own->counter);
+        // A new key must not vouch for an older session without end. So the echo says for how long it is still used.
+        if (with != (own == &own_ ? own_made_under_ : keys_.key)) {
+            const auto left = with == keys_.key ? std::max(goes_over_ - now, duration{0}) : both_sessions;
+            told += as_little(static_cast<std::uint64_t>(left.count()));
+        }
+    }
     item.key = secret::seal(*agreed, asked.asked + asked.random, told);
     return write(with, std::move(item));
 }
@@ -322,6 +330,13 @@ void seals::trust(const seal_key& with, const greeting& echo, time_point now) {
     fresh.half = *other;
     fresh.introduced_by = with;
     fresh.newest = fresh.introduced_at = read_little(raw->substr(sizeof(seal_key), counter_bytes));
+    if (constexpr auto usual = sizeof(seal_key) + counter_bytes; raw->size() > usual) {
+        const auto left =
+            std::min<std::uint64_t>(read_little(raw->substr(usual, counter_bytes)), both_sessions.count());
+        const auto end = now + duration{left} + last_frames;
+        forgets_ = forgets_ == never ? end : std::max(forgets_, end);
+        fresh.introduced_by = {};
+    }
     known_.emplace(*id, fresh);
     // An earlier session of the same sender may be among those that were asked before: its echo, held back by somebody,
     // must not bring it back. Others are asked again with their next hello.
@@ -377,6 +392,7 @@ bool seals::goes_over(time_point now) {
     if (now < goes_over_ || !coming_) return false;
     goes_over_ = never;
     own_ = *coming_;
+    own_made_under_ = keys_.key;
     coming_.reset();
     return true;
 }

@@ -148,7 +148,7 @@ private:
         std::string sender;
         seal_key key{};
         seal_key half{};                  // the sender's public half of the key agreement
-        seal_key introduced_by{};         // the cluster key that introduced the session
+        seal_key introduced_by{};         // the cluster key that introduced the session; none for an older session
         std::uint64_t introduced_at = 0;  // its counter at that time; frames up to it may be replays
         bool spoke = false;
         bool half_in_doubt = false;
@@ -167,12 +167,13 @@ private:
 
     [[nodiscard]] bytes write(const seal_key& with, greeting item) const;
     [[nodiscard]] std::optional<bytes> ask(const seal_key& with, const session_id& who, time_point now, duration pause);
-    [[nodiscard]] std::optional<bytes> answer(const seal_key& with, const greeting& asked) const;
+    [[nodiscard]] std::optional<bytes> answer(const seal_key& with, const greeting& asked, time_point now) const;
     [[nodiscard]] bool is_to_answer(const greeting& asked, time_point now, duration pause);
     void trust(const seal_key& with, const greeting& echo, time_point now);
 
     cluster_keys keys_;
     session own_;
+    seal_key own_made_under_;  // whoever had that cluster key may have the key of `own_`
     std::optional<session> coming_;
     time_point goes_over_ = never;
     time_point forgets_ = never;

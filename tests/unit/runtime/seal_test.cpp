@@ -611,3 +611,20 @@ TEST_CASE("a new key is sealed only for a daemon that answers during the change"
         CHECK_FALSE(rogue.sealing.open_from(two.n1.sealing.session_now(), offer));
     }
 }
+
+TEST_CASE("a session from before a new key ends, also on a node that has learned it by the new key") {
+    using namespace std::chrono_literals;
+    const auto met_after = GENERATE(-1s, 0s, 9s);  // -1: that greeting is the first that n1 hears with the new key
+    const auto stolen = new_session();
+    node_at n1("n1", 0);
+    node_at n2("n2", 0);
+    n1.sealing = seals({key_of(1), key_of(2)}, stolen, "n1");
+    n2.sealing = seals({key_of(2), {}}, new_session(), "n2");
+    if (met_after >= 0s) n1.sealing.use_next(new_session(), now);
+    REQUIRE(greets(n2, n1, n2.sealing.hello().front(), now + std::max(met_after, 0s)));
+
+    CHECK_FALSE(n2.sealing.forgets(now + 12s));
+    CHECK(n2.open(n1.say("it counts until n1 has gone over to its new session")));
+    CHECK(n2.sealing.forgets(now + 20s));
+    CHECK_FALSE(n2.open(long_form(sealed_at(stolen, 5000, "by whoever had the former key"))));
+}
