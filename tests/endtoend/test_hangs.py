@@ -11,7 +11,7 @@ node_name node1
 fs_name tmpfs
   fs_directory /var/lib/misc/data
   fs_type tmpfs
-  fs_mount_opt -o size=1m
+  fs_mount_opt -o size=1m,mode=755
 service_name data_s
   service_cmd /bin/sleep 1001
 """
