@@ -131,6 +131,7 @@ public:
         restarts_ = {{unit_, {.at_last_look = 0}}};
         newest_start_ = 0;
         still_ended_.clear();
+        triggered_.clear();
         auto end = systemd.start(unit_, limit("start_timeout"));
         // The job is done also when a condition of the unit is not met, or a part has failed.
         const auto now = systemd.look_at(unit_);
@@ -278,6 +279,16 @@ private:
                          unit;
     }
 
+    // The next start brings servers, sockets and timers back. It must not repeat a job.
+    void note_dependent(unit_manager& systemd, const std::string& unit, const mainstay::systemd_unit::unit_state& now) {
+        for (auto& name : systemd.related(unit, {"Triggers"})) triggered_.insert(std::move(name));
+        const bool is_done = now.type == "oneshot" && !systemd.has_stop_command(unit) &&
+                             !has_processes(systemd, unit) && !systemd.does_nothing(unit);
+        if (now.file != "enabled" && (is_done || triggered_.contains(unit))) return;
+        dependents.add(unit_, unit);
+        now.file == "enabled" ? was_enabled.set(unit) : was_enabled.clear(unit);
+    }
+
     // Returns what went wrong, if another round would not help.
     std::string stop_one(unit_manager& systemd, const std::string& unit) {
         auto now = systemd.look_at(unit);
@@ -290,8 +301,7 @@ private:
         }
         if (now.active == "active" && unit != unit_ && !mainstay::systemd_unit::is_trigger(unit_)) {
             host_.log(sdk::severity::info, unit + " is stopped together with " + unit_);
-            dependents.add(unit_, unit);
-            now.file == "enabled" ? was_enabled.set(unit) : was_enabled.clear(unit);
+            note_dependent(systemd, unit, now);
         }
         note_begin_of_stop(systemd, unit);
         auto end = systemd.stop(unit, limit("stop_timeout"));
@@ -342,6 +352,7 @@ private:
             try {
                 if (was_enabled.is_set(unit) && systemd.look_at(unit).file == "disabled") continue;
                 auto idle = idle_unit_behind(systemd, unit);
+                if (idle.empty() && !is_tied(systemd, unit, unit_)) continue;
                 auto wrong = idle.empty() ? systemd.against_starting(unit) : "";
                 if (!wrong.empty()) host_.log(sdk::severity::warning, wrong);
                 if (idle.empty() && wrong.empty()) (void)systemd.start(unit, 0ms);
@@ -448,6 +459,7 @@ private:
     std::string missing_file_;           // why no halt could succeed, at the last status
     std::uint64_t newest_start_ = 0;     // of the unit and its servers, at the last status
     std::set<std::string> still_ended_;  // the parts that were down at each of the last looks
+    std::set<std::string> triggered_;    // the services of the sockets, timers and paths that the halt has stopped
     std::optional<mainstay::systemd_unit::unit_watch> watch_;
 };
 

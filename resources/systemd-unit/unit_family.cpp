@@ -135,6 +135,22 @@ std::vector<std::string> units_to_stop(unit_manager& systemd, const std::string&
     return out;
 }
 
+// This walks the ways of collect() backwards, because systemd does not list a dependent that it has not loaded.
+bool is_tied(unit_manager& systemd, const std::string& unit, const std::string& whole) {
+    const auto family = remembered_family(whole);
+    std::set<std::string> seen{unit, "sysinit.target", "basic.target"};
+    for (std::vector<std::string> left{unit}; !left.empty();) {
+        auto name = std::move(left.back());
+        left.pop_back();
+        if (name == whole || units::has_word(family, name)) return true;
+        if (unit_manager::is_of_cluster(name) && !systemd.is_down_for_good(name)) return true;
+        for (auto& other : systemd.related(
+                 name, {"Requires", "Requisite", "BindsTo", "PartOf", "StopPropagatedFrom", "Triggers", "TriggeredBy"}))
+            if (seen.insert(other).second) left.push_back(std::move(other));
+    }
+    return false;
+}
+
 std::string idle_unit_behind(unit_manager& systemd, const std::string& unit) {
     std::set<std::string> seen{unit, "sysinit.target", "basic.target"};
     for (std::vector<std::string> left{unit}; !left.empty();) {

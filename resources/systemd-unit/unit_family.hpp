@@ -31,6 +31,9 @@ void forget_family(const std::string& unit);
 // The unit, its parts, and the services of their sockets and timers.
 [[nodiscard]] std::vector<std::string> family_of(unit_manager& systemd, const std::string& unit);
 
+// True if `unit` depends on `whole`, or on an active unit of any package, so that a halt would stop it.
+[[nodiscard]] bool is_tied(unit_manager& systemd, const std::string& unit, const std::string& whole);
+
 // A unit of a package that is not active here, and that a start of `unit` would start too; or empty.
 [[nodiscard]] std::string idle_unit_behind(unit_manager& systemd, const std::string& unit);
 

@@ -68,7 +68,9 @@ bool restart_count::keeps_failing(const unit_state& now) {
     auto before = std::exchange(at_last_look, now.restarts);
     bool again = before && now.restarts > *before;
     if (!before || (now.active == "active" && !again)) when_well = now.restarts;
-    bool often = now.restarts > when_well + 1;
+    rises = now.restarts == when_well ? 0 : rises + (again ? 1 : 0);
+    // A slow start after two quick crashes may still succeed.
+    bool often = now.restarts > when_well + 1 && (again || rises > 2);
     return waits_for_restart(now) || (often && (now.active == "active" || now.active == "activating"));
 }
 

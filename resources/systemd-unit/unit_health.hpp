@@ -27,6 +27,7 @@ void forget_former_server(unit_manager& systemd, const std::string& unit);
 struct restart_count {
     std::optional<unsigned> at_last_look;
     unsigned when_well = 0;
+    unsigned rises = 0;  // how many looks since then have found a new restart
     bool keeps_failing(const unit_state& now);
 };
 

@@ -359,7 +359,8 @@ std::vector<std::string> unit_manager::related(const std::string& unit, std::ini
         for (const char* list : lists) {
             sd_bus_message* raw = nullptr;
             int code = sd_bus_get_property(bus_.get(), service, path.c_str(), any, list, nullptr, &raw, "as");
-            if (code == -EBADR && units::has_word({"Upholds", "UpheldBy"}, list))
+            if (code == -EBADR &&
+                units::has_word({"Upholds", "UpheldBy", "PropagatesStopTo", "StopPropagatedFrom"}, list))
                 continue;  // they came with systemd 249
             check(code, unit);
             const message answer(raw, sd_bus_message_unref);

@@ -97,6 +97,31 @@ class PartsOfUnits(MachinesCase):
         self.on("node1", "systemctl start web.timer; systemctl kill -s KILL web")
         self.until("node1", "hactl history | grep service_failed", "its part web.service has failed")
 
+    def test_a_start_repeats_no_job_and_revives_no_retired_unit(self):
+        self.add("db", "ExecStart=/bin/sleep 4444\n", as_part=False)
+        head = "[Unit]\nRequires=db.service\n[Service]\n"
+        units = {f"{name}.service": head + "ExecStart=/bin/sleep 3333\n" for name in ("client", "retired", "mail")}
+        units["restore.service"] = head + "Type=oneshot\nRemainAfterExit=yes\nExecStart=/bin/date\n"
+        units["mail.timer"] = "[Timer]\nOnCalendar=2099-01-01\n"
+        for unit, text in units.items():
+            self.machines.write("node1", f"/etc/systemd/system/{unit}", text)
+        self.on("node1", f"systemctl start {' '.join(units)}; hactl package halt db; "
+                         "sed -i /Requires/d /etc/systemd/system/retired.service; systemctl daemon-reload; "
+                         "hactl package start db")
+        self.until("node1", "systemctl list-jobs", "No jobs")
+        states = self.on("node1", f"systemctl is-active {' '.join(units)}").split()
+        self.assertEqual([unit for unit, state in zip(units, states) if state == "active"],
+                         ["client.service", "mail.timer"])
+
+    def test_a_slow_start_after_two_crashes_goes_on(self):
+        self.add("db", "Restart=always\nRestartSec=0\nExecStart=/bin/sleep 4444\n"
+                       "ExecStartPost=/bin/sh -c 'test ! -e /run/slow || sleep 8'\n", as_part=False)
+        for count in (1, 2):
+            self.on("node1", "touch /run/slow; systemctl kill -s KILL db || true")
+            self.until("node1", "systemctl show --value -p NRestarts,SubState db | xargs", f"{count} start-post")
+        self.until("node1", "systemctl show -p ActiveState db", "=active")
+        self.assertNotIn("service_failed", self.on("node1", "hactl history"))
+
     def test_the_server_of_a_crashed_former_part_is_stopped(self):
         self.add("box", CLIENT)
         self.on("node1", "sed -i /PartOf/d /usr/lib/systemd/system/box.service; systemctl daemon-reload; "
