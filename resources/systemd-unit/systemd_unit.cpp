@@ -5,6 +5,7 @@
 #include <chrono>
 #include <filesystem>
 #include <fstream>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <set>
@@ -282,7 +283,7 @@ private:
     // The next start brings servers, sockets and timers back. It must not repeat a job.
     void note_dependent(unit_manager& systemd, const std::string& unit, const mainstay::systemd_unit::unit_state& now) {
         for (auto& name : systemd.related(unit, {"Triggers"})) triggered_.insert(std::move(name));
-        const bool is_done = now.type == "oneshot" && !systemd.has_stop_command(unit) &&
+        const bool is_done = now.type == "oneshot" && systemd.commands(unit, "ExecStop").empty() &&
                              !has_processes(systemd, unit) && !systemd.does_nothing(unit);
         if (now.file != "enabled" && (is_done || triggered_.contains(unit))) return;
         dependents.add(unit_, unit);
@@ -348,11 +349,20 @@ private:
     void start_dependents(unit_manager& systemd) {
         std::ifstream stopped(dependents.file(unit_));
         dependents.clear(unit_);
-        for (std::string unit; stopped >> unit;) {
+        std::vector<std::string> all{std::istream_iterator<std::string>(stopped), {}};
+        const auto noted = all.size();
+        for (std::size_t i = 0; i < all.size(); ++i) {
+            const auto unit = all[i];
             try {
                 if (was_enabled.is_set(unit) && systemd.look_at(unit).file == "disabled") continue;
                 auto idle = idle_unit_behind(systemd, unit);
-                if (idle.empty() && !is_tied(systemd, unit, unit_)) continue;
+                if (idle.empty() && !is_tied(systemd, unit, unit_)) {
+                    if (i < noted)
+                        all.push_back(unit);  // the file of a later unit may tie it
+                    else
+                        host_.log(sdk::severity::info, unit + " stays off: it no longer depends on " + unit_);
+                    continue;
+                }
                 auto wrong = idle.empty() ? systemd.against_starting(unit) : "";
                 if (!wrong.empty()) host_.log(sdk::severity::warning, wrong);
                 if (idle.empty() && wrong.empty()) (void)systemd.start(unit, 0ms);
