@@ -172,7 +172,7 @@ void raft::count_votes(time_point now) {
     wanted_ = std::move(missing);
     if (!wanted_.empty()) return;
     if (role_ == role::pre_candidate) {
-        stand(false, false, now);
+        stand(false, transferred_, now);
     } else {
         lead(limited, std::move(used), by_certificate, now);
     }
@@ -323,7 +323,12 @@ void raft::transfer(const std::vector<node_id>& to, time_point now) {
     }
 }
 
-void raft::relieve_leader(time_point now) { handle(leader_, stand_now{term_}, now); }
+// Nobody has checked that this log is long enough to win. So the pre-vote comes first, which deposes no leader.
+void raft::relieve_leader(time_point now) {
+    if (role_ != role::follower || now < transfer_again_ || !may_stand()) return;
+    transfer_again_ = now + times_.member_timeout / 2;
+    stand(true, true, now);
+}
 
 void raft::handle(node_id from, const stand_now& request, time_point now) {
     if (request.term != term_ || from != leader_ || role_ != role::follower || !may_stand()) return;

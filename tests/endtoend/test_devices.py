@@ -85,6 +85,8 @@ class SerialCable(MainstayCase):
         self.lab.wait("the network is missed", lambda: "link_down" in self.kinds("node2"))
         refused = self.lab.hactl("node2", "cluster", "key", "new", check=False)
         self.assertIn("node1 is heard only over a serial cable", refused.stderr)
+        refused = self.lab.hactl("node3", "cluster", "key", "new", check=False)
+        self.assertIn("node1 is heard only through another node", refused.stderr)
         self.assertNotIn("node_lost", self.kinds("node2"))
         self.check_safety()
 
@@ -97,6 +99,7 @@ class SerialCable(MainstayCase):
             self.lab.hactl("node3", "package", "pin", "web", "node3", "--wait", "1m", limit_s=90)
             self.lab.hactl("node3", "package", "unpin", "web", "--wait", "1m", limit_s=90)
         self.prober.wait_served(1500)
+        self.assertEqual(self.leader(), "node2")
         self.assertNotIn("node_lost", self.kinds("node2"))
         self.check_safety()
 

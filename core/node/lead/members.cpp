@@ -225,7 +225,7 @@ bool should_relieve_leader(const view& now) {
     const auto& voters = now.raft.active().back().set.voters;
     const auto behind_us = std::count_if(voters.begin(), voters.end(), [&](const auto& voter) {
         return now.heard.direct(voter.node, now.at, limit) && !is_narrow_within(now, voter.node, limit) &&
-               !now.heard.direct_to(voter.node, leader, limit);
+               now.heard.direct_to(voter.node, now.self.id, limit) && !now.heard.direct_to(voter.node, leader, limit);
     });
     return 2 * (behind_us + 1) > std::ssize(voters);
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "node/peers/audience.hpp"
 #include "runtime/admin/handlers.hpp"
 #include "runtime/clock.hpp"
 
@@ -47,6 +48,15 @@ void key_changed(const std::shared_ptr<key_answer>& answer, const std::string& k
         [answer](const node::admin_done&) { answer->step_done(); });
 }
 
+std::string against_the_way(const node::view& now, const std::string& name) {
+    const auto id = now.state.find_node(name);
+    if (is_narrow(now, id))
+        return "node " + name + " is heard only over a serial cable, which is too slow for a change of the key";
+    if (beat_to_each_other(now, now.self.id, id) && !now.heard.direct(id, now.at, now.times.member_timeout))
+        return "node " + name + " is heard only through another node, which does not pass a key on";
+    return {};
+}
+
 }  // namespace
 
 void cluster_key(admin_request& r) {
@@ -64,10 +74,8 @@ void cluster_key(admin_request& r) {
             return r.error(refused, "node " + node.name +
                                         " is not heard, and would be left with the former key: start " +
                                         "it first, or leave it out with --without " + node.name);
-        if (is_narrow(r.core().look(boot_now()), r.state().find_node(node.name)))
-            return r.error(refused, "node " + node.name +
-                                        " is heard only over a serial cable. That is too slow for a change of the "
-                                        "key, and the node could be lost. Repair its network first");
+        if (auto wrong = against_the_way(r.core().look(boot_now()), node.name); !wrong.empty())
+            return r.error(refused, wrong + ". Repair its network first");
         nodes.push_back(node.name);
     }
     // The nodes that are left out go on with the former key, so they must not be able to win.

@@ -135,6 +135,23 @@ TEST_CASE("a leader that asks for it is followed by the one that holds its log, 
     CHECK_FALSE(net.at(former).leads());
 }
 
+TEST_CASE("a follower relieves its leader only if it can win") {
+    network net({1, 2, 3});
+    REQUIRE(net.elect() == 1);
+    const auto term = net.at(1).current_term();
+    net.isolate(2);
+    fill(net, 1);
+    net.heal();
+    net.at(2).relieve_leader(net.now());
+    net.drain(2);
+    net.run(500 * ms);
+    CHECK(net.at(1).current_term() == term);
+
+    net.at(2).relieve_leader(net.now());
+    net.drain(2);
+    CHECK(net.run_until([&] { return net.leader() == 2; }, 60 * ms));
+}
+
 TEST_CASE("a voter that lost its store is not that voter") {
     network net({1, 2, 3});
     net.elect();
