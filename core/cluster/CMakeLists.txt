@@ -36,3 +36,4 @@ mainstay_library(cluster
   log/plans.cpp
   log/wishes.cpp
   LINK mainstay_consensus mainstay_model)
+mainstay_small(mainstay_cluster)
