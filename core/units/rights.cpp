@@ -258,9 +258,16 @@ private:
             if (word.starts_with('/')) doubt_way_to(word);
     }
 
-    // The place itself may be a user's. But no user may put a link there.
-    void doubt_way_to(const std::filesystem::path& place) {
-        if (auto who = writer_of(place.parent_path()); !who.empty()) found_.doubt = who.append(" may change ") += place;
+    // The place itself may be a user's. But no user may put a link there, nor where a link of root's leads.
+    void doubt_way_to(std::filesystem::path place) {
+        std::error_code no_link;
+        for (int links_left = 40; links_left >= 0 && !no_link; --links_left) {  // as many as Linux follows
+            if (auto who = writer_of(place.parent_path()); !who.empty()) {
+                found_.doubt = who.append(" may change ") += place;
+                return;
+            }
+            place = place.parent_path() / std::filesystem::read_symlink(place, no_link);
+        }
     }
 
     void read_environment() {

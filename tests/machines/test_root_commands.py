@@ -77,6 +77,8 @@ WARNED_OF = {
     "escape": {"escape.service": f"[Service]\nEnvironmentFile={UNITS}/escape\nExecStart=/bin/sh ${{P}}\n",
                "escape": "P=/var/lib/\\app/server\n"},
     "pid": {"pid.service": AS_USER + "PIDFile=/var/lib/app/run/pid\n"},
+    "pid-link": {"pid-link.service": AS_USER + "PIDFile=/media/link/pid\n"},
+    "link.mount": {"link.mount": "[Mount]\nWhat=/media/link\nOptions=bind\n"},
     "cell": {"cell.service": AS_USER + "RootDirectory=/var/lib/app\n"},
     "home": {"home.service": AS_USER + "WorkingDirectory=~\nExecStartPre=+/bin/true\n"},
 }
@@ -106,6 +108,7 @@ class RootCommands(MachinesCase):
     def test_a_file_of_a_user_does_not_reach_root_unnoticed(self):
         self.form_as_the_readme_says()
         self.on("node1", f"install -d -o postgres /var/lib/app '/opt/my app'; ln -s {HIS} /usr/local/bin/his-tool")
+        self.on("node1", "ln -s step /media/link; ln -s ../var/lib/app/logs /media/step")
         self.machines.write("node1", HIS, SERVER, 0o755)
         self.the_directories_of_the_machine_count()
         self.units_are_judged_as_systemd_reads_them()
