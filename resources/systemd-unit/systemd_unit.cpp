@@ -99,11 +99,7 @@ public:
         if (unit_ == name_ || systemd.is_down_for_good(unit_)) stand_for(systemd.real_name(name_));
         auto before = systemd.look_at(unit_);
         if (before.load != "loaded") return {sdk::outcome::not_running, unit_ + " is " + before.load + " on this node"};
-        // The start would fail, and systemd would remove the pid file, which is all that shows that server.
-        if (auto pid = systemd.is_down_for_good(unit_) ? server_outside(systemd, unit_, before) : 0)
-            return {sdk::outcome::not_running, unit_ +
-                                                   " is not started: its server runs outside of systemd, as process " +
-                                                   std::to_string(pid) + ". End that first"};
+        if (auto wrong = against_a_second_server(systemd); !wrong.empty()) return {sdk::outcome::not_running, wrong};
         // After a boot of a node that does not run the package, the unit would run twice.
         if (before.file == "enabled")
             host_.log(sdk::severity::warning, unit_ + " is started at boot as well: systemctl disable " + unit_);
@@ -224,6 +220,15 @@ private:
 
     [[nodiscard]] unit_manager reach_systemd() const {
         return unit_manager([this] { host_.log(sdk::severity::warning, "systemd does not answer; still waiting"); });
+    }
+
+    // The start would fail, and systemd would remove the pid file, which is all that shows that server.
+    [[nodiscard]] std::string against_a_second_server(unit_manager& systemd) const {
+        for (const auto& name : family_of(systemd, unit_))
+            if (auto pid = systemd.is_down_for_good(name) ? server_outside(systemd, name, systemd.look_at(name)) : 0)
+                return name + " is not started: its server runs outside of systemd, as process " + std::to_string(pid) +
+                       ". End that first";
+        return {};
     }
 
     [[nodiscard]] std::string unit_with_error(unit_manager& systemd) const {

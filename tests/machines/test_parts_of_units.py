@@ -122,6 +122,17 @@ class PartsOfUnits(MachinesCase):
         self.until("node1", "systemctl show -p ActiveState db", "=active")
         self.assertNotIn("service_failed", self.on("node1", "hactl history"))
 
+    def test_no_part_is_started_over_a_server_that_its_own_tool_has_started(self):
+        self.machines.write("node1", "/root/p.conf", "package_name db\nnode_name node1\nresource_name r\n"
+                            "resource_plugin systemd-unit\nresource_param unit postgresql\n")
+        self.on("node1", "hactl package add p.conf; hactl package halt db")
+        self.on("node1", "su - postgres -c 'pg_ctlcluster 15 main start' >/dev/null 2>&1")
+        self.refused("node1", "hactl package start db node1")
+        history = self.on("node1", "hactl history")
+        self.assertIn("End that first", history)
+        self.assertNotIn("halt_exit_1", history)
+        self.on("node1", "test -s /run/postgresql/15-main.pid")
+
     def test_the_server_of_a_crashed_former_part_is_stopped(self):
         self.add("box", CLIENT)
         self.on("node1", "sed -i /PartOf/d /usr/lib/systemd/system/box.service; systemctl daemon-reload; "
