@@ -53,7 +53,9 @@ bool links::worker::read(link& from, time_point now) {
             greeted(from, data, now);
             continue;
         }
-        auto opened = sealing.open(data, from.session);
+        // A copy from another network must not make this link look well.
+        if (from.config.plugin == "heartbeat-udp" && from.transport.sender() >= from.names.size()) continue;
+        auto opened = sealing.open(data, from.session, from.slow, from.names);
         if (!opened) continue;
         take(from, *opened, now);
     }
@@ -112,8 +114,6 @@ void links::worker::about_keys(time_point now) {
 }
 
 void links::worker::take(link& from, const seals::opened& item, time_point now) {
-    // Taken out of the configuration since its session became known.
-    if (std::find(from.names.begin(), from.names.end(), item.sender) == from.names.end()) return;
     auto& peer = from.peers[item.sender];
     // Somebody with the key can push the counter of a session ahead. That must not look like a mere failure.
     if ((item.far_behind || item.overdue) && !from.slow && peer.told_behind < now - said_again) {
@@ -135,8 +135,9 @@ void links::worker::take(link& from, const seals::opened& item, time_point now) 
             peer.beat = now;
             peer.beats.count(now);
         }
-        if (!data) return control(from, item, now);
     }
+    // A frame about keys counts by its first copy, also if another frame has overtaken that.
+    if (!data && (!repeated || item.kind >= frame_kind::key_offered)) control(from, item, now);
     if (data && item.first_copy) arrived.push_back({from.config.name, item.body, item.sender, now});
 }
 

@@ -157,7 +157,8 @@ bool seals::window::accept(std::uint64_t counter) {
     return true;
 }
 
-std::optional<seals::opened> seals::open(std::string_view datagram, std::optional<session_id>& link_session) {
+std::optional<seals::opened> seals::open(std::string_view datagram, std::optional<session_id>& link_session,
+                                         bool by_slow_link, const std::vector<std::string>& on_link) {
     constexpr std::size_t long_head = 1 + session_bytes + counter_bytes;
     constexpr std::size_t short_head = 1 + short_counter_bytes;
     bool whole = datagram.size() >= long_head && datagram[0] == long_mark;
@@ -166,6 +167,7 @@ std::optional<seals::opened> seals::open(std::string_view datagram, std::optiona
     auto known = whole || cut ? known_.find(id) : known_.end();
     if (known == known_.end()) return std::nullopt;
     auto& from = known->second;
+    if (!on_link.empty() && std::count(on_link.begin(), on_link.end(), from.sender) == 0) return std::nullopt;
     opened out;
     out.counter = whole ? read_little(datagram.substr(1 + session_bytes, counter_bytes))
                         : whole_counter(from.newest, read_little(datagram.substr(1, short_counter_bytes)));
@@ -186,7 +188,7 @@ std::optional<seals::opened> seals::open(std::string_view datagram, std::optiona
     out.sender = from.sender;
     out.session = id;
     out.overdue = out.counter < from.overdue_below;
-    out.first_copy = from.accept(out.counter);
+    out.first_copy = (by_slow_link || !out.overdue) && from.accept(out.counter);
     out.far_behind = from.newest - out.counter >= window::span;
     // A node has one session. The former one counts until the new one speaks.
     if (!std::exchange(from.spoke, true))

@@ -96,7 +96,10 @@ public:
     };
     // `link_session` is the newest session heard in long form on this link. Short forms use it, and this call updates
     // it. Returns nothing if no known session has sealed the datagram.
-    [[nodiscard]] std::optional<opened> open(std::string_view datagram, std::optional<session_id>& link_session);
+    // A copy that the link will not deliver must not use up the turn of the real one: that of a node which is not
+    // `on_link` is not opened, and an overdue one is no `first_copy`, except on a slow link.
+    [[nodiscard]] std::optional<opened> open(std::string_view datagram, std::optional<session_id>& link_session,
+                                             bool by_slow_link = true, const std::vector<std::string>& on_link = {});
 
     struct greeted {
         std::string sender;

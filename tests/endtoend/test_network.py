@@ -44,6 +44,12 @@ class DeadPort(MainstayCase):
         self.lab.run("node3", "nft", "delete table ip t")
         self.lab.wait("the alarm ends", lambda: "eth1 of node node3 works again" in self.history(), 60)
 
+    def test_frames_from_an_unknown_address_do_not_keep_a_link_well(self):
+        self.lab.wait_nodes({n: "running" for n in self.lab.names})
+        self.lab.run("node3", "nft", "add table ip t; add chain ip t i { type filter hook input priority 0; }; "
+                                     "add rule ip t i iifname eth1 udp dport 405 ip saddr set 10.77.1.99")
+        self.lab.wait("an alarm tells of the link", lambda: "eth1 of node node3 is down" in self.history(), 60)
+
 
 class OwnLinksDown(NetworkCase):
     """The node that would fence first, because it runs the package, is silent by its own fault: it fences nobody."""

@@ -171,8 +171,9 @@ void report_clocks(turn& now) {
     for (const auto& [id, item] : now.state.nodes) {
         auto subject = cluster::subject_of(cluster::alarm_kind::clock_off, item.name);
         auto found = now.clock.ahead.find(id);
-        if (found == now.clock.ahead.end()) continue;  // it has said nothing yet since this node leads
-        bool off = found->second.count() != 0 && item.status == cluster::node_status::up;
+        const bool is_self = id == now.self.id;                    // a former leader may have raised that alarm
+        if (found == now.clock.ahead.end() && !is_self) continue;  // it has said nothing yet since this node leads
+        bool off = !is_self && found->second.count() != 0 && item.status == cluster::node_status::up;
         if (off == now.state.alarms.contains(subject) || now.ask.is_open(subject)) continue;
         string_pairs details{{"target", item.name}};
         if (off) details.emplace_back("ahead", std::to_string(found->second.count() / 1'000'000));

@@ -628,3 +628,14 @@ TEST_CASE("a session from before a new key ends, also on a node that has learned
     CHECK(n2.sealing.forgets(now + 20s));
     CHECK_FALSE(n2.open(long_form(sealed_at(stolen, 5000, "by whoever had the former key"))));
 }
+
+TEST_CASE("a copy of a frame that its link does not deliver leaves the real one its turn") {
+    pair_of two;
+    two.meet();
+    const auto frame = two.n2.say("a beat");
+    CHECK_FALSE(two.n1.sealing.open(frame, two.n1.link, false, {"n1", "n3"}));
+    REQUIRE(two.n1.open(two.n2.say("a later one")));
+    for (int second : {1, 2}) two.n1.sealing.time_passes(now + std::chrono::seconds(second));
+    CHECK(two.n1.sealing.open(frame, two.n1.link, false, {"n1", "n2"}).value().overdue);
+    CHECK(two.n1.sealing.open(frame, two.n1.link, true, {"n1", "n2"}).value().first_copy);
+}
