@@ -267,6 +267,7 @@ private:
                 return;
             }
             place = place.parent_path() / std::filesystem::read_symlink(place, no_link);
+            if (!place.has_filename()) place = place.parent_path();
         }
     }
 

@@ -99,7 +99,7 @@ public:
         if (unit_ == name_ || systemd.is_down_for_good(unit_)) stand_for(systemd.real_name(name_));
         auto before = systemd.look_at(unit_);
         if (before.load != "loaded") return {sdk::outcome::not_running, unit_ + " is " + before.load + " on this node"};
-        if (auto wrong = against_a_second_server(systemd); !wrong.empty()) return {sdk::outcome::not_running, wrong};
+        if (auto refusal = against_a_second_server(systemd)) return *refusal;
         // After a boot of a node that does not run the package, the unit would run twice.
         if (before.file == "enabled")
             host_.log(sdk::severity::warning, unit_ + " is started at boot as well: systemctl disable " + unit_);
@@ -223,12 +223,19 @@ private:
     }
 
     // The start would fail, and systemd would remove the pid file, which is all that shows that server.
-    [[nodiscard]] std::string against_a_second_server(unit_manager& systemd) const {
-        for (const auto& name : family_of(systemd, unit_))
-            if (auto pid = systemd.is_down_for_good(name) ? server_outside(systemd, name, systemd.look_at(name)) : 0)
-                return name + " is not started: its server runs outside of systemd, as process " + std::to_string(pid) +
-                       ". End that first";
-        return {};
+    [[nodiscard]] std::optional<sdk::answer> against_a_second_server(unit_manager& systemd) const {
+        const auto family = family_of(systemd, unit_);
+        auto is_down = [&systemd](const auto& name) { return systemd.is_down_for_good(name); };
+        for (const auto& name : family) {
+            const auto pid = is_down(name) ? server_outside(systemd, name, systemd.look_at(name)) : 0;
+            if (pid == 0) continue;
+            // Only `failed` is followed by a stop, which the parts that run need.
+            const bool needs_stop = !std::all_of(family.begin(), family.end(), is_down);
+            return sdk::answer{needs_stop ? sdk::outcome::failed : sdk::outcome::not_running,
+                               name + " is not started: its server runs outside of systemd, as process " +
+                                   std::to_string(pid) + ". End that first"};
+        }
+        return std::nullopt;
     }
 
     [[nodiscard]] std::string unit_with_error(unit_manager& systemd) const {
@@ -340,10 +347,12 @@ private:
             for (const auto& name : systemd.related(unit_, {"Triggers"}))
                 if (systemd.look_at(name).active == "active") return "its service " + name + " is active";
         bool only_a_name = now.type == "oneshot" || unit_.ends_with(".target");
-        for (const auto& name : only_a_name ? parts_of(systemd, unit_) : std::vector{unit_}) {
-            auto part = only_a_name ? systemd.look_at(name) : now;
-            if (part.active == "active") return "its part " + name + " is active";
-            if (auto pid = server_outside(systemd, name, part))
+        const auto parts = only_a_name ? parts_of(systemd, unit_) : std::vector<std::string>();
+        for (const auto& name : family_of(systemd, unit_)) {
+            auto part = name == unit_ ? now : systemd.look_at(name);
+            const bool is_part = mainstay::units::has_word(parts, name);
+            if (is_part && part.active == "active") return "its part " + name + " is active";
+            if (auto pid = is_part || systemd.is_down_for_good(name) ? server_outside(systemd, name, part) : 0)
                 return "the server of " + name + " runs outside of systemd, as process " + std::to_string(pid);
         }
         return {};

@@ -133,6 +133,14 @@ class PartsOfUnits(MachinesCase):
         self.assertNotIn("halt_exit_1", history)
         self.on("node1", "test -s /run/postgresql/15-main.pid")
 
+    def test_such_a_server_fails_the_halt_of_an_ordinary_service_too(self):
+        self.machines.write("node1", "/etc/systemd/system/nginx.service.d/a.conf", "[Unit]\nPartOf=app.service\n")
+        self.on("node1", "systemctl disable --now nginx")
+        self.add("app", "ExecStart=/bin/sleep 4444\n[Unit]\nWants=nginx.service\nAfter=nginx.service\n", as_part=False)
+        self.on("node1", "systemctl stop nginx; nginx >/dev/null 2>&1")
+        self.refused("node1", "hactl package halt app")
+        self.assertIn("nginx.service runs outside of systemd", self.on("node1", "hactl history"))
+
     def test_the_server_of_a_crashed_former_part_is_stopped(self):
         self.add("box", CLIENT)
         self.on("node1", "sed -i /PartOf/d /usr/lib/systemd/system/box.service; systemctl daemon-reload; "

@@ -170,10 +170,12 @@ void report_clocks(turn& now) {
     if (!now.raft.leads() || !now.settled() || now.replicated.stopped_applying()) return;
     for (const auto& [id, item] : now.state.nodes) {
         auto subject = cluster::subject_of(cluster::alarm_kind::clock_off, item.name);
-        auto found = now.clock.ahead.find(id);
-        const bool is_self = id == now.self.id;                    // a former leader may have raised that alarm
-        if (found == now.clock.ahead.end() && !is_self) continue;  // it has said nothing yet since this node leads
-        bool off = !is_self && found->second.count() != 0 && item.status == cluster::node_status::up;
+        // A former leader's alarm about this node ends when the clock of another node agrees with ours.
+        const auto& ahead = now.clock.ahead;
+        auto agrees = [](const auto& other) { return other.second.count() == 0; };
+        auto found = id == now.self.id ? std::find_if(ahead.begin(), ahead.end(), agrees) : ahead.find(id);
+        if (found == ahead.end()) continue;  // it has said nothing yet since this node leads
+        bool off = found->second.count() != 0 && item.status == cluster::node_status::up;
         if (off == now.state.alarms.contains(subject) || now.ask.is_open(subject)) continue;
         string_pairs details{{"target", item.name}};
         if (off) details.emplace_back("ahead", std::to_string(found->second.count() / 1'000'000));
