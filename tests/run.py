@@ -118,7 +118,7 @@ def suites(level):
     yield "unit tests and transcripts", lambda: programs.suite(BUILD)
     if level == "full":
         yield "end to end", lambda: counted(["tests/endtoend/run.py"], 2400)
-        yield "Debian packages on machines that boot", lambda: counted(["tests/machines/run.py"], 1800)
+        yield "Debian packages on machines that boot", lambda: counted(["tests/machines/run.py"], 2400)
         yield "campaign", campaign
         return
     yield "simulator", lambda: simulator(BUILD, *SEEDS[level], {"quick": 60, "normal": 500}[level])
