@@ -48,6 +48,10 @@ public:
     [[nodiscard]] const std::deque<happened>& history() const { return replica_.history(); }
     [[nodiscard]] const peers& heard() const { return peers_; }
     [[nodiscard]] log_stall stall(time_point at) const { return stalls_.known(look(at)); }
+    // That node has something to report, and it does not show in the log. So its packages may have failed.
+    [[nodiscard]] bool reports_wait(node_id id, time_point at) const {
+        return id == self_.id ? requests_.are_overdue(look(at)) : says_that_reports_wait(look(at), id);
+    }
     [[nodiscard]] const own_links& links() const { return links_; }
     [[nodiscard]] const node_lease& lease() const { return lease_; }
     [[nodiscard]] const packages& here() const { return packages_; }

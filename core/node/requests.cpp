@@ -10,6 +10,7 @@
 #include "node/packages/lease.hpp"
 #include "node/peers/audience.hpp"
 #include "node/peers/hearing.hpp"
+#include "node/peers/stall_watch.hpp"
 #include "node/peers/transport.hpp"
 #include "policy/next_nodes.hpp"
 
@@ -89,11 +90,18 @@ void requests::submit_for(const view& now, const admin_call& call, cluster::comm
 }
 
 std::vector<cluster::command> requests::take_after(std::uint64_t serial) {
-    submit_again_ = never;
+    submit_again_ = waits_since_ = never;
     return submissions_.oldest(serial);
 }
 
+bool requests::are_overdue(const view& now) const {
+    if (submissions_.empty() || waits_since_ == never || submitted_to_ != now.raft.leader()) return false;
+    return now.at - waits_since_ > stall_limit(now, submitted_to_, submissions_.weight()) && is_led(now) &&
+           now.settled();
+}
+
 void requests::close_up_to(std::uint64_t serial) {
+    waits_since_ = never;
     std::erase_if(open_, [serial](const auto& open) { return open.second <= serial; });
 }
 
@@ -175,6 +183,7 @@ void requests::send(turn& now) {
         submitted_to_ = leader;
         return;
     }
+    if (leader != submitted_to_ || waits_since_ == never || !is_led(now)) waits_since_ = now.at;
     if (leader == submitted_to_ && now.at < submit_again_) return;
     submitted_to_ = leader;
     // On a serial line quick repetitions would fill the queue, and our answers to the leader would be dropped.

@@ -37,6 +37,8 @@ public:
     void snapshot_loaded(turn& now);
     void expire(turn& now);
     [[nodiscard]] bool empty() const { return submissions_.empty(); }
+    // The leader is heard, but none of the commands that it was sent has shown in the log for a long time.
+    [[nodiscard]] bool are_overdue(const view& now) const;
     [[nodiscard]] time_point deadline() const;
     // Returns its serial. It is sent again and again until it shows in our own log.
     std::uint64_t submit(const view& now, cluster::command_body body, std::string actor);
@@ -48,7 +50,8 @@ public:
     // Submits the commands that were held back and need not wait any more.
     void release_held(turn& now, const std::function<std::string()>& waits_for);
 
-    MAINSTAY_FIELDS(submissions_, submit_again_, submitted_to_, open_, operations_, held_, posted_, given_up_)
+    MAINSTAY_FIELDS(submissions_, submit_again_, submitted_to_, waits_since_, open_, operations_, held_, posted_,
+                    given_up_)
 
 private:
     void close_up_to(std::uint64_t serial);
@@ -58,6 +61,7 @@ private:
     submissions submissions_;
     time_point submit_again_ = never;
     node_id submitted_to_;
+    time_point waits_since_ = never;             // for that leader to write the oldest submission down
     std::map<std::string, std::uint64_t> open_;  // subjects, and the serials of what was said of them
     operations operations_;
     std::vector<held_call> held_;

@@ -28,6 +28,7 @@ struct peer_status {
     time_point unreadable = time_point::min();  // the newest datagram that this node's key does not fit
     duration round_trip{0};                     // 0 = not measured yet
     double loss_percent = 0;
+    bool gives_no_answer = false;  // it is heard, but the last pings to it were not answered
 };
 
 struct link_status {

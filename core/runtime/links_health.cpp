@@ -89,6 +89,7 @@ std::vector<link_status> links::worker::status(time_point now) const {
                 status.heard = found->second.*sign;
                 status.unreadable = found->second.unreadable;
                 status.round_trip = found->second.round_trip;
+                status.gives_no_answer = found->second.gives_no_answer(now);
                 if (has_brought(*item, peer, now, &peer_record::beat) || (sign == &peer_record::heard && !item->dead))
                     status.loss_percent = found->second.beats.percent(now, item->beat_period);
             }

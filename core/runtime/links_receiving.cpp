@@ -155,6 +155,7 @@ void links::worker::control(link& from, const seals::opened& item, time_point no
         auto sent = time_from(std::string_view(body).substr(session_bytes));
         if (sent >= time_point{} && sent <= now) {
             from.peers[item.sender].round_trip = now - sent;
+            from.peers[item.sender].unanswered = 0;
             talk.pong_heard(item, sent);
         }
         auto probed = std::string_view(body).substr(std::min(body.size(), session_bytes + node::send_time_size));

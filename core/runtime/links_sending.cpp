@@ -156,6 +156,12 @@ void links::worker::ping(time_point now) {
             greet(*item, end);
             put(*item, end, send_kind::log, sealed);
         }
+        // On a slow line a ping may wait behind the log, or be dropped for it.
+        for (auto& [peer, known] : item->peers) {
+            const bool should_answer = !item->slow && is_in_audience(*item, peer) && has_brought(*item, peer, now);
+            known.unanswered = should_answer ? known.unanswered + 1 : 0;
+            if (known.unanswered == 1) known.unanswered_since = now;
+        }
     }
 }
 

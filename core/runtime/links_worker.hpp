@@ -48,10 +48,16 @@ struct peer_record {
     time_point told = time_point::min();        // in the log
     time_point told_behind = time_point::min();
     duration round_trip{0};
+    unsigned unanswered = 0;  // pings in a row, while it was heard
+    time_point unanswered_since = never;
     time_point greeted = time_point::min();  // by us, although it is not in the audience
     loss_window beats;
     session_id session{};  // of the newest datagram over this link ...
     std::uint64_t counter = 0;
+
+    [[nodiscard]] bool gives_no_answer(time_point now) const {
+        return unanswered > 5 && now - unanswered_since > duration{10'000'000};
+    }
 };
 
 struct links::link {

@@ -100,11 +100,9 @@ class PoorLinks(NetworkCase):
     def test_beats_pass_and_the_log_does_not(self):
         leader = self.leader()
         first, second = [n for n in self.lab.names if n != leader]
-        drop = ("add table ip t; add chain ip t i { type filter hook input priority 0; }; "
-                "add rule ip t i udp dport 405 ip length gt 300 drop")
         alarms = lambda node: [item["severity"] for item in self.lab.status(node)["alarms"]
                                if "log does not arrive" in item["text"]]
-        self.lab.run(first, "nft", drop)
+        self.drop_at(first, "ip length gt 300")
         self.add_package(leader, "stalled", 20)
         self.lab.write(leader, "/var/p.conf", f"package_name sent\nnode_name {first}\nnode_name {second}\n"
                                               "service_name sent_s\nservice_cmd /bin/sleep 1000\n")
@@ -115,7 +113,7 @@ class PoorLinks(NetworkCase):
             self.lab.hactl(leader, "package", verb, "sent")
         faults = self.lab.status(leader)["protection"]["faults"]
         self.assertEqual([item["name"] for item in faults if item["kind"] == "node" and item["survived"]], [])
-        self.lab.run(second, "nft", drop)
+        self.drop_at(second, "ip length gt 300")
         removal = self.lab.spawn(leader, program("hactl"), "package", "remove", "stalled")
         self.addCleanup(self.lab.end, removal)
         self.lab.wait("all say that nothing is decided", lambda: all(
@@ -123,6 +121,31 @@ class PoorLinks(NetworkCase):
         for node in (first, second):
             self.lab.run(node, "nft", "delete table ip t")
         self.lab.wait("it ends", lambda: not any(alarms(n) or self.lab.package("stalled", n) for n in self.lab.names))
+
+    def drop_at(self, node, which):
+        self.lab.run(node, "nft", "add table ip t; add chain ip t i { type filter hook input priority 0; }; "
+                                  f"add rule ip t i udp dport 405 {which} drop")
+
+    def test_beats_pass_and_the_report_of_a_failure_does_not(self):
+        leader = self.leader()
+        owner = [n for n in self.lab.names if n != leader][-1]
+        self.lab.hactl(leader, "package", "move", "web", owner)
+        self.drop_at(leader, f"ip saddr & 0.0.0.255 == 0.0.0.{owner[-1]} udp length gt 125")
+        self.lab.run(owner, "sh", "-c", "kill -9 $(pidof echo_service)")
+        tells = lambda node: f"{owner} is heard, but its reports" in str(self.lab.status(node)["alarms"])
+        self.lab.wait("all say so", lambda: all(map(tells, self.lab.names)), 60)
+        self.assertNotIn("running", [self.lab.package("web", n)["state"] for n in self.lab.names])
+        self.lab.run(leader, "nft", "delete table ip t")
+        self.lab.wait_running("web", "node1")
+        self.lab.wait("it ends", lambda: not any(map(tells, self.lab.names)))
+
+    def test_a_node_sees_that_its_datagrams_do_not_arrive(self):
+        self.lab.wait_nodes({n: "running" for n in self.lab.names})
+        self.lab.cut("node3", "eth1", direction="from")
+        tells = lambda: "eth1 works in one direction only" in str(self.lab.status("node3")["alarms"])
+        self.lab.wait("node3 says so", tells, 60)
+        self.lab.mend("node3", "eth1")
+        self.lab.wait("it ends", lambda: not tells())
 
     def add_package(self, node, name, kilobytes):
         text = f"package_name {name}\nauto_run no\nservice_name {name}_s\n  service_cmd /bin/sleep 1000\n"

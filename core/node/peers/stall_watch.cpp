@@ -18,18 +18,42 @@ bool should_keep_up(const view& now, node_id id, const cluster::node_state& item
            !has_other_history(now, id);
 }
 
+duration usual_limit(const view& now) { return std::max(duration{5'000'000}, 3 * now.times.member_timeout); }
+
 }  // namespace
+
+duration stall_limit(const view& now, node_id leader, std::uint64_t large) {
+    constexpr duration on_serial_line{60'000'000};
+    constexpr duration per_byte{20};  // there and back at 100 kB/s
+    return usual_limit(now) + static_cast<std::int64_t>(large) * per_byte +
+           (is_narrow(now, leader) ? on_serial_line : duration{0});
+}
+
+bool says_that_reports_wait(const view& now, node_id other) {
+    const auto* known = now.heard.find(other);
+    return known != nullptr && known->last.lease == beat::reports_wait &&
+           known->has_told(now.at, now.times.member_timeout);
+}
+
+// The leader's word about a stall may get lost like its entries. But its beats say how far the log is.
+void stall_watch::look_as_follower(const view& now) {
+    const auto* leader = now.raft.leads() ? nullptr : now.heard.find(now.raft.leader());
+    if (leader == nullptr || leader->last.commit <= now.raft.commit() || !is_led(now) || !now.settled())
+        return own_.reset();
+    if (!own_ || own_->reached != now.raft.commit()) own_ = mark{now.raft.commit(), now.at};
+}
 
 bool stall_watch::stands_still(const view& now, node_id id, log_index reached) {
     if (reached >= now.raft.last_index()) return marks_.erase(id), false;
     auto& known = marks_.try_emplace(id, mark{reached, now.at}).first->second;
-    bool is_late = now.at - known.since > std::max(duration{5'000'000}, 3 * now.times.member_timeout);
+    bool is_late = now.at - known.since > usual_limit(now);
     if (known.reached == reached) return is_late;
     known = {reached, now.at, !is_late};
     return false;
 }
 
 void stall_watch::look(turn& now) {
+    look_as_follower(now);
     if (!now.raft.leads() || !now.state.formed()) return marks_.clear();
     if (said_by_ == now.self.id && now.at - said_at_ < now.times.member_timeout / 2) return;
     log_stall found;
@@ -108,7 +132,9 @@ void stall_watch::heard(const view& now, node_id from, const log_stall& told) {
 
 log_stall stall_watch::known(const view& now) const {
     bool lately = said_by_ && said_by_ == now.raft.leader() && now.at - said_at_ < 3 * now.times.member_timeout;
-    return lately && is_led(now) ? stall_ : log_stall{};
+    if (!is_led(now)) return {};
+    if (lately) return stall_;
+    return own_ && now.at - own_->since > stall_limit(now, now.raft.leader()) ? log_stall{{now.self.id}} : log_stall{};
 }
 
 }  // namespace mainstay::node

@@ -8,6 +8,7 @@
 #include "node/packages/lease.hpp"
 #include "node/peers/audience.hpp"
 #include "node/replica.hpp"
+#include "node/requests.hpp"
 
 namespace mainstay::node {
 
@@ -445,7 +446,7 @@ bool transport::publish(turn& now) {
     item.leader = now.raft.leads() && now.raft.stable_term() == now.raft.current_term();
     item.acknowledges = item.leader && now.raft.may_decide() && now.raft.quorate(now.at);
     item.commit = now.raft.commit();
-    item.lease = now.times.lease;
+    item.lease = !item.leader && now.ask.are_overdue(now) ? beat::reports_wait : now.times.lease;
     item.heard = now.heard.entries(now.at, now.times.member_timeout / 2);
     if (item.leader && !mutated(mutation::lease_names_no_entry))
         item.newest_package_entry = now.replicated.newest_package_entry();

@@ -46,8 +46,11 @@ struct beat {
                                 // acknowledges leases (R6), up to `newest_package_entry`
     log_index commit;
     log_index newest_package_entry;
-    duration lease{0};  // L
+    duration lease{0};  // L, or `reports_wait`
     std::vector<heard_entry> heard;
+    // A follower sends this in place of the lease while its reports don't show in the log. Nobody reads the lease of a
+    // follower, and older builds would drop a beat with one more field.
+    static constexpr duration reports_wait{1};
     // The send time of the newest beat of that life that the sender has heard; min = none.
     [[nodiscard]] time_point echo_for(node_id node, boot_id boot) const;
     MAINSTAY_FIELDS(life, term, leader, acknowledges, commit, newest_package_entry, lease, heard)

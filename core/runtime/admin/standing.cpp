@@ -117,7 +117,7 @@ policy::standing standing_of(const node::node& core, const std::vector<link_stat
         if (link.local_fault) continue;
         heard.insert(core.self());
         for (const auto& peer : link.peers)
-            if (is_heard(core, link, peer, now)) heard.insert(state.find_node(peer.name));
+            if (is_heard(core, link, peer, now) && !peer.gives_no_answer) heard.insert(state.find_node(peer.name));
     }
     return out;
 }

@@ -83,6 +83,10 @@ private:
         return (known == nullptr || known->heard == time_point::min()) && !present(id);
     }
 
+    [[nodiscard]] bool has_no_news_of(node_id id) const {
+        return (id != core_.self() && (!is_fresh() || is_unheard(id))) || core_.reports_wait(id, now_);
+    }
+
     // A leader with a quorum is heard: what this node knows of the others is of now.
     [[nodiscard]] bool is_fresh() const { return is_led(core_.look(now_)); }
 
@@ -379,12 +383,12 @@ private:
                 out["state"] = "failed";
                 break;
             default:
-                out["state"] = state_.is_detached(item.owner) && item.phase == package_phase::running  ? "detached"
-                               : runs_here(item, instance)                                             ? "running"
-                               : !end.empty()                                                          ? end.c_str()
-                               : is_out_of_reach(item)                                                 ? "lost"
-                               : item.owner != core_.self() && (!is_fresh() || is_unheard(item.owner)) ? "unknown"
-                               : item.failing                                                          ? "failing"
+                out["state"] = state_.is_detached(item.owner) && item.phase == package_phase::running ? "detached"
+                               : runs_here(item, instance)                                            ? "running"
+                               : !end.empty()                                                         ? end.c_str()
+                               : is_out_of_reach(item)                                                ? "lost"
+                               : has_no_news_of(item.owner)                                           ? "unknown"
+                               : item.failing                                                         ? "failing"
                                               : to_string(item.phase);
                 break;
         }

@@ -42,6 +42,8 @@ public:
         for (const auto& [one, other] : standing.apart)
             alarms.push_back({{"severity", "warning"}, {"since", nullptr}, {"text", apart_text(one, other)}});
         add_stall(alarms);
+        add_waiting_reports(alarms);
+        add_unanswered_links(alarms);
         add_unreached_packages(alarms);
         add_failed_fence_tests(alarms);
         add_own_troubles(alarms);
@@ -143,6 +145,33 @@ private:
         if (is_old) text += ". This status may be out of date";
         text.append(". ").append(node::causes_of_a_stall);
         alarms.push_back({{"severity", is_old ? "critical" : "warning"}, {"since", nullptr}, {"text", text}});
+    }
+
+    void add_waiting_reports(json& alarms) const {
+        for (const auto& [id, item] : state_.nodes)
+            if (core_.reports_wait(id, now_))
+                alarms.push_back({{"severity", "critical"},
+                                  {"since", nullptr},
+                                  {"text", item.name +
+                                               " is heard, but its reports to the leader are not confirmed. A package "
+                                               "that fails there may not fail over until they are. " +
+                                               node::causes_of_a_stall}});
+    }
+
+    // Only the other node misses beats. It raises an alarm only if it hears nobody at all on that link.
+    void add_unanswered_links(json& alarms) const {
+        for (const auto& link : backend_.links()) {
+            std::string names;
+            for (const auto& peer : link.peers)
+                if (peer.gives_no_answer && is_heard(core_, link, peer, now_) &&
+                    !state_.alarms.contains(cluster::link_alarm(link.name, peer.name)))
+                    names += (names.empty() ? "" : ", ") + peer.name;
+            if (names.empty()) continue;
+            alarms.push_back({{"severity", "warning"},
+                              {"since", nullptr},
+                              {"text", "link " + link.name + " works in one direction only: " + core_.name() +
+                                           " hears " + names + " there, but gets no answer. Look at the firewalls"}});
+        }
     }
 
     [[nodiscard]] std::string apart_text(node_id one, node_id other) const {
