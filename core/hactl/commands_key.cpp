@@ -10,6 +10,7 @@
 
 #include "hactl/command.hpp"
 #include "hactl/fields.hpp"
+#include "runtime/own_files.hpp"
 #include "secret/key.hpp"
 
 namespace mainstay::hactl {
@@ -27,8 +28,13 @@ exit_code key_new(context& c) {
     auto file_error = [&](const std::string& why) { return report(c, {exit_code::refused, path + ": " + why, {}}); };
     if (sodium_init() < 0) return file_error("libsodium does not start");
     auto folder = path.substr(0, path.rfind('/'));
-    if (!folder.empty() && folder != path) (void)::mkdir(folder.c_str(), 0755);
-    int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (!folder.empty() && folder != path)
+        if (auto above = runtime::place_to_write(folder))
+            (void)::mkdirat(above->directory.get(), above->name.c_str(), 0755);
+    const auto place = runtime::place_to_write(path);
+    if (!place) return report(c, {exit_code::refused, place.error().message, {}});
+    int fd = ::openat(place->directory.get(), place->name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW,
+                      0600);
     if (fd < 0 && errno == EEXIST) {
         return file_error(
             "there is a key already; a new one would cut this node off from the others. Remove it first if "
@@ -39,7 +45,7 @@ exit_code key_new(context& c) {
     int code = errno;
     ::close(fd);
     if (!written) {
-        ::unlink(path.c_str());
+        ::unlinkat(place->directory.get(), place->name.c_str(), 0);
         return file_error(std::strerror(code));
     }
     if (c.to.json) {

@@ -1,5 +1,6 @@
 #include "runtime/key_change.hpp"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -137,6 +138,9 @@ result<void> key_change::store_key_in_use() {
 result<void> key_change::keep() {
     if (::rename(next_file().c_str(), file_.c_str()) != 0)
         return fail(file_ + " can't be written: " + std::strerror(errno));
+    // Else a loss of power could bring the former key back.
+    if (unique_fd folder{::open(std::filesystem::path(file_).parent_path().c_str(), O_RDONLY | O_CLOEXEC)})
+        (void)::fsync(folder.get());
     remove_next(next_file());
     if (auto key = secret::read_key_file(file_)) in_use_ = secret::name_of(*key);
     log_("info", "the cluster has another key");

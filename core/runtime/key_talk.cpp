@@ -74,6 +74,10 @@ bool key_talk::take(const seals::opened& item, time_point now) {
         return true;
     }
     auto raw = sealing_.open_from(item.session, item.body);
+    if (!raw) {  // somebody with the key may have left a wrong half under the sender's name
+        sealing_.doubt_half_of(item.session);
+        for (const auto& word : sealing_.challenges_for(item.sender, now)) out_.greet(item.sender, word);
+    }
     auto key = raw ? secret::key_from(*raw) : std::nullopt;
     if (!key || !is_fresh(item, now)) return false;
     if (coming_.takes(item.sender, *key, now))

@@ -84,10 +84,16 @@ result<void> write_private_file(const std::string& path, std::string_view text) 
     return replace_file(path, text, 0600);
 }
 
-result<void> replace_file(const std::string& path, std::string_view text, unsigned mode) {
+result<guard::place> place_to_write(const std::string& path) {
     const auto whole = from_the_root(path);
-    const auto place = guard::place_of(whole);
+    auto place = guard::place_of(whole);
     if (!place) return fail(path + " can't be written" + place.error().message.substr(whole.size()));
+    return place;
+}
+
+result<void> replace_file(const std::string& path, std::string_view text, unsigned mode) {
+    const auto place = place_to_write(path);
+    if (!place) return tl::make_unexpected(place.error());
     auto target = "/proc/self/fd/" + std::to_string(place->directory.get()) + '/' + place->name;
     auto fresh = target + ".XXXXXX";
     unique_fd file(::mkostemp(fresh.data(), O_CLOEXEC));

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "guard/own_path.hpp"
 #include "guard/unique_fd.hpp"
 #include "model/syntax/written.hpp"
 
@@ -24,6 +25,8 @@ using guard::unique_fd;
 // Nobody knows which chapters such a file holds. So no file is updated while there is one. Returns why, or empty.
 [[nodiscard]] std::string against_following(std::span<const named_text> files);
 
+// Opens the directory in which `path` is to be written. It follows no link of another user.
+[[nodiscard]] result<guard::place> place_to_write(const std::string& path);
 // Makes a new file and gives it the name, so that nobody who has the former one open reads it. It follows no link of
 // another user. The file is on the disk when this returns.
 [[nodiscard]] result<void> replace_file(const std::string& path, std::string_view text, unsigned mode);

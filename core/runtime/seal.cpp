@@ -352,6 +352,10 @@ void seals::doubt_halves() {
     for (auto& [id, item] : known_) item.half_in_doubt = true;
 }
 
+void seals::doubt_half_of(const session_id& sender) {
+    if (auto found = known_.find(sender); found != known_.end()) found->second.half_in_doubt = true;
+}
+
 std::vector<bytes> seals::challenges_for(const std::string& node, time_point now) {
     std::vector<bytes> out;
     for (const auto& [id, item] : known_)

@@ -119,6 +119,7 @@ public:
     // Somebody with the key may have left their own half under a node's name, and could read from a recording what is
     // sealed for that node. After this call, seal_for() uses a session only when its daemon has answered again.
     void doubt_halves();
+    void doubt_half_of(const session_id& sender);
     // Returns the whole datagrams that ask for those answers.
     [[nodiscard]] std::vector<bytes> challenges_for(const std::string& node, time_point now);
     // Seals for one node alone: other nodes that know this session can't open it. Returns nothing for a node

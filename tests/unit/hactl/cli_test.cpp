@@ -261,6 +261,10 @@ TEST_CASE("key new writes a key once, for root alone") {
     CHECK(other.code == exit_code::done);
     CHECK(read_file(directory + "/other") != key);
     CHECK(run_command({"key", "new", directory + "/no/such/key"}).code == exit_code::refused);
+    std::filesystem::create_directory_symlink(directory, directory + "/his");
+    REQUIRE(::lchown((directory + "/his").c_str(), 1234, 1234) == 0);
+    CHECK(run_command({"key", "new", directory + "/his/new/key"}).code == exit_code::refused);
+    CHECK_FALSE(std::filesystem::exists(directory + "/new"));
     std::filesystem::remove_all(directory);
 }
 

@@ -639,3 +639,18 @@ TEST_CASE("a copy of a frame that its link does not deliver leaves the real one 
     CHECK(two.n1.sealing.open(frame, two.n1.link, false, {"n1", "n2"}).value().overdue);
     CHECK(two.n1.sealing.open(frame, two.n1.link, true, {"n1", "n2"}).value().first_copy);
 }
+
+TEST_CASE("a wrong half that somebody has left under a node's name does not keep its offer of a key closed") {
+    pair_of two;
+    node_at rogue{"n2", 10};
+    greets(rogue, two.n1, rogue.sealing.hello().front());
+    greets(two.n1, two.n2, two.n1.sealing.hello().front());
+    const auto at = now + std::chrono::seconds(9);
+    key_talk talk("n1", two.n1.sealing,
+                  {.greet = [&](const auto&, const bytes& word) { greets(two.n1, two.n2, word, at); }});
+    const auto key = two.n2.sealing.seal_for("n1", secret::view_of(key_of(2))).value();
+    const auto offer = two.n1.open(long_form(two.n2.sealing.seal(frame_kind::key_offered, key))).value();
+    REQUIRE_FALSE(two.n1.sealing.open_from(offer.session, key));
+    CHECK_FALSE(talk.take(offer, at));
+    CHECK(two.n1.sealing.open_from(offer.session, key));
+}
