@@ -49,8 +49,11 @@ bool guard::take_over_former() {
         log("the guard before this one ended without a keeper");
         take_over_kept(all);
     } else if (record && !end_leftovers(record->identity)) {
-        log("processes of the guard before this one do not end: what they belong to can't be started");
-        return false;
+        // Their packages can start nowhere until this machine has booted.
+        identity_ = record->identity;
+        now_us_ = boot_time_us();
+        end_node("processes of packages from before the last stop survive SIGKILL");
+        return true;
     }
     if (record && record->identity != identity_) {
         groups_.open(record->identity);

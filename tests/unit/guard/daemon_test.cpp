@@ -86,8 +86,9 @@ TEST_CASE("told to shut down, the guard ends with everything it started") {
     CHECK_FALSE(is_alive(left));
 }
 
-TEST_CASE("a process that survives SIGKILL does not keep the guard from ending") {
-    real_guard g;
+TEST_CASE("a process that survives SIGKILL does not keep the guard from ending, and the next one resets the node") {
+    reset_script reset;
+    real_guard g({"--reset-command", reset.path()});
     g.connect();
     line_pipe pids(g.path("pids"));
     g.run("echo $$ > " + pids.path() + "; exec sleep 1000", {.package = "web"});
@@ -96,6 +97,8 @@ TEST_CASE("a process that survives SIGKILL does not keep the guard from ending")
     g.send(shut_down{});
     g.crash_daemon();
     CHECK(g.wait_for_end() == 1);
+    g.start();
+    CHECK(reset.called->read_line().ends_with("survive SIGKILL"));
     ::ptrace(PTRACE_DETACH, held, nullptr, nullptr);
 }
 
