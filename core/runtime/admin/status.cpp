@@ -84,7 +84,7 @@ private:
     }
 
     [[nodiscard]] bool has_no_news_of(node_id id) const {
-        return (id != core_.self() && (!is_fresh() || is_unheard(id))) || core_.reports_wait(id, now_);
+        return id != core_.self() && (!is_fresh() || is_unheard(id) || core_.reports_wait(id, now_));
     }
 
     // A leader with a quorum is heard: what this node knows of the others is of now.
@@ -320,7 +320,7 @@ private:
     [[nodiscard]] std::string end_seen_here(const cluster::package_state& item, const std::string& instance) const {
         if (!item.active() || item.owner != core_.self() || item.owner_boot.machine != core_.boot().machine) return {};
         bool over = core_.here().is_over(instance, item.generation);
-        if (!over && is_fresh()) return {};
+        if (!over && is_fresh() && !core_.reports_wait(item.owner, now_)) return {};
         auto found = core_.here().runners().find(instance);
         if (found == core_.here().runners().end() || found->second.generation() != item.generation)
             return over ? "halted" : "";
