@@ -161,7 +161,7 @@ public:
         look_at_unit_files();
         // The kernel's table names a mount that has no unit file, and any user may choose those words.
         if (found_.refusal.empty() && unit_.one("Id").ends_with(".mount") && !unit_.one("FragmentPath").empty())
-            found_.refusal = guard::against_mounting(unit_.one("Type"), unit_.one("What"), unit_.one("Options"));
+            found_.refusal = against_the_mount();
         if (wants_doubts_) look_at_other_paths();
         read_environment();
         for (const auto& [key, commands] : unit_.commands)
@@ -243,6 +243,15 @@ private:
         });
     }
 
+    // With a link in place of the source, a user could have any of root's directories or disks mounted.
+    [[nodiscard]] std::string against_the_mount() const {
+        const auto source = unit_.one("What");
+        const bool is_local = source.starts_with('/') && !source.starts_with("//");
+        if (auto wrong = is_local ? against_way_to(source) : ""; !wrong.empty())
+            return "root mounts " + source + ", and " + wrong + ". Let root own the directories above it";
+        return guard::against_mounting(unit_.one("Type"), source, unit_.one("Options"));
+    }
+
     void look_at_mount() {
         const auto source = unit_.one("What");
         doubt_way_to(source);
@@ -259,16 +268,18 @@ private:
     }
 
     // The place itself may be a user's. But no user may put a link there, nor where a link of root's leads.
-    void doubt_way_to(std::filesystem::path place) {
+    [[nodiscard]] std::string against_way_to(std::filesystem::path place) const {
         std::error_code no_link;
         for (int links_left = 40; links_left >= 0 && !no_link; --links_left) {  // as many as Linux follows
-            if (auto who = writer_of(place.parent_path()); !who.empty()) {
-                found_.doubt = who.append(" may change ") += place;
-                return;
-            }
-            place = place.parent_path() / std::filesystem::read_symlink(place, no_link);
             if (!place.has_filename()) place = place.parent_path();
+            if (auto who = writer_of(place.parent_path()); !who.empty()) return who.append(" may change ") += place;
+            place = place.parent_path() / std::filesystem::read_symlink(place, no_link);
         }
+        return {};
+    }
+
+    void doubt_way_to(const std::filesystem::path& place) {
+        if (auto wrong = against_way_to(place); !wrong.empty()) found_.doubt = std::move(wrong);
     }
 
     void read_environment() {

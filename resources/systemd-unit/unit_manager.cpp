@@ -228,7 +228,8 @@ void unit_manager::add_drop_in(const std::string& unit, const std::string& name,
     out << text;
     out.close();
     if (!out) throw std::runtime_error(file.string() + " can't be written");
-    must_reload_ = true;
+    // An instance of a template is read when it is made.
+    if (unit.find("@.") == std::string::npos) written_.emplace_back(unit, file);
 }
 
 bool unit_manager::has_drop_in(const std::string& unit, const std::string& name) {
@@ -239,8 +240,16 @@ void unit_manager::remove_drop_in(const std::string& unit, const std::string& na
     if (::unlink(drop_in_of(unit, name).c_str()) == 0) over_upgrades([&] { reload(); });
 }
 
+// A reload takes time, and the owner of a file that a generator reads can stall it. Mostly none is needed: systemd
+// forgets a unit that is down and that no other one names, and reads its files anew.
 void unit_manager::load_drop_ins() {
-    if (std::exchange(must_reload_, false)) over_upgrades([&] { reload(); });
+    const auto written = std::exchange(written_, {});
+    if (!written.empty()) idle_.clear();
+    auto is_loaded = [this](const auto& item) {
+        const auto told = units::ask_for_settings(bus_.get(), item.first);
+        return told && units::has_word(told->all("DropInPaths"), item.second);
+    };
+    if (!std::all_of(written.begin(), written.end(), is_loaded)) over_upgrades([&] { reload(); });
 }
 
 void unit_manager::reload() {

@@ -108,7 +108,7 @@ private:
     std::unique_ptr<sd_bus, sd_bus* (*)(sd_bus*)> bus_;
     std::map<std::string, units::settings> idle_;  // see if_idle()
     units::unit_holder holder_;
-    bool must_reload_ = false;
+    std::vector<std::pair<std::string, std::string>> written_;  // units, and drop-ins that systemd may not have read
 };
 
 }  // namespace mainstay::systemd_unit

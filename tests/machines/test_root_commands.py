@@ -40,6 +40,8 @@ REFUSED = {
     "latin": {"latin.service": f"[Service]\nExecStart={HIS} caf\\xe9\n"},
     "near": {"near.service": "[Unit]\nOnFailure=latin.service\n" + HARMLESS},
     "fused.mount": {"fused.mount": "[Mount]\nWhat=bucket\nType=fuse.his-tool\n"},
+    "srv.mount": {"srv.mount": "[Mount]\nWhat=/var/lib/app/public\nWhere=/srv\nOptions=bind\n"},
+    "link.mount": {"link.mount": "[Mount]\nWhat=/media/link\nOptions=bind\n"},
     "mixed.socket": {"mixed.socket": f"[Socket]\nListenStream=9001\nUser=postgres\nExecStartPre=+{HIS}\n",
                      "mixed.service": AS_USER},
     "group": {"group.service": HARMLESS + "Group=postgres\nRuntimeDirectory=g\nRuntimeDirectoryMode=0775\n"
@@ -64,7 +66,6 @@ WARNED_OF = {
     "profile": {"profile.service": AS_USER + "ExecStartPre=+/bin/bash -lc true\n"},
     "mounts": {"mounts.service": "[Unit]\nRequiresMountsFor=/mnt\n[Service]\nExecStart=/mnt/server\n",
                "mnt.mount": "[Mount]\nWhat=/var/lib/app\nWhere=/mnt\nOptions=bind\n"},
-    "srv.mount": {"srv.mount": "[Mount]\nWhat=/var/lib/app/public\nWhere=/srv\nOptions=bind\n"},
     "var-lib-app-m.mount": {"var-lib-app-m.mount": "[Mount]\nWhat=/opt\nOptions=bind\n"},
     "image.mount": {"image.mount": "[Mount]\nWhat=/opt/image\nOptions=loop\n"},
     "layers.mount": {"layers.mount": "[Mount]\nWhat=overlay\nOptions=lowerdir=/opt:/var/lib/app/low\n"},
@@ -78,7 +79,6 @@ WARNED_OF = {
                "escape": "P=/var/lib/\\app/server\n"},
     "pid": {"pid.service": AS_USER + "PIDFile=/var/lib/app/run/pid\n"},
     "pid-link": {"pid-link.service": AS_USER + "PIDFile=/media/link/pid\n"},
-    "link.mount": {"link.mount": "[Mount]\nWhat=/media/link\nOptions=bind\n"},
     "cell": {"cell.service": AS_USER + "RootDirectory=/var/lib/app\n"},
     "home": {"home.service": AS_USER + "WorkingDirectory=~\nExecStartPre=+/bin/true\n"},
 }

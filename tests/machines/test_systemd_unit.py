@@ -39,6 +39,8 @@ class SystemdUnit(MachinesCase):
         typo = "(cat web.conf; echo service_name s; echo service_cmd /opt/nope) >t.conf; hactl package change t.conf"
         self.assertIn("error: service_cmd: /opt/nope is missing on node1", self.refused("node1", typo))
         self.the_end_of_a_unit_is_an_event()
+        # postgres could do this. Each reload of systemd would then wait 90 s for a generator.
+        self.on("node2", "mkdir /etc/postgresql/15/x; cd $_; touch postgresql.conf; mkfifo start.conf")
         # The machine shuts down: no deadlock, and the database is closed in good order.
         self.on("node1", "systemctl poweroff", check=False)
         self.runs_on("node2", "db")
