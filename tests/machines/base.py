@@ -10,8 +10,14 @@ PACKAGES = ["systemd", "systemd-sysv", "dbus", "iproute2", "iputils-ping", "iput
             "ipmitool", "curl", "postgresql", "nano", "libboost-program-options1.74.0", "libfmt9", "libnl-3-200",
             "libnl-route-3-200", "libsodium23", "libsqlite3-0", "logrotate", "libpam-systemd", "libnss-systemd",
             "e2fsprogs"]
+# These took a quarter of the tests' processor time. Each call of ipmitool reads the names of 60,000 vendors, and each
+# reload of systemd runs all generators.
+IDLE_GENERATORS = "cryptsetup debug getty gpt-auto hibernate-resume integritysetup run system-update veritysetup"
+LIGHTER = ("sed -i '100,$d' usr/share/misc/enterprise-numbers.txt; rm etc/apt/apt.conf.d/70debconf; "
+           f"for name in {IDLE_GENERATORS}; do rm usr/lib/systemd/system-generators/systemd-$name-generator; done")
 # nginx starts at boot, as in Debian. PostgreSQL does not, because it would make every boot slow.
 RECIPE = ["--variant=apt", "--include=" + ",".join(PACKAGES), "--dpkgopt=force-unsafe-io",
+          f'--customize-hook=set -e; cd "$1"; {LIGHTER}',
           '--customize-hook=chroot "$1" systemctl disable postgresql ipmievd apt-daily.timer apt-daily-upgrade.timer']
 
 
