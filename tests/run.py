@@ -30,7 +30,7 @@ def build(directory, targets=()):
     # Configured each time: a folder that got its CMakeLists.txt since then is not noticed by ninja.
     for command in (["cmake", "-G", "Ninja", "-S", ".", "-B", directory],
                     ["ninja", "-C", directory, *targets]):
-        code, out, _ = tally.run(command, 3000)
+        code, out, _ = tally.run(command, spare_time.LIMIT_S)
         if code != 0:
             return Tally(failed=1), tally.tail(out, 100)
     return Tally(passed=1), ""
@@ -98,8 +98,8 @@ def with_sanitizers():
     wrong = sanitized.configure(directory) or sanitized.build(directory, [*pure_programs(directory), "fuzzers"])
     if wrong:
         return Tally(failed=1), wrong
-    result, texts = programs.suite(directory, lambda name: PURE_PROGRAMS.search(name))
-    one, text = simulator(directory, *SANITIZED_SEEDS, 1800)
+    result, texts = programs.suite(directory, lambda name: PURE_PROGRAMS.search(name), spare_time.LIMIT_S)
+    one, text = simulator(directory, *SANITIZED_SEEDS, spare_time.LIMIT_S)
     return result + one + Tally(passed=1), "\n".join([texts, text])
 
 
@@ -107,7 +107,8 @@ def mutations():
     result, text = build(BUILD, ["mainstay-sim-mutations"])
     if result.failed:
         return result, text
-    return counted([f"{BUILD}/bin/mainstay-sim-mutations", "--first", "--seeds", str(MUTATION_SEEDS)], 1800)
+    return counted([f"{BUILD}/bin/mainstay-sim-mutations", "--first", "--seeds", str(MUTATION_SEEDS)],
+                   spare_time.LIMIT_S)
 
 
 def quick_checks():
@@ -129,13 +130,13 @@ def suites(level):
 
 # Of the full tests, beside those above. The simulator is last, because it keeps all cores busy to its end.
 IN_SPARE_TIME = {
-    "the package of the last build": lambda: succeeds(["tests/machines/former.py"], 2000),
+    "the package of the last build": lambda: succeeds(["tests/machines/former.py"], spare_time.LIMIT_S),
     "address and undefined-behaviour sanitizers": with_sanitizers,
     "every deliberate breakage is found": mutations,
     f"checks, with {HEADERS} headers, and clang-tidy on {TIDY_FILES} files at most":
         lambda: counted(["/usr/bin/env", f"MAINSTAY_TIDY_MAX={TIDY_FILES}", f"MAINSTAY_HEADERS_MAX={HEADERS}",
-                         "tests/checks/run.py"], 2400),
-    "simulator": lambda: long_simulator(*SEEDS["full"], 3000),
+                         "tests/checks/run.py"], spare_time.LIMIT_S),
+    "simulator": lambda: long_simulator(*SEEDS["full"], spare_time.LIMIT_S),
 }
 
 

@@ -8,7 +8,6 @@ import subprocess
 from . import tally
 from .tally import Tally
 
-LIMIT_S = 1800  # with sanitizers, a program shares two cores with real daemons and comes last
 ALL_PASSED = re.compile(r"All tests passed \(\d+ assertions? in (\d+) test cases?\)")
 SOME = re.compile(r"test cases:\s+(\d+) \|(.*)")
 
@@ -51,26 +50,26 @@ def count_catch(output):
     return Tally(passed=int(hit.group(1)) - failed, failed=failed)
 
 
-def run_one(command, where):
+def run_one(command, where, limit_s):
     name = os.path.basename(command[0])
     if not os.path.exists(command[0]):
         return Tally(failed=1), f"{name}: not built"
     catch = is_catch(command[0])
-    code, out, _ = tally.run(command, LIMIT_S, cwd=where)
+    code, out, _ = tally.run(command, limit_s, cwd=where)
     result = count_catch(out) if catch else Tally(passed=int(code == 0), failed=int(code != 0))
     if result is None or (code != 0 and not result.failed):
-        return (result or Tally()) + Tally(failed=1), f"{name}: {tally.how_it_ended(code, LIMIT_S)}\n{tally.tail(out)}"
+        return (result or Tally()) + Tally(failed=1), f"{name}: {tally.how_it_ended(code, limit_s)}\n{tally.tail(out)}"
     return result, f"{name}:\n{tally.tail(out)}" if result.failed else ""
 
 
-def suite(build, wanted=lambda name: True):
+def suite(build, wanted=lambda name: True, limit_s=1800):
     """Runs every test program of `build` whose name is wanted. No program at all is a failure: the list is broken."""
     tests = [test for test in listed(build) if wanted(os.path.basename(test[0][0]))]
     if not tests:
         return Tally(failed=1), f"{build}: ctest lists no test program"
     total, texts = Tally(), []
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        for result, text in pool.map(lambda t: run_one(*t), tests):
+        for result, text in pool.map(lambda t: run_one(*t, limit_s), tests):
             total += result
             texts += [text] if text else []
     return total, "\n".join(texts)

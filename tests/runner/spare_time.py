@@ -3,6 +3,9 @@ import contextlib
 import multiprocessing
 import os
 
+# Such work stands still while the other tests use all cores. So its time limit is that of the whole run.
+LIMIT_S = 4500
+
 
 def _give_way():
     os.setsid()

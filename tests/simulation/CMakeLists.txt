@@ -22,6 +22,7 @@ add_executable(mainstay-sim-mutations EXCLUDE_FROM_ALL mutations.cpp
   ../scenarios/forecast.cpp ../scenarios/interpreter.cpp)
 target_include_directories(mainstay-sim-mutations PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_compile_definitions(mainstay-sim-mutations PRIVATE
+  MAINSTAY_FOUND_BY="${CMAKE_CURRENT_SOURCE_DIR}/found-by.txt"
   MAINSTAY_SCENARIOS="${PROJECT_SOURCE_DIR}/tests/scenarios/transcripts")
 target_link_libraries(mainstay-sim-mutations PRIVATE mainstay_mutated Threads::Threads)
 

@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <map>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -61,9 +62,19 @@ finding tell(const std::filesystem::path& file) {
     return seen;
 }
 
+// By the name of a breakage: the transcript that has found it before, or "log".
+std::map<std::string, std::string> read_found_by() {
+    std::map<std::string, std::string> places;
+    std::ifstream in(MAINSTAY_FOUND_BY);
+    for (std::string name, rest; std::getline(in >> name >> std::ws, rest);)
+        if (name != "#") places[name] = rest;
+    return places;
+}
+
 struct search {
     std::uint64_t seeds = 400;
     bool first = false;  // the first finding will do, although a later one may say more
+    std::map<std::string, std::string> found_by;
 };
 
 // The stories first, which cost little; one that breaks an invariant says more than one that only differs.
@@ -105,7 +116,8 @@ finding by_seeds(mutation what, std::uint64_t limit) {
 // The stories of the log alone (tests/unit/consensus), in the program beside this one.
 finding by_log_tests(mutation what) {
     auto program = (std::filesystem::read_symlink("/proc/self/exe").parent_path() / "mainstay-mutated-tests").string();
-    auto command = "MAINSTAY_MUTATION=" + std::string(to_string(what)) + " " + program + " -r compact 2>/dev/null";
+    auto command =
+        "MAINSTAY_MUTATION=" + std::string(to_string(what)) + " " + program + " --abort -r compact 2>/dev/null";
     auto* pipe = ::popen(command.c_str(), "r");
     if (pipe == nullptr) return {};
     std::string text;
@@ -121,6 +133,11 @@ finding by_log_tests(mutation what) {
 
 finding hunt(mutation what, const search& how) {
     mutate(what);
+    if (auto known = how.found_by.find(to_string(what)); known != how.found_by.end()) {
+        auto again =
+            known->second == "log" ? by_log_tests(what) : tell(MAINSTAY_SCENARIOS "/" + known->second + ".txt");
+        if (again.found) return again;
+    }
     auto story = by_stories(how);
     if (story.found && (how.first || story.what != "goes another way")) return story;
     auto log = by_log_tests(what);
@@ -182,6 +199,7 @@ int main(int argc, char** argv) {
             how.seeds = std::strtoull(argv[++i], nullptr, 10);
         } else if (word == "--first") {
             how.first = true;
+            how.found_by = read_found_by();
         } else {
             wanted.push_back(word);
         }
