@@ -44,6 +44,7 @@ class SystemdUnit(MachinesCase):
         # The machine shuts down: no deadlock, and the database is closed in good order.
         self.on("node1", "systemctl poweroff", check=False)
         self.runs_on("node2", "db")
+        self.on("node2", "rm -r /etc/postgresql/15/x")
         self.assertEqual(self.on("node2", QUERY), "42\n")
         self.machines.wait("node1 is off", lambda: not self.machines.has_power("node1"))
         with open(self.machines.root("node1") + "/var/log/postgresql/postgresql-15-main.log") as log:
