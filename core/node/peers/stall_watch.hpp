@@ -3,7 +3,6 @@
 #pragma once
 
 #include <map>
-#include <optional>
 #include <set>
 
 #include "node/turn.hpp"
@@ -45,7 +44,7 @@ private:
     [[nodiscard]] bool is_still_behind(const view& now, node_id id) const;
 
     std::map<node_id, mark> marks_;  // of the nodes that lack entries; for the leader itself, of its commit index
-    std::optional<mark> own_;        // of a follower that lacks entries
+    mark own_{{}, never};            // of a follower that lacks entries
     std::map<node_id, time_point> cleared_at_;  // when this node has last ended the alarm of another one
     log_stall stall_;
     node_id said_by_;
