@@ -240,7 +240,7 @@ std::optional<seals::greeted> seals::hear(std::string_view datagram, time_point 
     auto pause = by_slow_link ? duration{0} : asked_again;
     if (item->kind == says::challenge && is_to_answer(*item, now, pause / 2)) add(answer(*with, *item, now));
     if (key_holders_.size() >= answered_max) key_holders_.clear();
-    out.is_new_holder = !out.answers.empty() && key_holders_.insert(item->half + item->sender).second;
+    out.is_new_holder = !out.answers.empty() && key_holders_.insert(item->asked + item->half + item->sender).second;
     if (item->kind == says::echo) {
         const bool was_known = known_.contains(*session);
         trust(*with, *item, now);

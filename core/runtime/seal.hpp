@@ -189,7 +189,7 @@ private:
     std::map<session_id, window> known_;
     std::map<session_id, challenge> challenged_;
     std::map<bytes, challenge> answered_;  // challenges of others, by their random bytes
-    std::set<bytes> key_holders_;          // by their public half and name
+    std::set<bytes> key_holders_;          // by our session, and their public half and name
     std::set<std::string> shut_out_;       // while this node still uses the former key
     std::uint64_t failures_ = 0;
 };

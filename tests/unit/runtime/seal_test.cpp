@@ -561,6 +561,15 @@ TEST_CASE("each daemon that gets the session's key is told of, also under the na
     }
 }
 
+TEST_CASE("a daemon that gets the key of a later session is told of again") {
+    pair_of two;
+    two.meet();
+    for (auto* each : {&two.n1, &two.n2}) each->sealing.accept(key_of(2));
+    two.n1.sealing.use_next(session_of(11), now);
+    const auto challenge = two.n2.sealing.hear(two.n1.sealing.hello().back(), now)->answers.front();
+    CHECK(two.n1.sealing.hear(challenge, now)->is_new_holder);
+}
+
 TEST_CASE("a greeting on a link that lacks its sender uses nothing up, and each new session is told") {
     pair_of two;
     const std::vector<std::string> others{"n0", "n3"};
