@@ -26,6 +26,16 @@ class BadMoments(MachinesCase):
         self.power_off("node2")
         self.runs_on("node1", "app")
 
+    def test_an_upgrade_does_not_wait_for_a_unit_that_systemd_restarts(self):
+        self.form_as_the_readme_says()
+        self.machines.write("node1", "/etc/systemd/system/app.service", SLOW_UNIT + "TimeoutStartSec=infinity\n")
+        self.machines.write("node1", "/root/app.conf", "package_name app\nnode_name node1\nresource_name r\n"
+                                                       "resource_plugin systemd-unit\nresource_param unit app\n")
+        self.on("node1", "hactl package add app.conf; touch /run/slow; systemctl restart --no-block app")
+        self.until("node1", "systemctl show -p SubState app", "start-pre")
+        self.on("node1", "timeout 60 dpkg -i mainstay_0*.deb >/tmp/said 2>&1 || { cat /tmp/said; false; }")
+        self.assertNotIn("detached", self.on("node1", "hactl status", check=False))
+
     def test_an_upgrade_that_has_given_up_attaches_later(self):
         self.form_as_the_readme_says()
         steps = "/usr/lib/mainstay/service-steps"
