@@ -302,6 +302,10 @@ void guard::daemon_died() {
     collect_orphans();
     daemon_.channel.reset();
     starts_waiting_.clear();
+    // In a reload or an upgrade no package is watched until the plugin hosts have ended, and a user can hold one.
+    if (detached_ && (daemon_.is_replaced || shutting_down_))
+        for (auto& [request, process] : processes_)
+            if (process->what().package.empty()) process->give_up_at(now_us_ + 2 * shutdown_grace_us);
     daemon_.said_hello = daemon_.ready = daemon_.is_replaced = false;
     if (now_us_ - daemon_.started_us >= healthy_after_us) daemon_.back_off_us = 0;
     auto wait = daemon_.back_off_us == 0 ? 0 : daemon_.back_off_us;

@@ -253,7 +253,7 @@ bool process::is_over(std::int64_t now_us) {
 // package fails and does not wait for ever. The time is long, because a server with much memory is slow to die.
 bool process::gives_up(std::int64_t now_us) {
     constexpr std::int64_t patience_us = 60 * second_us;
-    if (!what_.ends_whole || phase_ != phase::killing) return false;
+    if ((!what_.ends_whole && give_up_us_ == never_us) || phase_ != phase::killing) return false;
     give_up_us_ = std::min(give_up_us_, now_us + patience_us);
     // Slow looks may have used the time up. Then the first one kills, and the next may see processes still dying.
     constexpr int looks_max = 2;

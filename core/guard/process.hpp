@@ -50,6 +50,8 @@ public:
     void end(std::int64_t now_us, duration grace, bool whole_tree);
     // SIGKILL to every member at once.
     void kill_now(std::int64_t now_us);
+    // If it is being killed and still there at that time, it is told as ended.
+    void give_up_at(std::int64_t at_us) { give_up_us_ = at_us; }
 
     [[nodiscard]] const start_process& what() const { return what_; }
     [[nodiscard]] const std::string& mark() const { return mark_; }

@@ -94,7 +94,7 @@ void links::worker::greeted(link& from, std::string_view datagram, time_point no
         return;
     }
     if (heard->by_next) talk.follow(now);
-    if (heard->is_new_holder) tell.log("info", "gives its session key to a new daemon of " + heard->sender);
+    if (heard->is_new_holder) tell.log("info", "gives its session key to a daemon of " + heard->sender);
     if (heard->is_new_session)
         tell.log("info", "accepts a new session of " + heard->sender + " on link " + from.config.name);
     talk.greeted_by(heard->sender);

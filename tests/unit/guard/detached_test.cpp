@@ -4,6 +4,7 @@
 #include <sched.h>
 #include <signal.h>
 #include <sys/mount.h>
+#include <sys/ptrace.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -318,4 +319,26 @@ TEST_CASE("a stranger who holds the lock of a dead script's output does not keep
     CHECK(holds());
     ::kill(stranger, SIGKILL);
     ::waitpid(stranger, nullptr, 0);
+}
+
+TEST_CASE("a plugin host that survives SIGKILL holds up neither an upgrade nor a reload") {
+    real_guard g;
+    detached_service service(g);
+    line_pipe pids(g.path("pids"));
+    const auto host = g.run("echo $$ > " + pids.path() + "; exec sleep 1000");
+    auto held = static_cast<pid_t>(std::stol(pids.read_line()));
+    REQUIRE(::ptrace(PTRACE_SEIZE, held, nullptr, PTRACE_O_TRACEEXIT) == 0);
+    SECTION("upgrade") {
+        end_guard(g);
+        g.start();
+        CHECK(g.connect().living.size() == 1);
+    }
+    SECTION("reload") {
+        REQUIRE(::kill(g.pid(), SIGRTMIN) == 0);
+        g.connect();
+        g.send(kill_process{host, duration{0}, false});
+        CHECK(g.expect<exited>().request == host);
+    }
+    CHECK(service.say("second") == service.pid);
+    ::ptrace(PTRACE_DETACH, held, nullptr, nullptr);
 }
