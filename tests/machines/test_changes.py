@@ -77,3 +77,10 @@ class Changes(MachinesCase):
                                                 f"priority 1\n{needs_web}")
         self.on("node1", "hactl package add a; hactl package add b; echo failback_policy automatic >>b")
         self.assertIn("hactl package halt a first", self.refused("node1", "hactl package change b"))
+
+    def test_a_new_address_comes_with_a_word_about_the_settings_of_the_server(self):
+        self.form_as_the_readme_says()
+        self.on("node1", "sed -i s/10.77.0.100/10.77.0.110/ web.conf")
+        for more in ("--plan", ""):
+            said = " ".join(self.on("node1", f"hactl package change web.conf {more}").split())
+            self.assertIn("loses address 10.77.0.100, and its servers are not restarted", said)

@@ -163,6 +163,24 @@ problems against_shorter_timeout(const cluster::state& now, const cluster_config
     return found;
 }
 
+// No check notices it if the server stays up and listens on the former address alone.
+problems about_removed_addresses(const cluster::state& now, const configuration& wanted) {
+    problems found;
+    for (const auto& package : wanted.packages) {
+        const auto* before = now.find_package(package.name);
+        const auto item = now.packages.find(package.name);
+        if (before == nullptr || item == now.packages.end() || !item->second.active()) continue;
+        if (package.services.empty() && package.resources.empty() && package.external_scripts.empty()) continue;
+        for (const auto& going : parts_only_in(*before, package))
+            if (going.kind == part_kind::address)
+                found.push_back({problem::level::warning, package.where, "ip_address",
+                                 "package " + package.name + " loses " + name_of(going) +
+                                     ", and its servers are not restarted. If their own settings name that address, "
+                                     "change those on each node, then halt and start the package"});
+    }
+    return found;
+}
+
 std::string first_changes(const json& changes) {
     constexpr std::size_t shown = 5;
     std::string out;
@@ -234,6 +252,7 @@ void compare_with_present(const shared_candidate& c) {
         return r.error(refused, "somebody else has applied another configuration meanwhile: try again");
     add_problems(c->checked, c->files, failing_devices(*now, c->checked.config));
     add_problems(c->checked, c->files, cluster::against_swapped_targets(*now, c->checked.config.cluster));
+    if (c->checked.ok()) add_problems(c->checked, c->files, about_removed_addresses(*now, c->checked.config));
     if (c->checked.ok()) add_problems(c->checked, c->files, nodes_added_with_links(*now, c->checked.config.cluster));
     if (c->checked.ok())
         add_problems(c->checked, c->files, against_shorter_timeout(*now, c->checked.config.cluster, c->looks));
