@@ -95,7 +95,8 @@ std::vector<cluster::command> requests::take_after(std::uint64_t serial) {
 }
 
 bool requests::are_overdue(const view& now) const {
-    if (submissions_.empty() || waits_since_ == never || submitted_to_ != now.raft.leader()) return false;
+    if (now.raft.leads() || submissions_.empty() || waits_since_ == never || submitted_to_ != now.raft.leader())
+        return false;
     return now.at - waits_since_ > stall_limit(now, submitted_to_, submissions_.weight()) && is_led(now) &&
            now.settled();
 }

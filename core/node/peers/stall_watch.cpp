@@ -38,7 +38,8 @@ bool says_that_reports_wait(const view& now, node_id other) {
 // The leader's word about a stall may get lost like its entries. But its beats say how far the log is.
 void stall_watch::look_as_follower(const view& now) {
     const auto* leader = now.raft.leads() ? nullptr : now.heard.find(now.raft.leader());
-    if (leader == nullptr || leader->last.commit <= now.raft.commit() || !is_led(now) || !now.settled())
+    if (leader == nullptr || leader->last.commit <= now.raft.commit() || !is_led(now) || !now.settled() ||
+        is_narrow(now, now.raft.leader()))
         own_.since = never;
     else if (own_.since == never || own_.reached != now.raft.commit())
         own_ = {now.raft.commit(), now.at};
@@ -135,7 +136,7 @@ log_stall stall_watch::known(const view& now) const {
     bool lately = said_by_ && said_by_ == now.raft.leader() && now.at - said_at_ < 3 * now.times.member_timeout;
     if (!is_led(now)) return {};
     if (lately) return stall_;
-    return own_.since < now.at - stall_limit(now, now.raft.leader()) ? log_stall{{now.self.id}} : log_stall{};
+    return own_.since < now.at - usual_limit(now) ? log_stall{{now.self.id}} : log_stall{};
 }
 
 }  // namespace mainstay::node
