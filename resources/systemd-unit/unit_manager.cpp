@@ -223,11 +223,13 @@ void unit_manager::add_drop_in(const std::string& unit, const std::string& name,
     auto file = drop_in_of(unit, name);
     if (has_text(file)) return;
     std::error_code wrong;
+    const bool was_empty = std::filesystem::exists(file, wrong);  // systemd may have read it so
     std::filesystem::create_directories(file.parent_path(), wrong);
     std::ofstream out(file);
     out << text;
     out.close();
     if (!out) throw std::runtime_error(file.string() + " can't be written");
+    if (was_empty) return over_upgrades([&] { reload(); });
     // An instance of a template is read when it is made.
     if (unit.find("@.") == std::string::npos) written_.emplace_back(unit, file);
 }
