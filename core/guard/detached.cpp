@@ -48,7 +48,10 @@ bool guard::take_over_former() {
         for (const auto& item : all.processes) all.outputs.push_back({{}, log_of(item.log_path)});
         log("the guard before this one ended without a keeper");
         take_over_kept(all);
-    } else if (record && !end_leftovers(record->identity)) {
+    } else if (auto left = record ? end_leftovers(record->identity) : leftovers::gone; left == leftovers::unknown) {
+        log("can't see whether the processes of the guard before this one have ended");
+        return false;
+    } else if (left == leftovers::alive) {
         // Their packages can start nowhere until this machine has booted.
         identity_ = record->identity;
         now_us_ = boot_time_us();

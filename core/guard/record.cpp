@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
 #include <cstdio>
 #include <cstring>
 #include <fstream>
@@ -66,12 +67,13 @@ void forget_record(const std::string& run_dir) {
     (void)std::remove((record_in(run_dir) + ".room").c_str());
 }
 
-bool end_leftovers(const std::string& identity) {
-    constexpr int looks_max = 500;
-    constexpr int pace_ms = 20;  // of looking again: who is being killed tells nobody that is not its parent
+leftovers end_leftovers(const std::string& identity) {
+    // A server with much memory is slow to die.
+    const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(60);
+    constexpr int pace_ms = 50;  // of looking again: who is being killed tells nobody that is not its parent
     process_table processes;
     processes.take_over();
-    for (int look = 0; look < looks_max; ++look) {
+    for (int look = 0;; ++look) {
         auto all = processes.look();
         bool alive = !all;
         for (const auto& process : all.value_or(std::vector<process_info>())) {
@@ -79,10 +81,10 @@ bool end_leftovers(const std::string& identity) {
             signal_process(process, SIGKILL);
             alive = true;
         }
-        if (!alive) return true;
+        if (!alive) return leftovers::gone;
+        if (look > 2 && std::chrono::steady_clock::now() >= end) return all ? leftovers::alive : leftovers::unknown;
         (void)::poll(nullptr, 0, pace_ms);
     }
-    return false;
 }
 
 }  // namespace mainstay::guard

@@ -24,7 +24,8 @@ struct guard_record {
 [[nodiscard]] std::optional<guard_record> read_record(const std::string& run_dir);
 void forget_record(const std::string& run_dir);
 
-// Kills all processes with a package mark of that guard. Returns false if one does not die in time.
-[[nodiscard]] bool end_leftovers(const std::string& identity);
+enum class leftovers { gone, alive, unknown };
+// Kills all processes with a package mark of that guard, and waits a minute for their end.
+[[nodiscard]] leftovers end_leftovers(const std::string& identity);
 
 }  // namespace mainstay::guard

@@ -13,7 +13,7 @@
 
 namespace mainstay::guard::testing {
 
-inline constexpr std::chrono::seconds limit{60};  // generous: a loaded machine is no failure
+inline constexpr std::chrono::seconds limit{120};  // generous: a loaded machine is no failure
 
 class real_guard {
 public:
