@@ -52,6 +52,7 @@ public:
     [[nodiscard]] bool takes(const std::string& from, const secret::key& item, time_point now);
     // For each offer and withdrawal. Somebody may hold an older one back, and deliver it over another link.
     [[nodiscard]] bool is_newest(const std::string& from, const std::string& session, std::uint64_t counter);
+    void forget_counter(const std::string& from) { newest_.erase(from); }
     // Frees the place, because the key is now in use or was given up.
     void free() { last_.reset(); }
     [[nodiscard]] bool is_named(std::string_view name) const { return last_ && secret::name_of(*last_) == name; }

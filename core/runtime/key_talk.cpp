@@ -51,6 +51,12 @@ void key_talk::tick(time_point now) {
     if (auto end = watching_.ended(now)) out_.tell(key_use_end{std::move(end->missing)});
 }
 
+void key_talk::greeted_by(const seals::greeted& word) {
+    watching_.answered(word.sender);
+    // A session may be learned a second time. Somebody with the key may have pushed its counter ahead before.
+    if (word.is_new_session) coming_.forget_counter(word.sender);
+}
+
 void key_talk::pong_heard(const seals::opened& pong, time_point asked) {
     auto& known = dates_[pong.sender];
     if (asked > known.at) known = {pong.session, pong.counter, asked};

@@ -90,14 +90,17 @@ void links::worker::greeted(link& from, std::string_view datagram, time_point no
     if (!heard) return note_unreadable(from, now);
     if (std::find(from.names.begin(), from.names.end(), heard->sender) == from.names.end()) {
         auto has_it = [&heard](const auto& on) { return !ends_of(*on, heard->sender).empty(); };
-        if (std::none_of(list.begin(), list.end(), has_it)) unlisted[heard->sender] = now;
+        constexpr std::size_t unlisted_max = 64;
+        if (std::any_of(list.begin(), list.end(), has_it) || unlisted.size() >= unlisted_max) return;
+        if (unlisted.insert_or_assign(heard->sender, now).second)
+            tell.log("info", "link " + from.config.name + ": " + heard->sender + " has the key, and is no node here");
         return;
     }
     if (heard->by_next) talk.follow(now);
     if (heard->is_new_holder) tell.log("info", "gives its session key to a daemon of " + heard->sender);
     if (heard->is_new_session)
         tell.log("info", "accepts a new session of " + heard->sender + " on link " + from.config.name);
-    talk.greeted_by(heard->sender);
+    talk.greeted_by(*heard);
     for (auto& item : list) {
         if (item->slow && !heard->for_slow_links) continue;
         for (const auto& answer : heard->answers)

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "model/value.hpp"
+
 namespace mainstay::runtime {
 
 namespace {
@@ -225,7 +227,7 @@ std::optional<seals::greeted> seals::hear(std::string_view datagram, time_point 
     }
     auto item = text ? decode<greeting>(*text) : std::nullopt;
     auto session = item ? session_from(item->session) : std::nullopt;
-    if (!session) {
+    if (!session || !is_valid_name(item->sender)) {
         ++failures_;
         return std::nullopt;
     }

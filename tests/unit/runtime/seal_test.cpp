@@ -663,3 +663,22 @@ TEST_CASE("a wrong half that somebody has left under a node's name does not keep
     CHECK_FALSE(talk.take(offer, at));
     CHECK(two.n1.sealing.open_from(offer.session, key));
 }
+
+TEST_CASE("a greeting under a name that no node can have is not heard") {
+    pair_of two;
+    CHECK_FALSE(two.n1.sealing.hear(node_at("\x1b[2J\nALARM", 11).sealing.hello().front(), now));
+}
+
+TEST_CASE("a counter that was pushed ahead hides no offer of a key once its session is learned again") {
+    pair_of two;
+    two.meet();
+    int offers = 0;
+    key_talk talk("n1", two.n1.sealing, {.tell = [&offers](const key_news&) { ++offers; }});
+    const auto session = two.n2.sealing.session_now();
+    REQUIRE(talk.take({frame_kind::key_given_up, {}, "n2", session, std::uint64_t{1} << 60}, now));
+    talk.greeted_by({.sender = "n2", .is_new_session = true});
+    talk.pong_heard({frame_kind::pong, {}, "n2", session, 5}, now);
+    const auto key = two.n2.sealing.seal_for("n1", secret::view_of(key_of(2))).value();
+    CHECK(talk.take({frame_kind::key_offered, key, "n2", session, 6}, now));
+    CHECK(offers == 1);
+}
