@@ -112,6 +112,7 @@ private:
     std::optional<std::int64_t> untold_since_us_;  // it is to end, but the look at its tree has not come
     std::int64_t output_until_us_ = never_us;
     std::int64_t give_up_us_ = never_us;
+    std::int64_t sweep_later_us_ = never_us;
 };
 
 }  // namespace mainstay::guard

@@ -416,3 +416,19 @@ TEST_CASE("the guard closes no output that still has a writer, and gives no more
     CHECK(output_of(holders[128]) == "/dev/null");
     for (auto holder : holders) ::kill(holder, SIGKILL);
 }
+
+TEST_CASE("the answer of a check counts although a process with its mark survives SIGKILL") {
+    real_guard g;
+    g.connect();
+    line_pipe pids(g.path("pids"));
+    line_pipe go(g.path("go"));
+    g.run("sleep 1000 & echo $! > " + pids.path() + "; read word < " + go.path(),
+          {.label = "check:web", .package = "web", .ends_whole = true});
+    auto held = static_cast<pid_t>(std::stol(pids.read_line()));
+    REQUIRE(::ptrace(PTRACE_SEIZE, held, nullptr, PTRACE_O_TRACEEXIT) == 0);
+    std::ofstream(go.path()) << "go" << std::endl;
+    const auto end = g.expect<exited>();
+    CHECK(end.exit_code == 0);
+    CHECK_FALSE(end.timed_out);
+    ::ptrace(PTRACE_DETACH, held, nullptr, nullptr);
+}
