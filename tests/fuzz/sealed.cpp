@@ -26,7 +26,7 @@ void join_without_token(const std::string& text) {
 void frame_of_a_known_session(mainstay::runtime::seals& receiver, const std::string& text, mainstay::time_point now) {
     using namespace mainstay;
     const runtime::session other;
-    runtime::seals sender({}, other, "a known node");
+    runtime::seals sender({}, other, "a-known-node");
     const auto asked = receiver.hear(sender.hello().front(), now).value();
     const auto echo = sender.hear(asked.answers.at(0), now).value();
     if (!receiver.hear(echo.answers.at(0), now).value().is_new_session) std::abort();
