@@ -245,7 +245,7 @@ bool process::is_over(std::int64_t now_us) {
         phase_ = phase::killing;
         whole_tree_ = whole_tree_ || !ends_call_;
     }
-    // The check has answered. What survives SIGKILL under its mark may be another user's, and must not fail it.
+    // The result of a check waits only a second, because another user may hold a process that has its mark.
     if (is_check(what_.label) && !timed_out_) {
         sweep_later_us_ = std::min(sweep_later_us_, now_us + second_us);
         unswept_ = now_us >= sweep_later_us_;
