@@ -137,5 +137,8 @@ int main(int argc, char** argv) {
         return 1;
     }
     be_punctual();
-    return mainstay::guard::guard(std::move(options)).run();
+    const int code = mainstay::guard::guard(std::move(options)).run();
+    // A child that was just forked still has the file open. It would keep the lock from the next guard.
+    (void)::flock(lock.get(), LOCK_UN);
+    return code;
 }

@@ -342,3 +342,18 @@ TEST_CASE("a plugin host that survives SIGKILL holds up neither an upgrade nor a
     CHECK(service.say("second") == service.pid);
     ::ptrace(PTRACE_DETACH, held, nullptr, nullptr);
 }
+
+TEST_CASE("the next guard starts, although a child of the last one still has its lock file open") {
+    real_guard g;
+    detached_service service(g);
+    const unique_fd guard(static_cast<int>(::syscall(SYS_pidfd_open, g.pid(), 0)));
+    unique_fd copy;
+    std::error_code closed;
+    for (const auto& file : std::filesystem::directory_iterator("/proc/" + std::to_string(g.pid()) + "/fd"))
+        if (std::filesystem::read_symlink(file, closed).filename() == "guard.lock")
+            copy.reset(static_cast<int>(::syscall(SYS_pidfd_getfd, guard.get(), std::stoi(file.path().filename()), 0)));
+    REQUIRE(copy);
+    end_guard(g);
+    g.start();
+    CHECK(g.connect().living.size() == 1);
+}
