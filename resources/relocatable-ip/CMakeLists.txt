@@ -1,2 +1,2 @@
 mainstay_plugin(relocatable-ip relocatable_ip.cpp address.cpp kernel.cpp packets.cpp announcer.cpp probe.cpp
-  LINK mainstay_plugin_kit PkgConfig::LIBNL_ROUTE Threads::Threads)
+  former_addresses.cpp LINK mainstay_plugin_kit PkgConfig::LIBNL_ROUTE Threads::Threads)

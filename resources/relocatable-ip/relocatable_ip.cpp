@@ -15,6 +15,7 @@
 #include "address.hpp"
 #include "announcer.hpp"
 #include "base/address_words.hpp"
+#include "former_addresses.hpp"
 #include "kernel.hpp"
 #include "probe.hpp"
 
@@ -73,8 +74,11 @@ public:
         subnet_ = *subnet;
         if (!subnet_.contains(address_))
             throw sdk::refused("address " + params_.text("address") + " is not in subnet " + params_.text("subnet"));
-        if (const char* folder = std::getenv("MAINSTAY_RUN_DIR"))  // NOLINT(concurrency-mt-unsafe): nobody sets one
+        if (const char* folder = std::getenv("MAINSTAY_RUN_DIR")) {  // NOLINT(concurrency-mt-unsafe): nobody sets one
             note_ = std::string(folder) + "/address-" + ip::to_string(address_);
+            const auto package = setup.instance.substr(0, setup.instance.find('/'));
+            former_ = ip::former_addresses(std::string(folder) + "/former-addresses-" + package);
+        }
         serves_ = started_ = ::access(note_.c_str(), F_OK) == 0;
         if (!params_.has("gateway")) return;
         gateway_ = ip::parse_address(params_.text("gateway"));
@@ -119,7 +123,7 @@ public:
         for (auto there = find_address(); there && (started_ || !there->foreign); there = find_address()) {
             if (auto text = kernel_.remove(*there); !text.empty()) return {sdk::outcome::unknown, describe(text)};
         }
-        started_ = false;
+        if (std::exchange(started_, false)) former_.add(address_);
         ::unlink(note_.c_str());
         return {sdk::outcome::ok, {}};
     }
@@ -144,6 +148,10 @@ public:
             if (serves_) announcer_.renew(address_, link.index, link.hardware);
             if (auto other = other_owner(link); !other.empty())
                 return {sdk::outcome::unknown, describe("is here, but " + other + mainstay::has_address_too)};
+            if (auto stranded = former_.stranded_listener(address_, kernel_); !stranded.empty())
+                return {sdk::outcome::unknown,
+                        describe("is here, but a server still listens on the former address " + stranded +
+                                 ". Correct its settings on each node, then halt and start the package")};
             return {sdk::outcome::ok, {}, {{"interface", link.name}}};
         }
         return {sdk::outcome::unknown, describe("was on an interface that just went away")};
@@ -253,6 +261,7 @@ private:
     std::optional<ip::address> gateway_;
     bool started_ = false;  // started and not stopped since, so the address here is the package's
     bool serves_ = false;   // the same, but an address that was only found here is not announced
+    ip::former_addresses former_;
     ip::kernel kernel_;
     ip::frame_sender sender_;
     ip::announcer announcer_{sender_};

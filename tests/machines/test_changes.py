@@ -80,7 +80,14 @@ class Changes(MachinesCase):
 
     def test_a_new_address_comes_with_a_word_about_the_settings_of_the_server(self):
         self.form_as_the_readme_says()
+        listen = "echo 'server { listen 10.77.0.%d:81; }' >/etc/nginx/conf.d/more.conf; nginx -s reload"
+        self.on("node1", listen % 100)
+        self.until("node1", "ss -ltn", "10.77.0.100:81")
         self.on("node1", "sed -i s/10.77.0.100/10.77.0.110/ web.conf")
         for more in ("--plan", ""):
             said = " ".join(self.on("node1", f"hactl package change web.conf {more}").split())
             self.assertIn("loses address 10.77.0.100, and its servers are not restarted", said)
+        self.until("node2", "hactl status --json", "still listens on the former address 10.77.0.100, TCP port 81")
+        self.on("node1", f"systemctl reload mainstay; {listen % 110}")
+        self.until("node2", "hactl status --json | grep -c 'still listens'", "0")
+        self.runs_on("node1")
