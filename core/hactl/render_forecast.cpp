@@ -72,7 +72,8 @@ std::string packages(const json& forecast, const console& to) {
 std::string doubts_in(const json& forecast) {
     std::string out;
     for (const auto& entry : member(forecast, "entries"))
-        if (text_of(entry, "kind") == "package_failed" && text_of(entry, "severity") == "warning")
+        if (text_of(entry, "kind") == "package_failed" && text_of(entry, "severity") == "warning" &&
+            out.find(text_of(entry, "text")) == std::string::npos)
             out += "The " + text_of(entry, "text") + ". ";
     return out;
 }

@@ -18,6 +18,21 @@ using cluster::node_status;
 using cluster::package_phase;
 using cluster::report;
 
+namespace {
+
+// Another node that has an address of the package in its own settings. It answers the probe before the start.
+node_id holder_of_address(const cluster::state& known, const std::string& package, node_id starter) {
+    for (const auto& [id, node] : known.nodes) {
+        const auto alarm = known.alarms.find(cluster::stray_alarm(package, node.name));
+        if (id == starter || node.status != node_status::up || alarm == known.alarms.end()) continue;
+        const auto& text = alarm->second.text;
+        if (text.ends_with(cluster::stray_blocks_start) && !cluster::tells_of_stray_disk(text)) return id;
+    }
+    return {};
+}
+
+}  // namespace
+
 bool forecaster::alive(node_id node) const {
     auto found = state_.nodes.find(node);
     return found != state_.nodes.end() && found->second.status == node_status::up && !dead_.contains(node);
@@ -104,14 +119,18 @@ void forecaster::work(const std::string& name, const cluster::package_state& ite
         bool awaits = !item.maintained && std::any_of(missing.begin(), missing.end(), [](const auto& lack) {
             return lack.what == report::during_resource_down;
         });
-        if (!awaits) {
+        const auto holder = holder_of_address(state_, name, item.owner);
+        if (!awaits && !holder) {
             if (!begun_.emplace(name, item.generation, item.phase).second) return;
             next.when = later(item.start_took, "start " + name);
             tell_doubts(name, item.owner);
         } else {
-            if (!config.run_script_timeout) return;
             // This schedules the timeout, not the end of the start. The start is looked at again then.
             if (!begun_.emplace(name, item.generation, package_phase::down).second) return;
+            if (holder)
+                tell("the start of " + name + " waits while " + state_.node_name(holder) + " has its address by itself",
+                     "address_not_added", "alarm", item.owner);
+            if (!config.run_script_timeout) return;
             next.what = pending::kind::start_timeout;
             next.when = later(*config.run_script_timeout);
         }

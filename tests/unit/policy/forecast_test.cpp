@@ -244,3 +244,14 @@ TEST_CASE("a new configuration, and the first one of a cluster that nobody has f
     CHECK_FALSE(package(*first, "db").interrupted);
     CHECK_FALSE(policy::foresee_first("nonsense"));
 }
+
+TEST_CASE("a start waits for an address that another node has by itself") {
+    forecast_lab lab;
+    lab.run("web", n1);
+    REQUIRE(lab.say(cluster::cluster_event{
+                        n3, "web", cluster::stray_event, "alarm", {{"target", "n3"}, {"said", "10.77.0.100, on eth0"}}})
+                .accepted);
+    auto seen = lab.see({policy::node_fails{n1}});
+    CHECK_THAT(timeline(seen), Catch::Contains("the start of web waits while n3 has its address"));
+    CHECK(seen.after.packages.at("web").phase == cluster::package_phase::starting);
+}
