@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "model/links_in_use.hpp"
 #include "model/syntax/changes.hpp"
 #include "model/timing.hpp"
 #include "model/value.hpp"
@@ -51,6 +52,23 @@ bool keeps_pin(const package_config* package, const configuration& wanted, const
     return stays && package->may_run_on(node);
 }
 
+problems about_removed_addresses(const state& now, const configuration& wanted) {
+    problems found;
+    for (const auto& package : wanted.packages) {
+        const auto* before = now.find_package(package.name);
+        const auto item = now.packages.find(package.name);
+        if (before == nullptr || item == now.packages.end() || !item->second.active()) continue;
+        if (package.services.empty() && package.resources.empty() && package.external_scripts.empty()) continue;
+        for (const auto& going : parts_only_in(*before, package))
+            if (going.kind == part_kind::address)
+                found.push_back({problem::level::warning, package.where, "ip_address",
+                                 "package " + package.name + " loses " + name_of(going) +
+                                     ", and its servers are not restarted. If their own settings name that address, "
+                                     "change those on each node, then halt and start the package"});
+    }
+    return found;
+}
+
 }  // namespace
 
 std::vector<std::string> effects_on_packages(const state& now, const configuration& wanted) {
@@ -80,6 +98,17 @@ std::vector<std::string> effects_on_packages(const state& now, const configurati
         list.push_back("cluster: a failover without a fence still waits for the former lease_halt_timeout " +
                        duration_text(former) + ", until hactl cluster halt and hactl cluster run");
     return list;
+}
+
+problems warnings_of_change(const state& now, const configuration& wanted) {
+    auto found = about_removed_addresses(now, wanted);
+    if (!now.formed() || !links_are_replaced(now.config.cluster, wanted.cluster)) return found;
+    for (const auto& node : wanted.cluster.nodes)
+        if (const auto id = now.find_node(node.name); id && now.nodes.at(id).status != node_status::up)
+            found.push_back({problem::level::warning, node.where, "node_name",
+                             node.name + " is not up, and will not learn of the new heartbeat links. Copy the new "
+                                         "cluster.conf to it before you start its service"});
+    return found;
 }
 
 }  // namespace mainstay::cluster

@@ -101,9 +101,10 @@ problems taken_from_older(const admin_request& r, const std::vector<named_text>&
     return found;
 }
 
-// Returns the newest alarm about this device, or null. It ignores what a node has reported that is not up any more,
+// Returns the newest alarms about this device. It ignores what a node has reported that is not up any more,
 // because the device may have been repaired since.
-const cluster::alarm* alarm_about(const cluster::state& now, const stonith_device& device) {
+std::vector<const cluster::alarm*> alarms_about(const cluster::state& now, const stonith_device& device) {
+    constexpr std::size_t alarms_max = 4;
     std::vector<std::string> subjects{cluster::wrong_device_alarm(device.name, "")};
     for (const auto& [id, node] : now.nodes) {
         subjects.push_back(cluster::wrong_device_alarm(device.name, node.name));
@@ -113,13 +114,12 @@ const cluster::alarm* alarm_about(const cluster::state& now, const stonith_devic
         for (const auto& [other, target] : now.nodes)
             subjects.push_back(cluster::device_alarm(device.name, node.name, target.name));
     }
-    const cluster::alarm* newest = nullptr;
-    for (const auto& subject : subjects) {
-        auto found = now.alarms.find(subject);
-        if (found != now.alarms.end() && (newest == nullptr || newest->since < found->second.since))
-            newest = &found->second;
-    }
-    return newest;
+    std::vector<const cluster::alarm*> standing;
+    for (const auto& subject : subjects)
+        if (auto found = now.alarms.find(subject); found != now.alarms.end()) standing.push_back(&found->second);
+    std::sort(standing.begin(), standing.end(), [](auto* one, auto* other) { return one->since > other->since; });
+    standing.resize(std::min(standing.size(), alarms_max));
+    return standing;
 }
 
 // A new or changed device is tried. For the others, the cluster's alarms tell what is known.
@@ -128,7 +128,8 @@ problems failing_devices(const cluster::state& now, const configuration& wanted)
     const auto& known = now.config.cluster.stonith;
     for (const auto& device : wanted.cluster.stonith) {
         bool same = std::any_of(known.begin(), known.end(), [&](const auto& one) { return same_values(one, device); });
-        if (const auto* alarm = same ? alarm_about(now, device) : nullptr)
+        if (!same) continue;
+        for (const auto* alarm : alarms_about(now, device))
             checking::add_warning(found, device.where, "stonith_name", "an alarm stands: " + alarm->text);
     }
     return found;
@@ -159,24 +160,6 @@ problems against_shorter_timeout(const cluster::state& now, const cluster_config
                 found, node.where, "member_timeout",
                 node.name + " does not answer in time, so it may miss the shorter timeout and be fenced",
                 "first repair that node's links (see hactl status), or stop its service");
-    }
-    return found;
-}
-
-// No check notices it if the server stays up and listens on the former address alone.
-problems about_removed_addresses(const cluster::state& now, const configuration& wanted) {
-    problems found;
-    for (const auto& package : wanted.packages) {
-        const auto* before = now.find_package(package.name);
-        const auto item = now.packages.find(package.name);
-        if (before == nullptr || item == now.packages.end() || !item->second.active()) continue;
-        if (package.services.empty() && package.resources.empty() && package.external_scripts.empty()) continue;
-        for (const auto& going : parts_only_in(*before, package))
-            if (going.kind == part_kind::address)
-                found.push_back({problem::level::warning, package.where, "ip_address",
-                                 "package " + package.name + " loses " + name_of(going) +
-                                     ", and its servers are not restarted. If their own settings name that address, "
-                                     "change those on each node, then halt and start the package"});
     }
     return found;
 }
@@ -252,7 +235,7 @@ void compare_with_present(const shared_candidate& c) {
         return r.error(refused, "somebody else has applied another configuration meanwhile: try again");
     add_problems(c->checked, c->files, failing_devices(*now, c->checked.config));
     add_problems(c->checked, c->files, cluster::against_swapped_targets(*now, c->checked.config.cluster));
-    if (c->checked.ok()) add_problems(c->checked, c->files, about_removed_addresses(*now, c->checked.config));
+    if (c->checked.ok()) add_problems(c->checked, c->files, cluster::warnings_of_change(*now, c->checked.config));
     if (c->checked.ok()) add_problems(c->checked, c->files, nodes_added_with_links(*now, c->checked.config.cluster));
     if (c->checked.ok())
         add_problems(c->checked, c->files, against_shorter_timeout(*now, c->checked.config.cluster, c->looks));

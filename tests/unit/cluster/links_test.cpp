@@ -2,6 +2,7 @@
 // ones.
 #include <algorithm>
 
+#include "cluster/change_effects.hpp"
 #include "cluster/staying.hpp"
 #include "support/small_cluster.hpp"
 
@@ -81,4 +82,14 @@ TEST_CASE("who stays the longest has the votes") {
     CHECK(cluster::has_left(lab.state, n3));
     CHECK(cluster::describe(lab.state, lab.last, lab.last_outcome).event == "node_left");
     CHECK_FALSE(cluster::has_left(lab.state, n1));
+}
+
+TEST_CASE("a change of the heartbeat links names the node that needs the new file") {
+    auto lab = newest();
+    auto wanted = lab.state.config;
+    wanted.cluster.heartbeat_port = 406;
+    CHECK(cluster::warnings_of_change(lab.state, wanted).empty());
+    lab.lose(n3);
+    CHECK(cluster::warnings_of_change(lab.state, lab.state.config).empty());
+    CHECK(cluster::warnings_of_change(lab.state, wanted).at(0).message.starts_with("n3 is not up"));
 }
