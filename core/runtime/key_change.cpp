@@ -139,8 +139,7 @@ result<void> key_change::keep() {
     if (::rename(next_file().c_str(), file_.c_str()) != 0)
         return fail(file_ + " can't be written: " + std::strerror(errno));
     // Else a loss of power could bring the former key back.
-    if (unique_fd folder{::open(std::filesystem::path(file_).parent_path().c_str(), O_RDONLY | O_CLOEXEC)})
-        (void)::fsync(folder.get());
+    if (auto kept = secret::sync_directory_of(file_); !kept) log_("error", kept.error().message);
     remove_next(next_file());
     if (auto key = secret::read_key_file(file_)) in_use_ = secret::name_of(*key);
     log_("info", "the cluster has another key");

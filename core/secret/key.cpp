@@ -87,11 +87,14 @@ result<void> write_key_file(const std::string& path, const key& item) {
         return why;
     }
     ::close(file);
+    return sync_directory_of(path);
+}
+
+result<void> sync_directory_of(const std::string& path) {
     int folder = ::open(path.substr(0, path.rfind('/') + 1).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (folder < 0) return wrong();
-    bool kept = ::fsync(folder) == 0;
-    ::close(folder);
-    return kept ? result<void>() : wrong();
+    const int error = folder >= 0 && ::fsync(folder) == 0 ? 0 : errno;
+    if (folder >= 0) ::close(folder);
+    return error == 0 ? result<void>() : fail(path + " can't be written: " + std::strerror(error));
 }
 
 std::string new_key_text() {

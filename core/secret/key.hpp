@@ -17,6 +17,8 @@ using key = std::array<unsigned char, 32>;
 [[nodiscard]] result<key> read_key_file(const std::string& path);
 // Writes atomically; the file is on the disk when this returns. The error names the file.
 [[nodiscard]] result<void> write_key_file(const std::string& path, const key& item);
+// Call this after a rename, so that the new name survives a loss of power.
+[[nodiscard]] result<void> sync_directory_of(const std::string& path);
 // Returns a new key as a line of text. libsodium must be initialised.
 [[nodiscard]] std::string new_key_text();
 
