@@ -274,6 +274,10 @@ TEST_CASE("the next daemon can learn at any moment of a restart that a changed c
     lab.ends("run service:s", 1);
     lab.pass(1);
     CHECK_THAT(lab.told(), Contains("has not since the package was changed"));
+    lab.ends("run ready:s", 0);
+    lab.pass(0);
+    lab.ends("run check:s", 1);
+    for (int i = 0; i < 5; ++i) CHECK(lab.check(1).empty());
 }
 
 TEST_CASE("a ready command that is changed while the service runs is tried at once, and ends nothing") {
