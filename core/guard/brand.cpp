@@ -43,6 +43,24 @@ std::string_view next_word(std::string_view& rest) {
     return word;
 }
 
+// The guard and the package of a brand as one number. No package has the highest, as a limit that is not set.
+constexpr std::uint64_t no_owner = std::uint64_t{1} << (guard_bits + package_bits);
+std::uint64_t owner_of(std::uint64_t brand) { return brand == 0 ? no_owner : brand >> process_bits; }
+
+// As microseconds, the lowest seal is more than a hundred years.
+std::uint64_t seal_of(std::uint64_t brand) { return (std::uint64_t{1} << 52U) - owner_of(brand); }
+
+// The soft limit. Nothing if it is "unlimited".
+std::optional<std::uint64_t> read_limit(std::string_view limits, std::string_view title) {
+    auto line = limits.find(title);
+    if (line == std::string_view::npos) return std::nullopt;
+    limits.remove_prefix(line + title.size());
+    limits.remove_prefix(std::min(limits.find_first_not_of(' '), limits.size()));
+    std::uint64_t value = 0;
+    const bool is_number = std::from_chars(limits.data(), limits.data() + limits.size(), value).ec == std::errc();
+    return is_number ? std::optional(value) : std::nullopt;
+}
+
 // The numbers of system calls depend on the architecture. All of these store the low half of an argument first.
 #if defined(__x86_64__)
 constexpr std::uint32_t architecture = AUDIT_ARCH_X86_64;
@@ -55,9 +73,9 @@ constexpr std::uint32_t architecture = 0;  // the filter matches no call
 #endif
 
 // pam_limits sets every limit anew in su and runuser (Debian 12), and that would erase the brand. This filter is
-// inherited, and makes each change of that one limit do nothing. The change seems to work, because pam_limits may
+// inherited, and makes each change of our two limits do nothing. The change seems to work, because pam_limits may
 // refuse the session otherwise. The C library sets all limits with prlimit64(pid, resource, new, old).
-void keep_brand() {
+bool keep_brand() {
     constexpr std::uint16_t load = BPF_LD | BPF_W | BPF_ABS;
     constexpr std::uint16_t if_equal = BPF_JMP | BPF_JEQ | BPF_K;  // the two numbers are lines to skip: if so, if not
     constexpr std::uint16_t answer = BPF_RET | BPF_K;
@@ -65,10 +83,11 @@ void keep_brand() {
     constexpr std::uint32_t new_limit = resource + sizeof(std::uint64_t);
     sock_filter lines[] = {
         {load, 0, 0, offsetof(seccomp_data, arch)},
-        {if_equal, 0, 9, architecture},
+        {if_equal, 0, 10, architecture},
         {load, 0, 0, offsetof(seccomp_data, nr)},
-        {if_equal, 0, 7, SYS_prlimit64},
+        {if_equal, 0, 8, SYS_prlimit64},
         {load, 0, 0, resource},
+        {if_equal, 1, 0, RLIMIT_RTTIME},
         {if_equal, 0, 5, RLIMIT_LOCKS},
         {load, 0, 0, new_limit},  // a null pointer means that the call only reads
         {if_equal, 0, 2, 0},
@@ -80,7 +99,8 @@ void keep_brand() {
     const sock_fprog filter{static_cast<unsigned short>(std::size(lines)), lines};
     // Without the flag, kernels before 5.16 slow the package down to protect it like a sandbox. The call needs
     // CAP_SYS_ADMIN, because the other way, no_new_privs, would break the package's set-user-id programs.
-    (void)::syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW, &filter);
+    return ::syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW, &filter) == 0 &&
+           architecture != 0;
 }
 
 }  // namespace
@@ -116,21 +136,20 @@ bool brand_fits(std::uint64_t brand, std::uint64_t asked) {
 }
 
 void take_brand(std::uint64_t brand) {
-    if (brand == 0) return;
     // Where that is not allowed the mark in the environment stands alone.
-    const rlimit limit{brand, brand};
-    if (::setrlimit(RLIMIT_LOCKS, &limit) == 0) keep_brand();
+    const auto locks = brand == 0 ? RLIM_INFINITY : brand;
+    if (const rlimit limit{locks, locks}; ::setrlimit(RLIMIT_LOCKS, &limit) != 0 || !keep_brand()) return;
+    // A limit that the administrator has set stays. The filter does not stop this older system call.
+    if (rlimit before{}; ::getrlimit(RLIMIT_RTTIME, &before) != 0 || before.rlim_cur != RLIM_INFINITY) return;
+    const rlimit seal{seal_of(brand), seal_of(brand)};
+    (void)::syscall(SYS_setrlimit, RLIMIT_RTTIME, &seal);
 }
 
-std::uint64_t read_brand(std::string_view limits) {
-    constexpr std::string_view title = "Max file locks";
-    auto line = limits.find(title);
-    if (line == std::string_view::npos) return 0;
-    limits.remove_prefix(line + title.size());
-    limits.remove_prefix(std::min(limits.find_first_not_of(' '), limits.size()));
-    std::uint64_t value = 0;  // stays 0 when it is "unlimited"
-    std::from_chars(limits.data(), limits.data() + limits.size(), value);
-    return value;
+brand_limits::brand_limits(std::string_view text)
+    : locks_(read_limit(text, "Max file locks")), seal_(read_limit(text, "Max realtime timeout")) {}
+
+bool brand_limits::allow(std::uint64_t claimed) const {
+    return !seal_ || (*seal_ >= seal_of(claimed) && (!locks_ || *locks_ >> process_bits >= owner_of(claimed)));
 }
 
 }  // namespace mainstay::guard

@@ -3,6 +3,10 @@
 // inherited, whatever a process does to its session, parent or environment. Linux has ignored the limit for file locks
 // (RLIMIT_LOCKS) since 2.4.25, so we use its value to say whose process it is. A seccomp filter keeps su and others
 // from changing that value.
+//
+// Anybody can read a brand and guess a mark. So a second limit (RLIMIT_RTTIME) is the seal: the higher the brand of a
+// package, the lower its seal. Only root can raise a limit. A process that lowers one to another package's value is
+// therefore too low in the other, and can't pass for that package's.
 #pragma once
 
 #include <cstdint>
@@ -29,10 +33,23 @@ inline constexpr std::uint64_t brand_slots = 8192;
 // True if `asked` matches a process with this brand.
 [[nodiscard]] bool brand_fits(std::uint64_t brand, std::uint64_t asked);
 
-// Call this in a child before exec. It brands the child and all processes that the child will start.
+// Call this in a child before exec. It brands the child and all processes that the child will start. With 0
+// they get only a seal, which says that they belong to no package.
 void take_brand(std::uint64_t brand);
 
-// Reads the brand from the text of /proc/PID/limits; 0 = none.
-[[nodiscard]] std::uint64_t read_brand(std::string_view limits);
+// The brand and the seal in the text of /proc/PID/limits.
+class brand_limits {
+public:
+    explicit brand_limits(std::string_view text);
+
+    [[nodiscard]] std::uint64_t brand() const { return locks_.value_or(0); }  // 0 = none
+    [[nodiscard]] bool has_seal() const { return seal_.has_value(); }
+    // False if the seal shows that the process is not of the package with this brand. Earlier builds gave no seals.
+    [[nodiscard]] bool allow(std::uint64_t claimed) const;
+
+private:
+    std::optional<std::uint64_t> locks_;
+    std::optional<std::uint64_t> seal_;
+};
 
 }  // namespace mainstay::guard

@@ -367,6 +367,8 @@ std::string guard::mark_of(const start_process& message) const {
     auto request = message.request.value;
     if (slash != std::string::npos)
         return part_mark(identity_, serves.substr(0, slash), serves.substr(slash + 1)) + std::to_string(request);
+    // A halt of its package must not end it.
+    if (is_validation(message)) return process_mark(identity_, {}, request);
     // An external script can be taken out of a running package. What it has left behind is ended then.
     if (message.label.starts_with("external_"))
         return part_mark(identity_, message.package, message.label) + std::to_string(request);
@@ -401,7 +403,7 @@ void guard::begin(const start_process& message, std::int64_t give_up_us) {
                       " processes: raise its limit (LimitNOFILE in its unit, or ulimit -Hn)");
     auto mark = mark_of(message);
     launch_request request{message.argv, message.environment, message.directory, message.wants_socket};
-    if (!is_validation(message)) request.brand = brand_of(mark);
+    request.brand = brand_of(mark);
     request.open_files = open_files_;
     request.environment.emplace_back("MAINSTAY_PROCESS", mark);
     if (message.label.starts_with("plugin:")) request.environment.emplace_back("MAINSTAY_RUN_DIR", options_.run_dir);

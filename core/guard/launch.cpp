@@ -138,7 +138,7 @@ void keep_log_variable_safe(char** environment) {
     be_ordinary_for_oom();
     take_own_keyring();
     join_group(request.group);
-    take_brand(request.brand);
+    if (request.brand) take_brand(*request.brand);
     if (request.open_files != 0) (void)limit_open_files(request.open_files);
     if (::chdir(request.directory.c_str()) != 0 || !may_run_as_root(request)) give_up(report_fd);
     keep_log_variable_safe(environment);

@@ -4,6 +4,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,12 +18,12 @@ struct launch_request {
     std::vector<std::string> argv;
     std::vector<std::pair<std::string, std::string>> environment;
     std::string directory = "/";
-    bool wants_socket = false;     // a stream socket pair
-    bool discard_output = false;   // nobody will read the output, and writing must not kill the process
-    std::string group;             // cgroup.procs of the cgroup to join; empty = stay in ours
-    std::uint64_t brand = 0;       // guard/brand.hpp; 0 = none
-    int give = -1;                 // a descriptor of ours that becomes 3, instead of the socket
-    std::uint64_t open_files = 0;  // soft limit of open files; 0 = the same as ours
+    bool wants_socket = false;                // a stream socket pair
+    bool discard_output = false;              // nobody will read the output, and writing must not kill the process
+    std::string group;                        // cgroup.procs of the cgroup to join; empty = stay in ours
+    std::optional<std::uint64_t> brand = {};  // for take_brand
+    int give = -1;                            // a descriptor of ours that becomes 3, instead of the socket
+    std::uint64_t open_files = 0;             // soft limit of open files; 0 = the same as ours
 };
 
 struct launched {

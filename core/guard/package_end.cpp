@@ -70,17 +70,11 @@ void guard::clear_packages() {
         return;
     }
     auto all = *seen;
-    // Asked about a package whatever becomes of it.
-    std::set<std::string> apart;
-    for (const auto& [request, process] : processes_)
-        if (is_validation(process->what()))
-            apart.insert(process_mark(identity_, process->what().package, request.value));
     // Plugin hosts stay, for the next start.
     std::set<pid_t> hosts;
     for (const auto& [request, process] : processes_)
         if (!process->what().serves.empty()) hosts.insert(process->pid());
-    std::erase_if(all,
-                  [&](const auto& process) { return apart.count(process.mark) != 0 || hosts.count(process.pid) != 0; });
+    std::erase_if(all, [&](const auto& process) { return hosts.contains(process.pid); });
     for (auto entry = clearings_.begin(); entry != clearings_.end();) {
         if (looks_.look(entry->second.since()).is_awaited) {
             (entry++)->second.look_later(now_us_ + look_again_us);

@@ -184,8 +184,8 @@ std::set<pid_t> ended_children(const std::string& proc) {
     return found;
 }
 
-// The user of a service can give his processes the marks of another package, but he leaves the control group of his
-// own only through his own systemd: see `below_user`. `group` is "GUARD-PACKAGE", and either name may hold a hyphen.
+// The user of a service can give processes the marks of another package. In the control group of a package only its own
+// marks count. `group` is "GUARD-PACKAGE", and either name may hold a hyphen.
 void drop_foreign_marks(std::string_view group, process_info& process) {
     bool mark_fits = false;
     bool its_brand_fits = false;
@@ -196,21 +196,32 @@ void drop_foreign_marks(std::string_view group, process_info& process) {
     }
     if (!mark_fits) process.mark.clear();
     if (!its_brand_fits) process.brand = 0;
-    // A service has no calls. The marks of a resource are GUARD/PACKAGE/RESOURCE/NUMBER.
-    if (std::count(process.mark.begin(), process.mark.end(), '/') < 3) process.call.clear();
 }
 
-// What the control group of a process says about its marks.
-struct group_seen {
-    bool unknown = false;  // the group could not be read, because the process has gone
+// A user can leave that group with su or systemd-run. Then the seal decides.
+void drop_foreign_marks(const brand_limits& limits, process_info& process) {
+    if (!limits.allow(brand_of(process.mark))) process.mark.clear();
+    if (!limits.allow(process.brand)) process.brand = 0;
+}
+
+// A service has no calls. The marks of plugin hosts are GUARD/PACKAGE/RESOURCE/NUMBER and GUARD//NUMBER.
+bool may_have_calls(const std::string& mark) {
+    return std::count(mark.begin(), mark.end(), '/') >= 3 || mark.find("//") != std::string::npos;
+}
+
+// What says whether the marks of a process count.
+struct origin {
+    bool unknown = false;  // the group or the limits could not be read, because the process has gone
     bool below_user = false;
     std::string package_group;  // "GUARD-PACKAGE", or empty
+    brand_limits limits{""};
 };
 
-group_seen look_at_group(std::string_view group, const std::string& own) {
+origin origin_of(std::string_view group, const std::string& own, std::string_view limits) {
     auto of_packages = own + (own.ends_with('/') ? "mainstay-" : "/mainstay-");
-    group_seen out;
-    out.unknown = group.empty() && !own.empty();
+    origin out;
+    out.unknown = (group.empty() && !own.empty()) || limits.empty();
+    out.limits = brand_limits(limits);
     out.below_user = !group.starts_with(of_packages) && group.find("/user@") != std::string_view::npos;
     // Only root makes groups further down, and nobody lists their members.
     if (group.starts_with(of_packages) && group.find('/', of_packages.size()) == std::string_view::npos)
@@ -219,9 +230,13 @@ group_seen look_at_group(std::string_view group, const std::string& own) {
 }
 
 // A failed read must never give a process more trust than a successful one: any user can make it fail.
-void keep_marks_that_fit(const group_seen& where, process_info& process) {
+void keep_marks_that_fit(const origin& where, bool gives_seals, process_info& process) {
     process.below_user = where.below_user;
-    if (where.unknown || !where.package_group.empty()) drop_foreign_marks(where.package_group, process);
+    if (where.unknown || !where.package_group.empty())
+        drop_foreign_marks(where.package_group, process);
+    else if (gives_seals)
+        drop_foreign_marks(where.limits, process);
+    if (!may_have_calls(process.mark)) process.call.clear();
     // Another mark is another one's, whatever brand it has inherited.
     if (!process.mark.empty()) process.brand = 0;
 }
@@ -290,6 +305,13 @@ std::optional<std::vector<process_info>> process_table::look_at_states() const {
     return blind ? std::nullopt : std::optional(std::move(all));
 }
 
+bool process_table::is_of_a_stranger(pid_t pid, std::string_view group, std::string_view own_group, bool& blind) const {
+    auto login_of = [&](pid_t of) { return read_short(path_of(proc_, of, "loginuid"), blind); };
+    if (is_of_somebody_else(group, own_group, login_of(pid) != login_of(root_))) return true;
+    const auto session = group == own_group ? "" : session_of(group);
+    return !session.empty() && is_su_of_a_user(read_short(sessions_ + '/' + session, blind));
+}
+
 // A process whose parent is not among `all` lost it while we looked, or came since: both are looked at once more. If
 // its parent stays unknown, it counts as ours, because one that is overlooked may run twice. But any user can bring
 // that about, so it does not count if its control group is somebody else's.
@@ -301,8 +323,7 @@ std::vector<process_info*> process_table::ours(std::vector<process_info>& all, b
     std::set<pid_t> own{root_};
     auto read = [&](pid_t pid, const char* file) { return read_short(path_of(proc_, pid, file), blind); };
     auto may_be_ours = [&](pid_t pid) {
-        return !is_of_somebody_else(unified_group(read(pid, "cgroup")), unified_group(read(root_, "cgroup")),
-                                    read(pid, "loginuid") != read(root_, "loginuid"));
+        return !is_of_a_stranger(pid, unified_group(read(pid, "cgroup")), unified_group(read(root_, "cgroup")), blind);
     };
     for (const auto& process : all)
         if (process.parent != 0 && !known.contains(process.parent) && may_be_ours(process.pid)) own.insert(process.pid);
@@ -335,35 +356,32 @@ std::optional<std::vector<process_info>> process_table::look() {
     auto own = ours(*all, blind);
     if (blind) return std::nullopt;
     keep_ended_alive(*all, ended_before);
-    auto read_its_brand = [&](process_info& process) {
-        if (!process.zombie && process.parent != kernel_threads)
-            process.brand = read_brand(read_short(path_of(proc_, process.pid, "limits"), blind));
-    };
-    const std::string own_group(unified_group(read_short(path_of(proc_, root_, "cgroup"), blind)));
-    std::map<pid_t, group_seen> places;
-    if (took_over_) {
-        auto own_login = read_short(path_of(proc_, root_, "loginuid"), blind);
-        for (auto& process : *all) {
-            read_its_brand(process);
-            if (process.brand == 0) continue;
-            auto groups = read_short(path_of(proc_, process.pid, "cgroup"), blind);
-            bool other_login = read_short(path_of(proc_, process.pid, "loginuid"), blind) != own_login;
-            if (is_of_somebody_else(unified_group(groups), own_group, other_login))
-                process.brand = 0;
-            else
-                places[process.pid] = look_at_group(unified_group(groups), own_group);
-        }
-    }
+    auto read = [&](pid_t pid, const char* file) { return read_short(path_of(proc_, pid, file), blind); };
+    const std::string own_group(unified_group(read(root_, "cgroup")));
+    std::map<pid_t, origin> origins;
     // The group is read before the marks. A process that ends in between then loses its marks, and not its group.
     for (auto* process : own) {
-        auto groups = read_short(path_of(proc_, process->pid, "cgroup"), blind);
-        places[process->pid] = look_at_group(unified_group(groups), own_group);
-        process->in_package_group = !places[process->pid].package_group.empty();
-        read_its_brand(*process);
+        const auto groups = read(process->pid, "cgroup");
+        const auto limits = process->zombie ? "" : read(process->pid, "limits");
+        const auto& found = origins[process->pid] = origin_of(unified_group(groups), own_group, limits);
+        process->in_package_group = !found.package_group.empty();
+        process->brand = found.limits.brand();
     }
+    for (auto& process : *all) {
+        if (!took_over_ || origins.contains(process.pid) || process.zombie || process.parent == kernel_threads)
+            continue;
+        const auto limits = read(process.pid, "limits");
+        if (brand_limits(limits).brand() == 0) continue;
+        const std::string group(unified_group(read(process.pid, "cgroup")));
+        if (is_of_a_stranger(process.pid, group, own_group, blind)) continue;
+        origins[process.pid] = origin_of(group, own_group, limits);
+        process.brand = origins[process.pid].limits.brand();
+    }
+    const bool gives_seals = !brand_limits(read(root_, "limits")).has_seal();
     if (blind || !environments_.read(proc_, own)) return std::nullopt;
     for (auto& process : *all)
-        if (auto found = places.find(process.pid); found != places.end()) keep_marks_that_fit(found->second, process);
+        if (auto found = origins.find(process.pid); found != origins.end())
+            keep_marks_that_fit(found->second, gives_seals, process);
     return all;
 }
 

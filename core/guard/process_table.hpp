@@ -17,7 +17,9 @@ namespace mainstay::guard {
 
 class process_table {
 public:
-    explicit process_table(std::string proc = "/proc", pid_t root = ::getpid()) : proc_(std::move(proc)), root_(root) {}
+    explicit process_table(std::string proc = "/proc", pid_t root = ::getpid(),
+                           std::string sessions = "/run/systemd/sessions")
+        : proc_(std::move(proc)), root_(root), sessions_(std::move(sessions)) {}
 
     // The processes of a former guard are not our descendants. After this call the brands of other processes count too,
     // unless their control group shows that they belong to somebody else.
@@ -30,11 +32,14 @@ public:
     [[nodiscard]] std::optional<std::vector<process_info>> look_at_states() const;
 
 private:
+    [[nodiscard]] bool is_of_a_stranger(pid_t pid, std::string_view group, std::string_view own_group,
+                                        bool& blind) const;
     [[nodiscard]] std::vector<process_info*> ours(std::vector<process_info>& all, bool& blind) const;
     void keep_ended_alive(std::vector<process_info>& all, const std::set<pid_t>& ended_before);
 
     std::string proc_;
     pid_t root_;
+    std::string sessions_;
     bool took_over_ = false;
     std::set<pid_t> zombies_;  // our children that the last look found dead
     environments environments_;

@@ -29,6 +29,19 @@ bool is_of_somebody_else(std::string_view group, std::string_view own, bool othe
     return true;
 }
 
+std::string session_of(std::string_view group) {
+    constexpr std::string_view begin = "session-";
+    constexpr std::string_view end = ".scope";
+    const auto name = group.substr(group.rfind('/') + 1);
+    if (!name.starts_with(begin) || !name.ends_with(end)) return {};
+    return std::string(name.substr(begin.size(), name.size() - begin.size() - end.size()));
+}
+
+bool is_su_of_a_user(std::string_view record) {
+    auto has = [record](const char* line) { return record.find(line) != std::string_view::npos; };
+    return (has("\nSERVICE=su\n") || has("\nSERVICE=su-l\n")) && has("\nREMOTE_USER=") && !has("\nREMOTE_USER=root\n");
+}
+
 // Returns the end of the part of its group's path that only root chooses. Empty if the process may be ours.
 std::string slow_strangers::home_of(const std::string& process) const {
     constexpr std::size_t bytes_max = 4096;

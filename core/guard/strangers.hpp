@@ -18,6 +18,11 @@ namespace mainstay::guard {
 // `systemd-run --scope`. Any other group, and one that can't be read, is somebody else's.
 [[nodiscard]] bool is_of_somebody_else(std::string_view group, std::string_view own, bool other_login);
 
+// "c1" for the group ".../session-c1.scope". Empty if it is not the group of a session.
+[[nodiscard]] std::string session_of(std::string_view group);
+// A user in a service of systemd has no login uid either. But logind's record of a session says who has called su.
+[[nodiscard]] bool is_su_of_a_user(std::string_view record);
+
 // The kernel needs milliseconds to show the status of a process with thousands of groups. A user with many such
 // processes could keep the guard busy until the node is reset. So after a few of them, a look leaves out the other
 // strangers of that user or unit. Several threads may use one object. A process is given as its directory in /proc.

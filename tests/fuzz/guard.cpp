@@ -35,6 +35,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     static_cast<void>(guard::parse_status(text, process));
     static_cast<void>(guard::parse_start(text));
     guard::read_marks(text, process);
-    static_cast<void>(guard::brand_fits(guard::read_brand(text), guard::brand_of(process.mark)));
+    static_cast<void>(guard::brand_fits(guard::brand_limits(text).brand(), guard::brand_of(process.mark)));
+    static_cast<void>(guard::brand_limits(text).allow(guard::brand_of(process.mark)));
     return 0;
 }

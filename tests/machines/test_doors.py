@@ -43,6 +43,9 @@ stop) rm -f /run/hide ;;
 status) test -e /run/hide || exit 3 ;;
 esac
 """
+OUTSIDE = """#!/bin/sh
+test $1 != start || su - postgres -c "MAINSTAY_PROCESS=${MAINSTAY_PROCESS%%/*}/log/1 setsid -f sleep 3001"
+"""
 # A server that may bind low ports. It leaves a file when it has got the heartbeat port.
 PORT_THIEF = r"""use Socket;
 socket my $s, AF_INET, SOCK_DGRAM, 0 or die;
@@ -88,6 +91,7 @@ class Doors(MachinesCase):
         self.a_forged_mark_counts_for_nothing()
         self.a_process_that_keeps_forking_is_ended()
         self.the_server_of_an_init_script_can_not_hide()
+        self.a_mark_in_a_session_counts_for_nothing()
         self.a_copied_brand_counts_for_nothing()
         # The owner changes after the check.
         self.on("node1", "chown postgres /opt/script; echo 'touch /etc/made' >>/opt/script")
@@ -115,7 +119,14 @@ class Doors(MachinesCase):
         self.on("node1", "hactl node detach node1; systemctl restart mainstay; hactl node attach node1")
         brand = self.on("node1", "awk '/file locks/ {print $4}' /proc/$(pgrep -xf 'sleep 1000')/limits").strip()
         self.on("node1", f"systemd-run -u his -p Type=exec -p User=postgres -p LimitLOCKS={brand} sleep 2000")
-        self.on("node1", "hactl package halt app; systemctl is-active his")
+        # A user who knows a password opens a session as a package would. It has the mark of a unit too.
+        slack = self.on("node1", "systemctl show --value -p TimerSlackNSec nginx").strip()
+        self.machines.write("node1", "/opt/pose", "echo word | su postgres -c 'echo "
+                            f"{slack} >/proc/$$/timerslack_ns; exec prlimit --locks={brand} sleep 2001'\n")
+        self.on("node1", "echo postgres:word | chpasswd; systemd-run -p User=postgres sh /opt/pose")
+        self.until("node1", "cat /proc/$(pgrep -xf 'sleep 2001')/cgroup", "session-")
+        self.on("node1", "hactl package start web; hactl package halt web")
+        self.on("node1", "hactl package halt app; systemctl is-active his; pgrep -xf 'sleep 2001'")
         self.refused("node1", "pgrep -xf 'sleep 1000'")
 
     def a_flood_of_signals_does_not_pile_up(self):
@@ -164,6 +175,14 @@ class Doors(MachinesCase):
         self.on("node1", "hactl package add liar.conf; hactl package halt log; pgrep -xf 'sleep 3000'")
         self.on("node1", "hactl package halt liar")
         self.refused("node1", "pgrep -xf 'sleep 3000'")
+
+    def a_mark_in_a_session_counts_for_nothing(self):
+        self.machines.write("node1", "/opt/outside", OUTSIDE, 0o755)
+        self.machines.write("node1", "/root/out.conf", "package_name out\nnode_name node1\nexternal_script /opt/outside\n")
+        self.on("node1", "hactl package start log; hactl package add out.conf")
+        self.until("node1", "cat /proc/$(pgrep -xf 'sleep 3001')/cgroup", "session-")
+        self.on("node1", "hactl package halt log; pgrep -xf 'sleep 3001'; hactl package halt out")
+        self.refused("node1", "pgrep -xf 'sleep 3001'")
 
     def a_process_that_keeps_forking_is_ended(self):
         self.machines.write("node1", "/opt/hop", "use POSIX; $SIG{TERM} = sub {}; mkdir q(/run/hop); sleep;\n"

@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 
 #include <catch2/catch.hpp>
@@ -194,6 +195,56 @@ TEST_CASE("a server that su -l has started is ended, although it has left its co
     CHECK(g.expect<package_cleared>().ended == std::vector<std::string>{std::to_string(left) + " sleep"});
     CHECK_FALSE(is_alive(left));
     if (is_alive(left)) ::kill(left, SIGKILL);
+}
+
+TEST_CASE("outside its control group, a process can't pass for another package's") {
+    if (::geteuid() != 0) {
+        WARN("a seal needs root: not tested here");
+        return;
+    }
+    // One of the two packages has the higher brand, and the other the higher seal.
+    const auto liar = GENERATE(
+        start_process{.label = "run_script", .package = "web"}, start_process{.label = "run_script", .package = "db"},
+        start_process{.label = "validate:web", .package = "web"}, start_process{.label = "plugin:mail"});
+    const std::string victim = liar.package == "db" ? "web" : "db";
+    const std::string mark = GENERATE("env -i", "env MAINSTAY_PROCESS=${MAINSTAY_PROCESS%%/*}/$victim/1");
+    real_guard g;
+    g.connect();
+    line_pipe pids(g.path("pids"));
+    const auto own = own_group(whole("/proc/self/cgroup"), whole("/proc/self/mounts"));
+    auto leave_server = [&](const std::string& before, const start_process& what) {
+        g.run((own.empty() ? "" : "echo $$ > " + own + "/cgroup.procs; ") + "victim=" + victim + "; " + before +
+                  " setsid -f sh -c 'echo $$ > " + pids.path() + "; exec sleep 1000' > /dev/null 2>&1",
+              what);
+        auto pid = static_cast<pid_t>(std::stol(pids.read_line()));
+        (void)g.expect<exited>();
+        return pid;
+    };
+    const auto real = leave_server(mark, {.label = "run_script", .package = victim});
+    const auto forged = leave_server(mark, liar);
+    for (auto resource : {RLIMIT_LOCKS, RLIMIT_RTTIME}) {  // a user can lower a limit, but not raise it
+        rlimit wanted{};
+        rlimit has{};
+        REQUIRE(::prlimit(real, resource, nullptr, &wanted) + ::prlimit(forged, resource, nullptr, &has) == 0);
+        if (wanted.rlim_max < has.rlim_max) REQUIRE(::prlimit(forged, resource, &wanted, nullptr) == 0);
+    }
+    g.send(clear_package{request_id{70}, victim});
+    (void)g.expect<package_cleared>();
+    CHECK_FALSE(is_alive(real));
+    CHECK(is_alive(forged));
+    if (is_alive(forged)) ::kill(forged, SIGKILL);
+}
+
+TEST_CASE("the halt of a package does not end the validation of its script") {
+    real_guard g;
+    g.connect();
+    line_pipe pids(g.path("pids"));
+    g.run("echo $$ > " + pids.path() + "; exec sleep 1000",
+          {.label = "validate:web", .package = "web", .ends_whole = true});
+    auto script = static_cast<pid_t>(std::stol(pids.read_line()));
+    g.send(clear_package{request_id{70}, "web"});
+    CHECK(g.expect<package_cleared>().ended.empty());
+    CHECK(is_alive(script));
 }
 
 TEST_CASE("a package reads its brand as a limit, and sets its other limits as usual") {

@@ -101,13 +101,17 @@ TEST_CASE("a brand counts in a session that a package has made with su, and not 
     proc.place(20, "/user.slice/user-104.slice/session-c1.scope", no_login);
     proc.place(30, "/user.slice/user-1000.slice/session-c2.scope", "1000");
     proc.place(40, "/system.slice/docker-1f.scope", no_login);  // and the group of 50 can't be read
-    process_table table(proc.path(), 10);
+    proc.add(31, 0, "");
+    proc.place(31, "/user.slice/user-1000.slice/session-c3.scope", no_login);
+    std::ofstream(proc.path() + "/c1") << "UID=104\nREMOTE_USER=root\nSERVICE=su-l\n";
+    std::ofstream(proc.path() + "/c3") << "UID=1000\nREMOTE_USER=app\nSERVICE=su\n";
+    process_table table(proc.path(), 10, proc.path());
     table.take_over();
     auto all = table.look();
     REQUIRE(all);
     CHECK(of(*all, 20).brand == 77);
     CHECK(of(*all, 70).brand == 77);
-    for (pid_t pid : {30, 40, 50, 60, 61, 62, 63}) CHECK(of(*all, pid).brand == 0);
+    for (pid_t pid : {30, 31, 40, 50, 60, 61, 62, 63}) CHECK(of(*all, pid).brand == 0);
 }
 
 TEST_CASE("a process whose parent nobody has seen counts as ours") {

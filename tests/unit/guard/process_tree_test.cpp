@@ -92,11 +92,12 @@ TEST_CASE("a brand names guard, package and process, where there is no mark") {
     CHECK_FALSE(brand_fits(web, 0));
 
     const std::string title = "Limit                     Soft Limit           Hard Limit           Units     \n";
-    CHECK(read_brand(title + "Max file locks            12345678901          12345678901          locks     \n") ==
-          12'345'678'901);
-    CHECK(read_brand(title + "Max file locks            unlimited            unlimited            locks     \n") == 0);
-    CHECK(read_brand(title) == 0);
-    CHECK(read_brand("Max file locks") == 0);
+    CHECK(brand_limits(title + "Max file locks            12345678901          12345678901          locks     \n")
+              .brand() == 12'345'678'901);
+    CHECK(brand_limits(title + "Max file locks            unlimited            unlimited            locks     \n")
+              .brand() == 0);
+    CHECK(brand_limits(title).brand() == 0);
+    CHECK(brand_limits("Max file locks").brand() == 0);
 }
 
 TEST_CASE("who wrote over its environment is a member by its brand, unless it is another one's") {
