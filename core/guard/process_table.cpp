@@ -377,7 +377,7 @@ std::optional<std::vector<process_info>> process_table::look() {
         origins[process.pid] = origin_of(group, own_group, limits);
         process.brand = origins[process.pid].limits.brand();
     }
-    const bool gives_seals = !brand_limits(read(root_, "limits")).has_seal();
+    const bool gives_seals = !origins[root_].limits.has_seal();  // see take_brand
     if (blind || !environments_.read(proc_, own)) return std::nullopt;
     for (auto& process : *all)
         if (auto found = origins.find(process.pid); found != origins.end())

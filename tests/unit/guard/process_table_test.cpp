@@ -185,7 +185,7 @@ TEST_CASE("a user who blocks environments hides nobody else's marks, and is left
         proc.add(pid, 10, "MAINSTAY_PROCESS=g/web/7");
         proc.give(pid, user);
     }
-    std::filesystem::remove(proc.path() + "/33/limits");
+    std::ofstream(proc.path() + "/33/limits") << "Max file locks   unlimited   unlimited   locks\n";
     process_table table(proc.path(), 10);
     for (int look = 0; look < 2; ++look) {
         auto all = table.look().value();
