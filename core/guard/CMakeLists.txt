@@ -8,6 +8,7 @@ mainstay_library(guard
   brand.cpp
   clearing.cpp
   client.cpp
+  daemon_watch.cpp
   directories.cpp
   detached.cpp
   environments.cpp
@@ -16,6 +17,7 @@ mainstay_library(guard
   launch.cpp
   log_file.cpp
   lookout.cpp
+  node_end.cpp
   orphans.cpp
   package_end.cpp
   package_groups.cpp

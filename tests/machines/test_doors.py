@@ -178,7 +178,8 @@ class Doors(MachinesCase):
 
     def a_mark_in_a_session_counts_for_nothing(self):
         self.machines.write("node1", "/opt/outside", OUTSIDE, 0o755)
-        self.machines.write("node1", "/root/out.conf", "package_name out\nnode_name node1\nexternal_script /opt/outside\n")
+        self.machines.write("node1", "/root/out.conf",
+                            "package_name out\nnode_name node1\nexternal_script /opt/outside\n")
         self.on("node1", "hactl package start log; hactl package add out.conf")
         self.until("node1", "cat /proc/$(pgrep -xf 'sleep 3001')/cgroup", "session-")
         self.on("node1", "hactl package halt log; pgrep -xf 'sleep 3001'; hactl package halt out")
