@@ -158,9 +158,11 @@ bool somebody_may_be_gone(const view& now, time_point quiet_since) {
     });
 }
 
-// This node has given its vote up, and nobody leads. If the last message was lost, the voters still count on that vote.
+// This node has given its vote up. If the last message was lost, the voters still count on that vote. So does a new
+// leader, until it has committed an entry of its own.
 bool voters_may_not_know(const view& now) {
-    if (now.raft.leader() || now.raft.active().empty()) return false;
+    if (now.raft.active().empty()) return false;
+    if (now.raft.leader() && now.raft.log().term_at(now.raft.commit()) == now.raft.current_term()) return false;
     const auto& newest = now.raft.active().back();
     return std::any_of(newest.set.voters.begin(), newest.set.voters.end(), [&](const auto& voter) {
         const auto* known = now.heard.find(voter.node);
