@@ -56,6 +56,9 @@ std::set<std::string> writers_as_shown(const fs::path& path, bool sticky_protect
             // Even root can't look into a FUSE mount of a user, and he can take it away before the program is run.
             bool hidden = errno != ENOENT && errno != ENOTDIR && ::geteuid() == 0;
             if (hidden) out.insert("whoever hides " + next.string() + " from root");
+            // logind makes this directory at the next login.
+            if ((here / "").lexically_normal() == "/run/user/" && next.filename() != "0")
+                out.insert("uid " + next.filename().string());
             break;
         }
         add_writers(next, info, out);
@@ -341,6 +344,22 @@ std::string against_trusting_machine(std::vector<std::string> own) {
 }
 
 bool anybody_may_create(const std::string& path) { return writers_on_the_way(path, false).contains("anybody"); }
+
+std::string against_later_owner(const std::string& path) {
+    if (!path.starts_with('/')) return {};
+    auto doubt = [&path](const std::string& why) { return later_owner_text + path + " (" + why + ')'; };
+    if (anybody_may_create(path) && !is_channel(path))
+        return doubt("anybody can make a directory in /tmp or the like once it is gone");
+    const fs::path real = real_path(path);
+    constexpr std::array made_for_users{"/run/", "/var/lib/", "/var/cache/", "/var/log/", "/home/"};
+    if (std::none_of(made_for_users.begin(), made_for_users.end(),
+                     [&](auto* top) { return real.native().starts_with(top); }))
+        return {};
+    fs::path here;
+    for (const auto& step : real.has_extension() ? real.parent_path() : real)
+        if (!is_there(here /= step)) return doubt(here.string() + " is not there yet");
+    return {};
+}
 
 std::string missing_interpreter(const std::string& script, bool has_usual_path) {
     auto line = interpreter_of(script);

@@ -24,8 +24,12 @@ namespace mainstay::guard {
 // root's PATH.
 [[nodiscard]] std::string against_trusting(const std::string& path);
 
-// The same for what all programs of root's rely on: its PATH, the places of libraries, and the directories in `own`.
-// Here the owner of Mainstay's programs is named too.
+// For a path that is root's now. systemd may make a missing directory for the user of any unit, and a boot empties
+// /tmp. Returns a text that begins with later_owner_text, or empty.
+[[nodiscard]] std::string against_later_owner(const std::string& path);
+
+// Like against_trusting(), for what all programs of root's rely on: its PATH, the places of libraries, and the
+// directories in `own`. Here the owner of Mainstay's programs is named too.
 [[nodiscard]] std::string against_trusting_machine(std::vector<std::string> own);
 
 // True if the way to `path` leads through a directory such as /tmp, where any user could have made the next name.

@@ -151,6 +151,11 @@ program_seen look_at_machine() {
     return as_answer({.doubt = doubt});
 }
 
+program_seen look_at_named(const std::string& path) {
+    auto doubt = guard::against_trusting(path);
+    return as_answer({.doubt = doubt.empty() ? guard::against_later_owner(path) : doubt});
+}
+
 program_seen look_at_user(const std::string& asked) {
     if (asked.empty()) return {program_seen::kind::good};
     auto name = asked.substr(0, asked.find('/'));
@@ -189,8 +194,7 @@ program_seen look_at_program(const std::string& path) {
     if (path.starts_with(mounted_prefix))
         return as_answer({.doubt = mount_point_of(path.substr(mounted_prefix.size()))});
     if (path == machine_question) return look_at_machine();
-    if (path.starts_with(named_prefix))
-        return as_answer({.doubt = guard::against_trusting(path.substr(named_prefix.size()))});
+    if (path.starts_with(named_prefix)) return look_at_named(path.substr(named_prefix.size()));
     if (path.starts_with(unit_prefix)) return look_at_unit(path.substr(unit_prefix.size()));
     if (path.starts_with(user_prefix)) return look_at_user(path.substr(user_prefix.size()));
     if (path.starts_with(subnet_prefix)) {

@@ -125,6 +125,7 @@ bool is_open_to_users(const settings& unit, const directory_kind& kind) {
 // What is not there yet, and will be when the commands run. Each directory has a slash at its end.
 struct coming_directories {
     word_list of_users;
+    word_list of_root;
     word_list mounted;
 };
 
@@ -184,6 +185,7 @@ public:
             found_.doubt = key_of_code_ + "= " + std::string(not_plain_text);
         if (found_.doubt.empty() && !unknown_setting_.empty())
             found_.doubt = unknown_setting_ + ' ' + std::string(unknown_setting_text);
+        if (found_.doubt.empty()) found_.doubt = later_owner_;
         // MariaDB's unit makes a directory for its user, for example. No administrator could act on a warning of that.
         if (is_as_shipped_) found_.doubt.clear();
         if (keeps_root_) look_at_environment_files();
@@ -280,6 +282,7 @@ private:
 
     void doubt_way_to(const std::filesystem::path& place) {
         if (auto wrong = against_way_to(place); !wrong.empty()) found_.doubt = std::move(wrong);
+        doubt_later_owner(place.parent_path() / "");
     }
 
     void read_environment() {
@@ -413,7 +416,13 @@ private:
                 found_.doubt = "a unit's user may change " + path;
             if (found_.doubt.empty() && lies_in_any(coming_.mounted, path))
                 found_.doubt = "a mount that comes with the start hides who may change " + path;
+            doubt_later_owner(root + path);
         }
+    }
+
+    void doubt_later_owner(const std::string& path) {
+        if (later_owner_.empty() && found_.doubt.empty() && !lies_in_any(coming_.of_root, path))
+            later_owner_ = guard::against_later_owner(path);
     }
 
     const settings& unit_;
@@ -425,6 +434,7 @@ private:
     bool is_as_shipped_ = true;
     std::string key_of_code_;  // of a command of root's that is not plain
     std::string unknown_setting_;
+    std::string later_owner_;
     std::string unread_file_;  // an environment file that systemd may read in another way than we do
     word_list environment_files_;
     shell_variables variables_;
@@ -490,8 +500,9 @@ objections judge_all(const std::vector<related_unit>& all, bool wants_doubts) {
     coming_directories coming;
     for (const auto& each : all) {
         for (const auto& kind : directory_kinds)
-            for (const auto& name : is_open_to_users(each.told, kind) ? names_of(each.told, kind) : word_list())
-                coming.of_users.push_back(kind.place + name + '/');
+            for (const auto& name : names_of(each.told, kind))
+                (is_open_to_users(each.told, kind) ? coming.of_users : coming.of_root)
+                    .push_back(kind.place + name + '/');
         if (each.starts_now && each.name.ends_with(".mount") && each.told.one("LoadState") == "loaded")
             coming.mounted.push_back(each.told.one("Where") + '/');
     }
@@ -503,7 +514,8 @@ objections judge_all(const std::vector<related_unit>& all, bool wants_doubts) {
         if (each.starts_now && !found.refusal.empty()) return {.refusal = each.name + ": " + found.refusal};
         // A user's file that was really seen is the more urgent news.
         const auto& doubt = found.refusal.empty() ? found.doubt : found.refusal;
-        const bool is_vague = out.doubt.ends_with(not_plain_text) || out.doubt.ends_with(unknown_setting_text);
+        const bool is_vague = out.doubt.ends_with(not_plain_text) || out.doubt.ends_with(unknown_setting_text) ||
+                              tells_of_later_owner(out.doubt);
         if (!doubt.empty() && (out.doubt.empty() || is_vague)) out.doubt = each.name + ": " + doubt;
     }
     return out;

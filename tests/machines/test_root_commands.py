@@ -24,6 +24,7 @@ REFUSED = {
     "jail": {"jail.service": "[Service]\nRootDirectory=/var\nExecStart=/lib/app/server\n"},
     "outside": {"outside.service": HARMLESS + f"RootDirectory=/opt\nRootDirectoryStartOnly=yes\nExecStartPre={HIS}\n"},
     "file": {"file.service": HARMLESS + "EnvironmentFile=-/var/lib/app/settings\n"},
+    "login": {"login.service": HARMLESS + "EnvironmentFile=-/run/user/1003/settings\n"},
     "value": {"value.service": f"[Service]\nEnvironmentFile={UNITS}/*.env\nExecStart=/bin/sh $WHAT\n",
               "value.env": f'WHAT = "-e {HIS}"\n'},
     "later": {"later.service": AS_USER + "RuntimeDirectory=later\nEnvironmentFile=-/var/run/later/settings\n"
@@ -113,6 +114,7 @@ class RootCommands(MachinesCase):
         self.the_directories_of_the_machine_count()
         self.units_are_judged_as_systemd_reads_them()
         self.a_setting_that_nobody_judges_is_named()
+        self.a_directory_that_a_user_may_get_is_named()
         self.a_unit_of_a_user_counts_while_it_can_not_be_opened()
         self.a_link_of_a_user_to_dev_null_masks_nothing()
         self.the_variables_of_systemd_itself_count()
@@ -158,6 +160,7 @@ class RootCommands(MachinesCase):
                 self.assertEqual("accepted" in said, unit not in REFUSED, said)
                 if unit in GOOD:
                     self.assertNotIn("not known to be harmless", said)
+                    self.assertNotIn("may later own", said)
 
     def a_setting_that_nobody_judges_is_named(self):
         for unit, (text, setting) in NOT_JUDGED.items():
@@ -165,6 +168,14 @@ class RootCommands(MachinesCase):
             with self.subTest(unit):
                 said = self.machines.wait("systemd has answered the check", lambda unit=unit: self.answered(unit))
                 self.assertRegex(" ".join(said.split()), f"{setting} is not known to be harmless on node1.* accepted")
+
+    def a_directory_that_a_user_may_get_is_named(self):
+        self.on("node1", "mkdir /tmp/logs")
+        for unit, path in {"coming": "/run/other/out", "wiped": "/tmp/logs/out"}.items():
+            self.machines.write("node1", f"{UNITS}/{unit}.service", AS_USER + f"StandardOutput=append:{path}\n")
+            of_unit = self.machines.wait("systemd has answered the check", lambda unit=unit: self.answered(unit))
+            for said in (of_unit, self.check(f"service_name s\nservice_cmd /bin/sleep 9 >>{path}\n")):
+                self.assertRegex(" ".join(said.split()), f"a user may later own {path} .* accepted")
 
     def a_unit_of_a_user_counts_while_it_can_not_be_opened(self):
         his = "/lib/systemd/system/mail.service"

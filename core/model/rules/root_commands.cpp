@@ -157,7 +157,13 @@ void warn_of_vague_doubts(const named_program& item, findings::nodes_by_text& do
         if (is_setting && !item.in_force)
             findings::report(found, item, false,
                              text + ". Make sure that it gives no user the rights of root, or power over the node");
-        each = is_code || is_setting ? doubts.erase(each) : std::next(each);
+        const bool is_later = tells_of_later_owner(each->first);
+        if (is_later && !item.in_force)
+            findings::report(found, item, false,
+                             text +
+                                 ". Root is told to use it, so that user could become root. Make sure that its "
+                                 "directories stay root's");
+        each = is_code || is_setting || is_later ? doubts.erase(each) : std::next(each);
     }
 }
 

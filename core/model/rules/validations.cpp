@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/named_paths.hpp"
 #include "model/parts.hpp"
 #include "model/rules/check.hpp"
 #include "model/rules/root_commands.hpp"
@@ -47,7 +48,9 @@ bool can_run(const program_looks& looks, const std::string& node, const std::str
     // A check must not run what it is about to warn of, or what a slow node has not looked at.
     if (!look->second.silence.empty() && look->second.silence != not_heard) return false;
     auto doubt = look->second.seen.find(std::string(named_prefix) + path);
-    if (doubt != look->second.seen.end() && !doubt->second.digest.empty()) return false;
+    if (doubt != look->second.seen.end() && !doubt->second.digest.empty() &&
+        !tells_of_later_owner(doubt->second.digest))
+        return false;
     auto seen = look->second.seen.find(path);
     return seen == look->second.seen.end() || seen->second.what == program_seen::kind::good;
 }
