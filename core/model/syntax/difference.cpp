@@ -61,6 +61,16 @@ std::vector<line> missing(const std::vector<line>& from, const std::vector<line>
     return out;
 }
 
+// The lines of `from` that `in` has too, each once, in their order.
+std::vector<std::string> shared_lines(const std::vector<line>& from, const std::vector<line>& in) {
+    std::set<std::string> there;
+    for (const auto& item : in) there.insert(item.path());
+    std::vector<std::string> out;
+    for (const auto& item : from)
+        if (there.erase(item.path()) > 0) out.push_back(item.path());
+    return out;
+}
+
 // node_name n1 -> node n1
 std::string without_name(const std::string& header) {
     auto blank = header.find(' ');
@@ -93,6 +103,8 @@ public:
             }
         }
         for (const auto& item : added) say(item, " added");
+        if (shared_lines(old, fresh) != shared_lines(fresh, old))
+            out_.push_back(subject_ + ": other lines in another order");
     }
 
 private:

@@ -72,6 +72,9 @@ TEST_CASE("what comes and goes as a whole is one line") {
 TEST_CASE("order counts where it decides") {
     CHECK(changes(cluster_file + replaced(web_file, "node_name n1\nnode_name n2", "node_name n2\nnode_name n1")) ==
           text_lines{"package web: the same lines in another order"});
+    CHECK(changes(cluster_file +
+                  replaced(web_file, "node_name n1\nnode_name n2", "priority 7\nnode_name n2\nnode_name n1"))
+              .back() == "package web: other lines in another order");
     auto mail = std::string("package_name mail\nrun_script /x\n");
     CHECK(difference(read(cluster_file + web_file + mail), read(cluster_file + mail + web_file)) ==
           text_lines{"packages: the same ones in another order"});
