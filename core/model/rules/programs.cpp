@@ -14,6 +14,7 @@
 #include "model/rules/check.hpp"
 #include "model/rules/findings.hpp"
 #include "model/rules/root_commands.hpp"
+#include "model/rules/unit_lacks.hpp"
 #include "model/serviceguard/translate.hpp"
 #include "model/syntax/lexer.hpp"
 #include "model/syntax/print.hpp"
@@ -103,7 +104,7 @@ private:
                 out_.back().data = out_.back().code = !executable;
                 out_.back().alone = bare && needed;
                 // No script brings a file in $SGCONF: every node has its own copy of those.
-                bool stands_alone = package.resources.empty() && package.dependencies.empty();
+                bool stands_alone = package.resources.empty() && !needs_one_on_its_node(package);
                 bool is_local = (no_scripts && (stands_alone || is_program_of_the_system(path))) ||
                                 lies_below(path, std::string(serviceguard::conf_directory));
                 out_.back().needed = needed && is_local && std::string_view(keyword) != "service_check_cmd";

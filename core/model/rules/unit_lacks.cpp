@@ -8,6 +8,12 @@
 
 namespace mainstay {
 
+bool needs_one_on_its_node(const package_config& package) {
+    return std::any_of(package.dependencies.begin(), package.dependencies.end(), [](const auto& link) {
+        return link.up && link.location == dependency_config::place::same_node;
+    });
+}
+
 std::string question_for_lacks(const configuration& config, const named_program& item) {
     constexpr std::size_t bytes_max = 512;
     const auto* package = find_package(config, item.package);
@@ -15,7 +21,7 @@ std::string question_for_lacks(const configuration& config, const named_program&
     std::string coming;
     for (const auto& each : package->filesystems) coming += '\n' + plain_path(each.directory);
     // Another resource, or a package that this one needs, may mount anything.
-    bool is_unknown = package->resources.size() > 1 || !package->dependencies.empty() || coming.size() > bytes_max;
+    bool is_unknown = package->resources.size() > 1 || needs_one_on_its_node(*package) || coming.size() > bytes_max;
     return std::string(lacks_prefix) + item.path.substr(unit_prefix.size()) + (is_unknown ? "\n/" : "") +
            (coming.size() > bytes_max ? "" : coming);
 }
