@@ -55,6 +55,15 @@ bool has_other_fence_levels(const state& now, const cluster_config& former) {
     });
 }
 
+void forget_failed_test(state& state, const std::string& device, const std::string& node) {
+    state.alarms.erase(failed_test_alarm(device, node));
+    const auto known = state.nodes.find(state.find_node(node));
+    // The packages of a node that is not up still wait for its fence.
+    if (known != state.nodes.end() && known->second.status == node_status::up &&
+        has_failed_its_test(state, device, known->first))
+        state.alarms.erase(subject_of(alarm_kind::fence_failed, node));
+}
+
 // An earlier fence says nothing about a device that has been changed since. So the fence result loses the name of the
 // device, and the device no longer counts as seen to work.
 void forget_what_it_did(state& state, const configuration& former) {
@@ -70,7 +79,7 @@ void forget_what_it_did(state& state, const configuration& former) {
         for (const auto& node : former.cluster.nodes) {
             auto known = state.nodes.find(state.find_node(node.name));
             if (known == state.nodes.end() || !switches_as_before(devices, device, node.name))
-                state.alarms.erase(failed_test_alarm(device.name, node.name));
+                forget_failed_test(state, device.name, node.name);
             if (known != state.nodes.end() && !may_be_corrected(devices, device, node.name)) continue;
             // "Mend the device" has been done, and nothing waits for a fence of a node that is up.
             bool was_blamed = state.alarms.erase(wrong_device_alarm(device.name, node.name)) > 0;

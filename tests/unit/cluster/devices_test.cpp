@@ -87,3 +87,14 @@ TEST_CASE_METHOD(device_lab, "two failovers side by side verify no outlet, becau
     CHECK_FALSE(cluster::has_hit(state, n1));
     CHECK_FALSE(cluster::has_hit(state, n3));
 }
+
+TEST_CASE_METHOD(device_lab, "the alarm of a failed test ends when the settings that have failed are gone") {
+    REQUIRE(say(cluster::fence_node{"n3"}, "root@n1").accepted);
+    ask_fence(n3);
+    state.fences.at(n3).request.reason = cluster::reason_of_asked_fence("root@n1", true);
+    say(cluster::fence_result{state.fence_ids, cluster::fence_outcome::unknown, "strip", "still on"});
+    configure(with_outlets("7", "3"));
+    CHECK(state.alarms.contains("fence n3"));
+    configure(with_outlets("7", "8"));
+    CHECK_FALSE(state.alarms.contains("fence n3"));
+}
