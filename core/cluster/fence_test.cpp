@@ -59,6 +59,10 @@ std::string node_hit_with(const state& now, const std::map<std::string, std::str
     return {};
 }
 
+std::string seen_to_switch(const std::string& node, const std::string& hit) {
+    return fmt::format("{}{} were seen to switch {} off", these_settings, node, hit);
+}
+
 // An alarm that only a change of the settings has raised does not count.
 bool has_hit_wrong_machine(const state& now, const std::string& device) {
     return std::any_of(now.alarms.begin(), now.alarms.end(), [&device](const auto& item) {
@@ -85,10 +89,10 @@ std::vector<swapped_target> swapped_targets(const state& now, const cluster_conf
             if (hit.empty() || settings_for(device, hit) == settings || node_named(wanted, hit) == nullptr) continue;
             found.push_back(
                 {device.name, node, own.front().where,
-                 fmt::format("{4}{0} were seen to switch {1} off. So fencing device {2} fences nobody by "
+                 fmt::format("{0}. So fencing device {2} fences nobody by "
                              "itself until you correct them (hactl edit), or test them ({3}). Move the packages away "
                              "from {1} before that test",
-                             node, hit, device.name, command_to_test(now, device.name, node), these_settings)});
+                             seen_to_switch(node, hit), hit, device.name, command_to_test(now, device.name, node))});
         }
     return found;
 }
@@ -98,6 +102,19 @@ problems against_swapped_targets(const state& now, const cluster_config& wanted)
     for (auto& item : swapped_targets(now, wanted))
         checking::add_warning(found, item.where, "stonith_node_param", std::move(item.text));
     return found;
+}
+
+std::string against_swapped_test(const state& now, const std::string& node) {
+    const auto target = now.nodes.find(now.find_node(node));
+    if (target == now.nodes.end() || target->second.status != node_status::up) return {};
+    for (const auto& device : now.config.cluster.stonith) {
+        const auto alarm = now.alarms.find(wrong_device_alarm(device.name, node));
+        if (alarm == now.alarms.end()) continue;
+        for (const auto& [name, item] : now.packages)
+            if (item.active() && alarm->second.text.starts_with(seen_to_switch(node, now.node_name(item.owner))))
+                return "package " + name + " runs on " + now.node_name(item.owner) + ", and " + alarm->second.text;
+    }
+    return {};
 }
 
 void doubt_fences_side_by_side(state& now, node_id booting) {

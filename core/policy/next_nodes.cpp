@@ -7,6 +7,7 @@
 
 #include "cluster/apply.hpp"
 #include "cluster/dependents.hpp"
+#include "cluster/fence_test.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
@@ -96,9 +97,16 @@ std::string against_stranding(const cluster::state& state, const cluster::packag
                 name, move.package, state.node_name(node), why);
     }
     for (const auto& needed : moving)
-        for (const auto& name : cluster::all_active_dependents(state, needed))
+        for (const auto& name : cluster::all_active_dependents(state, needed)) {
             if (auto why = cluster::why_halt_fails(state, name); !why.empty())
                 return fmt::format("package {} needs {}, and its halt would fail: {}", name, needed, why);
+            const auto node = after.find(name)->where;
+            if (auto why = node ? why_it_fails_there(state, name, node) : ""; !why.empty())
+                return fmt::format(
+                    "package {0} needs {1}, and would not start again: {2}. To try it all the same: hactl package halt "
+                    "{0} first",
+                    name, needed, why);
+        }
     return {};
 }
 
@@ -175,6 +183,46 @@ std::string against_detaching_now(const cluster::state& state, const cluster::no
     return {};
 }
 
+// Nothing if the command is refused, or can't move other packages because none depends on another.
+std::optional<cluster::state> state_after(const cluster::state& state, const cluster::command_body& asked) {
+    const auto& all = state.config.packages;
+    const bool has_ties =
+        std::any_of(all.begin(), all.end(), [](const auto& item) { return !item.dependencies.empty(); });
+    if (!has_ties && !std::holds_alternative<cluster::configure>(asked)) return {};
+    auto then = state;
+    cluster::command entry;
+    entry.body = asked;
+    // The plan asks whether a start came after the command: see plan::prepared_node().
+    for (const auto& [name, item] : state.packages) entry.when.us = std::max(entry.when.us, item.start_by.when.us + 1);
+    if (!cluster::apply(then, log_index{state.applied.value + 1}, {{}, consensus::payload{encode(entry)}}).accepted)
+        return {};
+    return then;
+}
+
+// The packages that would stay where they run, but for the command.
+std::vector<const subject*> leaving_by_it(const plan& before, const plan& after) {
+    std::vector<const subject*> all;
+    for (const auto& item : after.all())
+        if (item.here && item.where != item.here && before.find(item.name())->where == item.here) all.push_back(&item);
+    return all;
+}
+
+// In maintenance a package no longer keeps what it needs on its node (SG 7.2).
+std::string against_letting_go(const cluster::state& state, const cluster::package_maintenance& asked) {
+    const auto then = asked.on ? state_after(state, asked) : std::nullopt;
+    if (!then) return {};
+    const plan after(*then);
+    for (const auto* item : leaving_by_it(plan(state), after)) {
+        const auto dependents = cluster::all_active_dependents(state, item->name());
+        if (std::count(dependents.begin(), dependents.end(), asked.package) > 0)
+            return fmt::format(
+                "package {0} would leave {1} at once ({2}), and {3} needs it. First keep it there (hactl package pin "
+                "{0} {1}), or halt {3}",
+                item->name(), state.node_name(item->here), after.reason(*item), asked.package);
+    }
+    return {};
+}
+
 }  // namespace
 
 node_id next_nodes::of(const std::string& package) {
@@ -190,22 +238,17 @@ node_id next_nodes::of(const std::string& package) {
 }
 
 std::string against_moves_that_strand(const cluster::state& state, const cluster::command_body& asked) {
-    const auto& all = state.config.packages;
-    const bool has_ties =
-        std::any_of(all.begin(), all.end(), [](const auto& item) { return !item.dependencies.empty(); });
-    if (!has_ties && !std::holds_alternative<cluster::configure>(asked)) return {};
-    auto then = state;
-    cluster::command entry;
-    entry.body = asked;
-    // The plan asks whether a start came after the command: see plan::prepared_node().
-    for (const auto& [name, item] : state.packages) entry.when.us = std::max(entry.when.us, item.start_by.when.us + 1);
-    if (!cluster::apply(then, log_index{state.applied.value + 1}, {{}, consensus::payload{encode(entry)}}).accepted)
-        return {};
+    const auto changed = state_after(state, asked);
+    if (!changed) return {};
+    const auto& then = *changed;
     const plan before(state);
     const plan after(then);
-    for (const auto& moved : after.all()) {
-        if (!moved.here || !moved.where || moved.where == moved.here || before.find(moved.name())->where != moved.here)
-            continue;
+    for (const auto* leaving : leaving_by_it(before, after)) {
+        const auto& moved = *leaving;
+        if (!moved.where) continue;
+        if (auto wrong = against_start_in_doubt(then, moved.name()); !wrong.empty())
+            return fmt::format("package {} would go to {} at once. But {}", moved.name(), then.node_name(moved.where),
+                               wrong);
         for (const auto& other : cluster::all_active_dependents(then, moved.name()))
             if (const auto& item = *after.find(other); before.find(other)->where && (!item.where || !item.wanted))
                 return fmt::format(
@@ -217,6 +260,20 @@ std::string against_moves_that_strand(const cluster::state& state, const cluster
     return {};
 }
 
+std::vector<std::string> side_effects(const cluster::state& state, const cluster::command_body& asked) {
+    const auto* halt = std::get_if<cluster::package_halt_asked>(&asked);
+    const auto then = halt != nullptr || may_move_others(asked) ? state_after(state, asked) : std::nullopt;
+    if (!then) return {};
+    const plan after(*then);
+    std::vector<std::string> lines;
+    for (const auto* item : leaving_by_it(plan(state), after))
+        if (halt == nullptr || cluster::package_of(item->name()) != halt->package)
+            lines.push_back(fmt::format("package {} {}: {}", item->name(),
+                                        item->where ? "goes to " + then->node_name(item->where) : "is halted",
+                                        after.reason(*item)));
+    return lines;
+}
+
 std::string against_sending(const cluster::state& state, const cluster::command_body& asked) {
     if (auto wrong = against_second_copy(state, asked); !wrong.empty()) return wrong;
     if (auto wrong = may_move_others(asked) ? against_moves_that_strand(state, asked) : ""; !wrong.empty())
@@ -224,6 +281,9 @@ std::string against_sending(const cluster::state& state, const cluster::command_
     if (const auto* whole = std::get_if<cluster::cluster_admin>(&asked); whole != nullptr && whole->run && state.halted)
         return against_running_beside_strays(state);
     if (const auto* detach = std::get_if<cluster::node_detach>(&asked)) return against_detaching_now(state, *detach);
+    if (const auto* work = std::get_if<cluster::package_maintenance>(&asked)) return against_letting_go(state, *work);
+    if (const auto* fence = std::get_if<cluster::fence_node>(&asked))
+        return cluster::against_swapped_test(state, fence->node);
     const auto* move = std::get_if<cluster::package_move>(&asked);
     if (auto wrong = move == nullptr ? std::string() : against_moving(state, *move); !wrong.empty()) return wrong;
     const auto* start = std::get_if<cluster::package_start_asked>(&asked);

@@ -57,6 +57,8 @@ class Fencing(MachinesCase):
         self.assertIn("pdu did not switch node2 off", self.on("node1", "hactl status --json"))
         self.assertIn("settings of node1 were seen to switch node2 off", self.on("node1", SWAP + " 2>&1"))
         self.assertIn("fences nobody by itself", self.refused("node1", "hactl status --check"))
+        self.on("node1", "hactl package move web node2")
+        self.assertIn("web runs on node2, and these settings", self.refused("node1", "hactl node fence node1 --plan"))
         self.on("node1", SWAP)
         self.assertNotIn("fences nobody", self.on("node1", "hactl status --json"))
         self.on("node1", "EDITOR=\"sed -i 's/command true/command true again/'\" hactl edit --yes")

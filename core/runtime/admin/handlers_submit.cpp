@@ -4,6 +4,7 @@
 
 #include "cluster/log/waiting.hpp"
 #include "cluster/plan_id.hpp"
+#include "policy/next_nodes.hpp"
 #include "runtime/admin/handlers.hpp"
 #include "runtime/admin/link_hints.hpp"
 #include "runtime/clock.hpp"
@@ -60,6 +61,10 @@ void ask_node(admin_request& r, node::admin_body body, const json& more, const j
         if (asked == nullptr) return r.error(bad_params, "there is no plan of this", {{"expected", "no plan_id"}});
         body = cluster::command_body{cluster::planned{std::move(id), encode(*asked)}};
     }
+    if (const auto* asked = std::get_if<cluster::command_body>(&body))
+        if (auto lines = policy::side_effects(r.state(), *asked);
+            !lines.empty() && policy::against_sending(r.state(), *asked).empty())
+            for (const auto& line : lines) r.progress(line);
     auto self = r.shared_from_this();
     auto progress = [self](const std::string& line) { self->progress(line); };
     auto done = [self, body, more, if_refused](const node::admin_done& outcome) {
