@@ -26,6 +26,9 @@ inline constexpr const char* never_answered = "does not answer yet, and has not 
 [[nodiscard]] std::vector<std::string> parts_warned_of(const state& current, const std::string& instance,
                                                        std::string event);
 
+// The package runs, but a step of a change is slow, or a service that was started since does not answer yet.
+[[nodiscard]] bool awaits_a_part(const state& current, const std::string& instance);
+
 // The warning that another machine has an address of the running package; or empty.
 [[nodiscard]] std::string address_conflict(const state& current, const std::string& instance);
 

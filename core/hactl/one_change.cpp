@@ -6,6 +6,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <thread>
+#include <utility>
 
 #include "hactl/fields.hpp"
 #include "model/parts.hpp"
@@ -88,6 +89,29 @@ bool is_new_service(const one_change& change, const std::string& package, const 
     return false;
 }
 
+bool is_given(const one_change& change, const json& package) {
+    const auto instance = text_of(package, "name");
+    return std::any_of(change.given.begin(), change.given.end(),
+                       [name = instance.substr(0, instance.find('@'))](const auto& item) { return item.name == name; });
+}
+
+// A service with a wrong command line ends at once. No event says that it will stay, so it gets a moment. That moment
+// begins when the former service has ended.
+void await_new_parts(const context& c, const one_change& change) {
+    constexpr int moments_max = 35;  // more than the default of service_halt_timeout
+    bool waited = false;
+    for (int moment = 0; moment < moments_max; ++moment) {
+        std::this_thread::sleep_for(std::chrono::seconds(2));
+        const auto status = ask_daemon(c, "status", json::object()).value_or(json::object());
+        const auto& all = member(status, "packages");
+        const bool waits = std::any_of(all.begin(), all.end(), [&change](const json& package) {
+            return is_given(change, package) && is_set(package, "awaits_part");
+        });
+        if (!std::exchange(waited, waits) && !waits) return;
+        if (moment == 0 && !c.to.json) c.to.err("the change is in force; waiting for its services\n");
+    }
+}
+
 }  // namespace
 
 std::string failed_packages(const context& c, const one_change& change, bool starts_parts) {
@@ -95,10 +119,9 @@ std::string failed_packages(const context& c, const one_change& change, bool sta
     if (starts_parts) {
         auto before = ask_daemon(c, "status", json::object()).value_or(json::object());
         for (const auto& package : member(before, "packages"))
-            if (text_of(package, "state") == "running")
+            if (text_of(package, "state") == "running" || is_set(package, "awaits_part"))
                 generations[text_of(package, "name")] = member(package, "generation");
-        // A service with a wrong command line ends at once. No event says that it will stay, so it gets a moment.
-        std::this_thread::sleep_for(std::chrono::seconds(2));
+        await_new_parts(c, change);
     }
     auto status = ask_daemon(c, "status", json::object());
     if (!status) return ". Nobody has seen what runs now: " + status.error().message;
@@ -106,12 +129,14 @@ std::string failed_packages(const context& c, const one_change& change, bool sta
     for (const auto& package : member(*status, "packages")) {
         auto instance = text_of(package, "name");
         auto name = instance.substr(0, instance.find('@'));
-        if (std::none_of(change.given.begin(), change.given.end(), [&](const auto& item) { return item.name == name; }))
-            continue;
+        if (!is_given(change, package)) continue;
         auto state = text_of(package, "state");
         auto ran = generations.find(instance);
-        if (state != "running" && state != "detached" && is_set(package, "switching") &&
-            !member(package, "disabled_on").empty()) {
+        if (ran != generations.end() && ran->second == member(package, "generation") &&
+            is_set(package, "awaits_part")) {
+            out += fmt::format(". Package {} is not through with the change yet: see hactl status", instance);
+        } else if (state != "running" && state != "detached" && is_set(package, "switching") &&
+                   !member(package, "disabled_on").empty()) {
             out += fmt::format(
                 ". Package {0} does not run now: see hactl explain {1}. After a repair: hactl package enable {1} "
                 "--all-nodes",

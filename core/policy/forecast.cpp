@@ -199,17 +199,17 @@ void forecaster::replace_services(const std::vector<package_config>& former) {
     for (const auto& from : former) {
         const auto* to = state_.find_package(from.name);
         if (to == nullptr) continue;
+        // With a new name it may still be the same server.
+        auto is_server = [](const part& item) { return item.kind == part_kind::service || is_script(item.kind); };
+        const auto coming = parts_only_in(*to, from);
         for (const auto& going : parts_only_in(from, *to)) {
-            const auto& service = going.name;
-            auto is_same = [&service](const auto& each) { return each.name == service; };
-            if (going.kind != part_kind::service || std::none_of(to->services.begin(), to->services.end(), is_same))
-                continue;
+            if (!is_server(going) || std::none_of(coming.begin(), coming.end(), is_server)) continue;
             for (auto& [name, item] : state_.packages) {
                 const auto* config = state_.find_package(name);
                 bool feels_it = config != nullptr && (config->name == from.name || config->needs(from.name));
                 if (!feels_it || !serves(item)) continue;
                 gaps_[name].interrupted = true;
-                gaps_[name].total.unknown.push_back("restart service " + service + " of " + from.name);
+                gaps_[name].total.unknown.push_back("restart " + name_of(going) + " of " + from.name);
             }
         }
     }

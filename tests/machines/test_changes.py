@@ -55,6 +55,10 @@ class Changes(MachinesCase):
             self.until("node1", "hactl status --json", "again and again")
             self.on("node1", "sed -i s/1x/9000/ b.conf; hactl package change b.conf", check=False)
             self.until("node1", "hactl status --json | grep -c 'again and again'", "0")
+        with self.subTest("a typo that shows only after a slow halt"):
+            self.machines.write("node1", "/root/c.conf", "package_name c\nnode_name node1\n" + BACK)
+            self.on("node1", "hactl package add c.conf; sed -i 's/service_cmd.*/service_cmd \\/bin\\/false/' c.conf")
+            self.assertIn("hactl explain c", self.refused("node1", "hactl package change c.conf"))
 
     def package(self, verb, text):
         self.machines.write("node1", "/root/app.conf", text)
@@ -77,6 +81,17 @@ class Changes(MachinesCase):
                                                 f"priority 1\n{needs_web}")
         self.on("node1", "hactl package add a; hactl package add b; echo failback_policy automatic >>b")
         self.assertIn("hactl package halt a first", self.refused("node1", "hactl package change b"))
+        said = self.on("node1", "hactl package halt a; hactl package halt b; hactl package enable b")
+        self.assertIn("package web goes to node2", said)
+        with self.subTest("a package on any node brings no program"):
+            self.machines.write("node1", "/root/c", "package_name c\ndependency_name web\ndependency_condition web = UP\n"
+                                "dependency_location any_node\nservice_name c\nservice_cmd /opt/serve 9000\n")
+            self.runs_on("node2", "b")
+            for node in ("node1", "node2"):
+                self.on(node, "cp /bin/sleep /opt/serve")
+            self.on("node1", "hactl package add c")
+            self.on("node2", "rm /opt/serve; systemctl reload mainstay")
+            self.until("node1", "hactl status --json", "could not run package c")
 
     def test_a_new_address_comes_with_a_word_about_the_settings_of_the_server(self):
         self.form_as_the_readme_says()

@@ -113,6 +113,12 @@ std::vector<std::string> parts_warned_of(const state& current, const std::string
     return parts;
 }
 
+bool awaits_a_part(const state& current, const std::string& instance) {
+    return current.packages.at(instance).phase == package_phase::running &&
+           (!parts_warned_of(current, instance, "change_takes_long").empty() ||
+            !parts_warned_of(current, instance, "service_not_ready").empty());
+}
+
 std::string address_conflict(const state& current, const std::string& instance) {
     // Only the node that runs the package could take the warning back.
     auto item = current.packages.find(instance);

@@ -273,11 +273,13 @@ bool packages::reconcile(turn& now) {
     adopt_recovered(now);
     for (const auto& [name, item] : now.state.packages) follow_log(now, name, item);
     auto needed = needed_packages(now.state.config);
+    const auto paused = behind_a_pause(now.state, needed);
     // A generation that the log knows to be over must not run on here.
     for (auto& [name, runner] : runners_) {
         auto found = now.state.packages.find(name);
         runner.needed_by_others(needed.contains(cluster::package_of(name)) &&
                                 !now.state.active_dependents(name).empty());
+        runner.needed_pauses(paused.contains(name), now.at);
         if (now.settled()) {
             bool newest = found != now.state.packages.end() && found->second.generation == runner.generation();
             if (newest && runner.is_behind()) runner.restarts_counted(found->second.restarts);

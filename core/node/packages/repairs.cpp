@@ -4,6 +4,9 @@
 #include <set>
 #include <vector>
 
+#include "cluster/dependents.hpp"
+#include "cluster/service_warnings.hpp"
+
 namespace mainstay::node {
 namespace {
 
@@ -27,6 +30,15 @@ std::set<runner*> reached_from(std::vector<runner*> left, const runner_links& li
 }
 
 }  // namespace
+
+std::set<std::string> behind_a_pause(const cluster::state& known, const std::set<std::string>& needed) {
+    std::set<std::string> all;
+    if (known.alarms.empty() || needed.empty()) return all;
+    for (const auto& [name, item] : known.packages)
+        if (!all.contains(name) && needed.contains(cluster::package_of(name)) && cluster::awaits_a_part(known, name))
+            for (auto& dependent : cluster::all_active_dependents(known, name)) all.insert(std::move(dependent));
+    return all;
+}
 
 void tell_repairs(std::map<std::string, runner>& runners, const configuration& config, const std::string& own_node,
                   time_point at) {

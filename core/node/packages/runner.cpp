@@ -104,8 +104,7 @@ bool runner::put_on_record(const step& next, effects& out) {
             held.leaving = true;
             services_.stop_asking(held.what.name, out);
             record_ = record_stage::wanted;
-            for (const auto& service : now_.config.services)
-                if (service.name == held.what.name) now_.tell("service_replaced", name_of(held.what));
+            if (now_.has_successor(held.what)) now_.tell("service_replaced", name_of(held.what));
         }
     } else if (now_.parts.find(next.what.kind, next.what.name) == nullptr) {
         // The guard knows a new service, so it needs no record. Scripts are recorded one at a time, because a restarted
@@ -145,6 +144,8 @@ void runner::begin(step next, effects& out) {
         next.request = out.new_request();
         out.add(clear_package{next.request, now_.config.name, name_of(next.what)});
     } else if (held.how() == run_as::script) {
+        if (needed_ && next.online && !held.wanted && now_.has_successor(held.what))
+            now_.tell("service_replaced", name_of(held.what));
         if (!now_.path_of(next.what, start).empty()) next.request = now_.run_script(next.what, start, out);
     } else {
         next.request = now_.call(held,
@@ -232,6 +233,11 @@ void runner::needed_repairs(repair how_far, time_point at) {
 void runner::needed_restarts(time_point at) {
     now_.unsteady_until = at + restart_grace;
     services_.renew_grace();
+}
+
+void runner::needed_pauses(bool pauses, time_point at) {
+    if (pauses || now_.unsteady_until == never) needed_restarts(at);
+    if (pauses) now_.unsteady_until = never;
 }
 
 std::optional<log_index> runner::finished_check() {

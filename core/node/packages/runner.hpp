@@ -68,6 +68,7 @@ public:
     void needed_by_others(bool needed) { needed_ = needed; }
     // A package that this one needs has restarted a service, or restarts a resource just now.
     void needed_restarts(time_point at);
+    void needed_pauses(bool pauses, time_point at);  // that restart is not over yet
     void needed_repairs(repair how_far, time_point at);
     void rests_on_restarts(bool rests) { now_.rests_on_restarts = rests; }
     void maintained(bool on) { now_.maintained = on; }

@@ -251,7 +251,7 @@ void runner::tell_not_stopped(const held_part& script, const outcome& end) {
 void runner::removed(held_part& held, const outcome& end) {
     auto name = name_of(held.what);
     if (held.how() == run_as::process) {
-        changed_.push_back(name + (services_.has_failed_trial(held.what.name) ? " removed" : " halted"));
+        changed_.push_back(name + (services_.is_on_trial(held.what.name) ? " removed" : " halted"));
         services_.forget(now_, held.what.name);
     } else if (held.how() == run_as::script) {
         if (!end.ok) tell_not_stopped(held, end);

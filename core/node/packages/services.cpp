@@ -60,9 +60,7 @@ bool loses_a_part(const situation& now) {
     });
 }
 
-bool is_replaced(const situation& now, const held_part& held) {
-    return held.leaving && now.has_service(held.what.name);
-}
+bool is_replaced(const situation& now, const held_part& held) { return held.leaving && now.has_successor(held.what); }
 
 service_watch::terms terms_of(const situation& now, const held_part& held) {
     return {.probes = settings_of(now, held).probes,
@@ -528,8 +526,13 @@ void services::caught_up(situation& now, bool judged, time_point at, effects& ou
         auto& own = all_[held.what.name];
         if (std::exchange(own.was_unsteady, false)) own.steady_at = at + steady_after;
         if (!own.process || held.leaving) own.watch.stop(out);
-        if (std::exchange(own.unjudged, false) && judged && held.wanted && failures_.empty())
+        if (!std::exchange(own.unjudged, false) || !judged || !failures_.empty()) continue;
+        // A change halts an unwanted service before this time. But the change may have to wait, or be taken back.
+        constexpr duration time_for_change{1'000'000};
+        if (held.wanted)
             ended(now, held, {.code = unseen_end}, at, out);
+        else
+            own.restart_at = at + time_for_change;
     }
 }
 

@@ -78,6 +78,13 @@ bool situation::has_service(const std::string& name) const {
                        [&name](const auto& item) { return item.name == name; });
 }
 
+bool situation::has_successor(const part& going) const {
+    auto is_new = [this](const part& item) {
+        return (item.kind == part_kind::service || is_script(item.kind)) && parts.find(item.kind, item.name) == nullptr;
+    };
+    return has_service(going.name) || std::any_of(parts.wanted().begin(), parts.wanted().end(), is_new);
+}
+
 void situation::add_attributes(string_pairs& variables) const {
     if (external_scripts_of(config).empty()) return;
     auto package = config;

@@ -77,6 +77,8 @@ struct situation {
     [[nodiscard]] bool runs() const { return phase == runner_phase::running && !halt_asked; }
     [[nodiscard]] bool awaits_repair() const { return own_repair != repair::none || needed_repair != repair::none; }
     [[nodiscard]] bool has_service(const std::string& name) const;  // in its configuration
+    // For a service or script that goes: one with its name or a new one is wanted, and may be the same server.
+    [[nodiscard]] bool has_successor(const part& going) const;
     [[nodiscard]] bool is_ending() const { return phase == runner_phase::undoing || phase == runner_phase::halting; }
 
     void tell(std::string event, std::string detail, std::string about_part = {});

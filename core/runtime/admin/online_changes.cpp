@@ -29,16 +29,28 @@ std::map<std::string, source_position> subnets_of_added_addresses(const package_
 
 // The log knows only the name of a service that is still ending, not its command.
 void warn_of_ending_services(const cluster::state& now, const package_config& package, const part& coming,
-                             problems& found) {
+                             const std::vector<std::string>& changing, problems& found) {
+    auto warn = [&](const std::string& service, const std::string& instance) {
+        checking::add_warning(found, package.where, "package_name",
+                              service + " of package " + cluster::package_of(instance) +
+                                  " may not have ended yet. If " + name_of(coming) +
+                                  " is the same server, it would run twice: wait for package_changed in hactl history");
+    };
     for (const auto& [instance, leaving] : now.leaving)
         for (const auto& [name, entry] : leaving.parts)
             if (name.starts_with(cluster::service_part("")) && name != name_of(coming) &&
                 !cluster::still_there(now, package.name, name).empty())
-                return checking::add_warning(
-                    found, package.where, "package_name",
-                    name + " of package " + cluster::package_of(instance) + " may not have ended yet. If " +
-                        name_of(coming) +
-                        " is the same server, it would run twice: wait for package_changed in hactl history");
+                return warn(name, instance);
+    for (const auto& instance : changing)
+        if (cluster::package_of(instance) != package.name) return warn("a former service", instance);
+}
+
+// A service that gets another command keeps its name, so it is not among the leaving parts.
+std::vector<std::string> packages_with_slow_change(const cluster::state& now) {
+    std::vector<std::string> names;
+    for (const auto& [name, item] : now.packages)
+        if (!cluster::parts_warned_of(now, name, "change_takes_long").empty()) names.push_back(name);
+    return names;
 }
 
 // A script that is taken out is stopped with the new variables. Without its own, it may leave running what it has
@@ -103,7 +115,8 @@ problems against_handing_over(const cluster::state& now, const configuration& wa
         for (const auto& going : parts_only_in(*before, *after)) given_up[program_of(going)] = after->name;
     }
     given_up.erase("");
-    if (given_up.empty() && now.leaving.empty()) return found;
+    const auto changing = packages_with_slow_change(now);
+    if (given_up.empty() && now.leaving.empty() && changing.empty()) return found;
     for (const auto& package : wanted.packages) {
         const auto* known = now.find_package(package.name);
         const auto before = known == nullptr ? package_config() : *known;
@@ -112,7 +125,7 @@ problems against_handing_over(const cluster::state& now, const configuration& wa
             if (auto text = cluster::still_there(now, package.name, name_of(coming));
                 is_script(coming.kind) && !text.empty())
                 checking::add_error(found, package.where, "package_name", std::move(text));
-            if (coming.kind == part_kind::service) warn_of_ending_services(now, package, coming, found);
+            if (coming.kind == part_kind::service) warn_of_ending_services(now, package, coming, changing, found);
             auto from = given_up.find(program_of(coming));
             auto is_same = [&](const part& item) { return program_of(item) == from->first; };
             if (from == given_up.end() || std::any_of(had.begin(), had.end(), is_same)) continue;

@@ -429,6 +429,7 @@ private:
         out["addresses"] = json::array();
         for (const auto& address : config.addresses) out["addresses"].push_back(address.address);
         for (auto& part : cluster::parts_not_added(state_, instance)) out["not_added"].push_back(std::move(part));
+        if (cluster::awaits_a_part(state_, instance)) out["awaits_part"] = true;
         if (cluster::is_away(state_, instance)) out["node_is_away"] = true;
         out["start_took_us"] = item.start_took ? json(item.start_took->count()) : json(nullptr);
         out["halt_took_us"] = item.halt_took ? json(item.halt_took->count()) : json(nullptr);

@@ -238,3 +238,17 @@ TEST_CASE("started partly: what it was started without does not come") {
     CHECK_FALSE(lab.item.take_record_wish());
     CHECK(lab.on_record({part_kind::volume_group, part_kind::file_system}).empty());
 }
+
+TEST_CASE("a service that has ended unseen is restarted while its replacement waits") {
+    added_storage_lab before;
+    auto config = with_storage({}, {"/a", "/b"});
+    config.services[0].command = "/b/probe";
+    before.takes(config);
+    before.recorded();
+    runner_lab lab(config);
+    lab.item.recall(before.item.recorded());
+    lab.item.adopt({{request_id{7}, "web", "service:feed"}}, runner_phase::running, lab.out);
+    lab.item.caught_up(lab.now, lab.out);
+    lab.item.tick(lab.now += 1'000 * ms, lab.out);
+    CHECK_THAT(lab.asked(), Catch::VectorContains(std::string("run service:probe")));
+}

@@ -79,7 +79,7 @@ TEST_CASE("a service that is taken out is no failure, one that is added fails li
     CHECK(lab.takes(config).empty());
     CHECK(lab.recorded() == words{"kill service:probe"});
     CHECK(lab.ends("run service:probe", -9) == words{"run service:late"});
-    CHECK(lab.told() == "package_changed: service probe halted, service late started");
+    CHECK(lab.told() == "service_replaced: service probepackage_changed: service probe halted, service late started");
     CHECK(lab.ends("run service:late", 127) == words{"kill service:feed"});
     CHECK(lab.news() == words{"service_failed"});
     CHECK(lab.details.back().starts_with("service late"));
@@ -477,4 +477,46 @@ TEST_CASE("an unfinished change: a service is removed, and takes long to end") {
         }
         CHECK_THAT(lab.told(), Catch::Contains("resource_restarted: nginx is gone"));
     }
+}
+
+TEST_CASE("a client may end with a service that gets another name") {
+    change_lab lab;
+    lab.run();
+    auto config = web_package();
+    config.services[0].name = "renamed";
+    lab.takes(config);
+    lab.recorded();
+    lab.ends("run service:probe", -15);
+    lab.ends("run service:feed", 1);
+    CHECK_FALSE(lab.item.has_failed());
+}
+
+TEST_CASE("a client may end for as long as the package that it needs pauses, and a while longer") {
+    change_lab lab;
+    lab.run();
+    lab.item.needed_pauses(true, lab.now);
+    lab.now += 10 * restart_grace;
+    for (int end = 0; end < 2; ++end) {
+        lab.ends("run service:feed", 1);
+        lab.item.tick(lab.now += 1'000 * ms, lab.out);
+        CHECK_THAT(lab.asked(), Catch::VectorContains(std::string("run service:feed")));
+        lab.item.needed_pauses(false, lab.now);
+    }
+    lab.now += restart_grace;
+    lab.ends("run service:feed", 1);
+    CHECK(lab.item.has_failed());
+}
+
+TEST_CASE("the correction of a new service that was never ready is on trial too") {
+    change_lab lab;
+    lab.run();
+    auto config = web_package();
+    config.services.push_back({.name = "late", .command = "/bin/late", .probes = {"/never"}});
+    lab.takes(config);
+    config.services.back().command = "/bin/typo";
+    lab.takes(config);
+    lab.recorded();
+    lab.ends("run service:late", -15);
+    lab.ends("run service:late", 127);
+    CHECK_FALSE(lab.item.has_failed());
 }
