@@ -43,7 +43,7 @@ std::string_view next_word(std::string_view& rest) {
     return word;
 }
 
-// The guard and the package of a brand as one number. No package has the highest, as a limit that is not set.
+// The guard and the package of a brand as one number. A process without a brand gets the highest number.
 constexpr std::uint64_t no_owner = std::uint64_t{1} << (guard_bits + package_bits);
 std::uint64_t owner_of(std::uint64_t brand) { return brand == 0 ? no_owner : brand >> process_bits; }
 

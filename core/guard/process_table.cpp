@@ -209,7 +209,7 @@ bool may_have_calls(const std::string& mark) {
     return std::count(mark.begin(), mark.end(), '/') >= 3 || mark.find("//") != std::string::npos;
 }
 
-// What says whether the marks of a process count.
+// The control group and the limits of a process. They decide whether its marks count.
 struct origin {
     bool unknown = false;  // the group or the limits could not be read, because the process has gone
     bool below_user = false;
@@ -309,7 +309,7 @@ bool process_table::is_of_a_stranger(pid_t pid, std::string_view group, std::str
     auto login_of = [&](pid_t of) { return read_short(path_of(proc_, of, "loginuid"), blind); };
     if (is_of_somebody_else(group, own_group, login_of(pid) != login_of(root_))) return true;
     const auto session = group == own_group ? "" : session_of(group);
-    return !session.empty() && is_su_of_a_user(read_short(sessions_ + '/' + session, blind));
+    return !session.empty() && is_su_to_oneself(read_short(sessions_ + '/' + session, blind));
 }
 
 // A process whose parent is not among `all` lost it while we looked, or came since: both are looked at once more. If

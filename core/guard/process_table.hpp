@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/su_session.hpp"
 #include "guard/environments.hpp"
 #include "guard/process_tree.hpp"
 
@@ -17,8 +18,7 @@ namespace mainstay::guard {
 
 class process_table {
 public:
-    explicit process_table(std::string proc = "/proc", pid_t root = ::getpid(),
-                           std::string sessions = "/run/systemd/sessions")
+    explicit process_table(std::string proc = "/proc", pid_t root = ::getpid(), std::string sessions = sessions_folder)
         : proc_(std::move(proc)), root_(root), sessions_(std::move(sessions)) {}
 
     // The processes of a former guard are not our descendants. After this call the brands of other processes count too,

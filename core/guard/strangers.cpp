@@ -37,11 +37,6 @@ std::string session_of(std::string_view group) {
     return std::string(name.substr(begin.size(), name.size() - begin.size() - end.size()));
 }
 
-bool is_su_of_a_user(std::string_view record) {
-    auto has = [record](const char* line) { return record.find(line) != std::string_view::npos; };
-    return (has("\nSERVICE=su\n") || has("\nSERVICE=su-l\n")) && has("\nREMOTE_USER=") && !has("\nREMOTE_USER=root\n");
-}
-
 // Returns the end of the part of its group's path that only root chooses. Empty if the process may be ours.
 std::string slow_strangers::home_of(const std::string& process) const {
     constexpr std::size_t bytes_max = 4096;

@@ -20,8 +20,6 @@ namespace mainstay::guard {
 
 // "c1" for the group ".../session-c1.scope". Empty if it is not the group of a session.
 [[nodiscard]] std::string session_of(std::string_view group);
-// A user in a service of systemd has no login uid either. But logind's record of a session says who has called su.
-[[nodiscard]] bool is_su_of_a_user(std::string_view record);
 
 // The kernel needs milliseconds to show the status of a process with thousands of groups. A user with many such
 // processes could keep the guard busy until the node is reset. So after a few of them, a look leaves out the other

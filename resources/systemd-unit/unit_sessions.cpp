@@ -11,6 +11,8 @@
 #include <span>
 #include <stdexcept>
 
+#include "base/su_session.hpp"
+
 namespace mainstay::systemd_unit {
 
 namespace {
@@ -50,11 +52,10 @@ bool is_login(const std::string& session) {
            !ask_session(sd_session_get_remote_host, session).empty();
 }
 
-// A unit calls su as root. A user who calls it has typed a password.
-bool is_su_of_a_user(const std::string& session) {
-    const auto program = ask_session(sd_session_get_service, session);
-    const auto caller = ask_session(sd_session_get_remote_user, session);
-    return (program == "su" || program == "su-l") && !caller.empty() && caller != "root";
+std::string record_of(const std::string& session) {
+    std::string text;
+    std::getline(std::ifstream(std::filesystem::path(sessions_folder) / session), text, '\0');
+    return text;
 }
 
 // A session that a user opens with `su` or `sudo` in a cron job does not count: it has the login uid of that job. Only
@@ -94,7 +95,7 @@ std::vector<std::string> sessions_of(unit_manager& systemd, const std::string& u
     std::vector<std::string> scopes;
     auto mark = mark_of(unit, false);
     for (const auto& session : mark == 0 ? std::vector<std::string>() : all_sessions()) {
-        if (is_login(session) || is_su_of_a_user(session)) continue;
+        if (is_login(session) || is_su_to_oneself(record_of(session))) continue;
         auto scope = "session-" + session + ".scope";
         auto pids = systemd.processes(scope);
         auto marked = std::find_if(pids.begin(), pids.end(),

@@ -103,8 +103,8 @@ TEST_CASE("a brand counts in a session that a package has made with su, and not 
     proc.place(40, "/system.slice/docker-1f.scope", no_login);  // and the group of 50 can't be read
     proc.add(31, 0, "");
     proc.place(31, "/user.slice/user-1000.slice/session-c3.scope", no_login);
-    std::ofstream(proc.path() + "/c1") << "UID=104\nREMOTE_USER=root\nSERVICE=su-l\n";
-    std::ofstream(proc.path() + "/c3") << "UID=1000\nREMOTE_USER=app\nSERVICE=su\n";
+    std::ofstream(proc.path() + "/c1") << "UID=104\nUSER=oracle\nREMOTE_USER=app\nSERVICE=su-l\n";
+    std::ofstream(proc.path() + "/c3") << "UID=1000\nUSER=app\nREMOTE_USER=app\nSERVICE=su\n";
     process_table table(proc.path(), 10, proc.path());
     table.take_over();
     auto all = table.look();
