@@ -18,6 +18,7 @@ service_name front
 """
 # It stops serving at once, and ends only after more checks have failed than a service may fail.
 BACK = "service_name back\n  service_cmd /bin/sh -c 'trap \"sleep 4; exit\" TERM; /bin/sleep 6002 & wait'\n"
+SLOW_TO_END = "mkfifo /run/go; trap 'read word </run/go; exit' TERM; tail -f /dev/null & wait\n"
 
 
 class Changes(MachinesCase):
@@ -84,7 +85,8 @@ class Changes(MachinesCase):
         said = self.on("node1", "hactl package halt a; hactl package halt b; hactl package enable b")
         self.assertIn("package web goes to node2", said)
         with self.subTest("a package on any node brings no program"):
-            self.machines.write("node1", "/root/c", "package_name c\ndependency_name web\ndependency_condition web = UP\n"
+            self.machines.write("node1", "/root/c",
+                                "package_name c\ndependency_name web\ndependency_condition web = UP\n"
                                 "dependency_location any_node\nservice_name c\nservice_cmd /opt/serve 9000\n")
             self.runs_on("node2", "b")
             for node in ("node1", "node2"):
@@ -106,3 +108,21 @@ class Changes(MachinesCase):
         self.on("node1", f"systemctl reload mainstay; {listen % 110}")
         self.until("node2", "hactl status --json | grep -c 'still listens'", "0")
         self.runs_on("node1")
+
+    def test_a_client_outlasts_the_slow_replacement_of_its_server(self):
+        self.form_as_the_readme_says()
+        server = "package_name app\nnode_name node1\nservice_name s\nservice_cmd /bin/sh /opt/serve 1\n"
+        self.machines.write("node1", "/opt/serve", SLOW_TO_END)
+        self.package("add", server)
+        self.package("add", "package_name client\nnode_name node1\ndependency_name a\ndependency_condition app = UP\n"
+                            "service_name c\nservice_cmd /usr/bin/pidwait -x tail\nlog_level 1\n")
+        self.machines.write("node1", "/root/new.conf", server.replace("serve 1", "serve 2"))
+        self.on("node1", "systemd-run -d hactl package change new.conf")
+        self.until("node1", "hactl status --json", "does not run meanwhile")
+        self.machines.write("node1", "/root/b.conf", server.replace("app", "b").replace("name s", "name b"))
+        self.assertIn("may not have ended yet", " ".join(self.on("node1", "hactl package add b.conf --plan").split()))
+        self.until("node1", "grep -rh 'does not count' /var/log/mainstay | cat -n", " 34\t")  # one in each second
+        self.on("node1", "echo 1<>/run/go")
+        self.until("node1", "pgrep -ax tail", "tail")
+        self.until("node1", "pgrep -ax pidwait", "pidwait")
+        self.runs_on("node1", "client")

@@ -114,9 +114,12 @@ std::vector<std::string> parts_warned_of(const state& current, const std::string
 }
 
 bool awaits_a_part(const state& current, const std::string& instance) {
-    return current.packages.at(instance).phase == package_phase::running &&
-           (!parts_warned_of(current, instance, "change_takes_long").empty() ||
-            !parts_warned_of(current, instance, "service_not_ready").empty());
+    if (current.packages.at(instance).phase != package_phase::running) return false;
+    // The package runs without a new service that has failed.
+    auto unready = parts_warned_of(current, instance, "service_not_ready");
+    for (const auto& failed : parts_warned_of(current, instance, "service_not_started"))
+        std::erase(unready, answers_part(failed.substr(failed.find(' ') + 1)));
+    return !unready.empty() || !parts_warned_of(current, instance, "change_takes_long").empty();
 }
 
 std::string address_conflict(const state& current, const std::string& instance) {

@@ -21,7 +21,7 @@ inline constexpr const char* lack_remedy = "; repair that there, then systemctl 
 
 void judge_lacks(const named_program& item, const program_looks& looks, problems& found);
 
-// Only such a package can bring files to that node which are missing now.
+// A needed package can mount missing files only if it runs on the same node.
 [[nodiscard]] bool needs_one_on_its_node(const package_config& package);
 
 }  // namespace mainstay

@@ -105,7 +105,7 @@ public:
     void set_config(package_config config);
     MAINSTAY_FIELDS(now_, services_, scripts_, health_, only_, under_way_, orphans_, clearing_, record_, stuck_,
                     try_again_, changed_, start_failure_, halt_failure_, failure_detail_, halt_stopped_, ended_,
-                    resets_node_, needed_, adopted_, awaited_until_, slow_step_, slow_at_, slow_told_)
+                    resets_node_, needed_, adopted_, awaited_until_, slow_step_, slow_at_, slow_told_, pause_ends_)
 
 private:
     enum class record_stage : std::uint8_t { stored, wanted, on_its_way, count_ };
@@ -178,6 +178,7 @@ private:
 
     bool needed_ = false;
     bool adopted_ = false;
+    time_point pause_ends_ = never;     // see needed_pauses()
     time_point awaited_until_ = never;  // the end of the wait for generic resources
     request_id slow_step_;              // the step that is being timed
     time_point slow_at_ = never;        // when to warn that it is slow

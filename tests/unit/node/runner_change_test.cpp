@@ -520,3 +520,11 @@ TEST_CASE("the correction of a new service that was never ready is on trial too"
     lab.ends("run service:late", 127);
     CHECK_FALSE(lab.item.has_failed());
 }
+
+TEST_CASE("a pause of the needed package that never ends does not keep a broken client from failing") {
+    change_lab lab;
+    lab.run();
+    for (int minute = 0; minute < 12; ++minute) lab.item.needed_pauses(true, lab.now += 60'000 * ms);
+    lab.ends("run service:feed", 1);
+    CHECK(lab.item.has_failed());
+}
