@@ -8,11 +8,14 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <fstream>
+#include <set>
 #include <stdexcept>
 
 #include "common/processes.hpp"
 #include "common/text.hpp"
 #include "common/unique_fd.hpp"
+#include "holders.hpp"
 #include "mounts.hpp"
 
 namespace mainstay::filesystem {
@@ -57,6 +60,19 @@ std::vector<kit::process> in_namespaces_of_users(const std::function<bool(const 
     });
     std::erase_if(list, [](const auto& item) { return item.of_root; });
     return list;
+}
+
+// The line of cgroup v2, or empty.
+std::string control_group_of(const std::string& process) {
+    std::ifstream in("/proc/" + process + "/cgroup");
+    for (std::string line; std::getline(in, line);)
+        if (line.starts_with("0::")) return line;
+    return {};
+}
+
+// The groups of packages lie below that of the plugin hosts.
+bool is_of_a_package(const kit::process& item) {
+    return control_group_of(std::to_string(item.pid)).starts_with(control_group_of("self") + "/mainstay-");
 }
 
 }  // namespace
@@ -127,7 +143,16 @@ std::vector<kit::process> users_with_copies(const std::string& device) {
 
 std::vector<kit::process> users_with_copies(const mount_entry& unmounted) {
     if (has_copy("/proc/self", unmounted)) return {};
-    return in_namespaces_of_users([&unmounted](const auto& process) { return has_copy(process, unmounted); });
+    auto list = in_namespaces_of_users([&unmounted](const auto& process) { return has_copy(process, unmounted); });
+    if (std::none_of(list.begin(), list.end(), is_of_a_package)) return list;
+    // The sandbox of another package has a copy of each mount. That alone is no reason to end its server.
+    std::set<pid_t> busy;
+    for (const auto& item : holders_of(unmounted.directory)) busy.insert(item.pid);
+    std::erase_if(list, [&busy](const auto& item) {
+        return is_of_a_package(item) && !busy.contains(item.pid) &&
+               !lives_elsewhere("/proc/" + std::to_string(item.pid));
+    });
+    return list;
 }
 
 std::vector<kit::process> units_with_copies(const std::string& device, const std::string& directory) {

@@ -28,15 +28,6 @@ bool maps_below(const std::string& process, const std::string& directory, clock:
     return false;
 }
 
-// A container's paths are its own, even when they read like ours.
-bool lives_elsewhere(const std::string& process) {
-    if (kit::link_target(process + "/ns/mnt") == kit::link_target("/proc/self/ns/mnt")) return false;
-    struct stat theirs {};
-    struct stat ours {};
-    if (::stat((process + "/root").c_str(), &theirs) != 0 || ::stat("/", &ours) != 0) return false;
-    return theirs.st_dev != ours.st_dev || theirs.st_ino != ours.st_ino;
-}
-
 bool has_open_below(const std::string& thread, const std::string& directory) {
     const auto folder = thread + "/fd/";
     for (const auto& fd : kit::entries_of(folder))
@@ -71,6 +62,14 @@ bool holds(const std::string& process, const std::string& directory) {
 }
 
 }  // namespace
+
+bool lives_elsewhere(const std::string& process) {
+    if (kit::link_target(process + "/ns/mnt") == kit::link_target("/proc/self/ns/mnt")) return false;
+    struct stat theirs {};
+    struct stat ours {};
+    if (::stat((process + "/root").c_str(), &theirs) != 0 || ::stat("/", &ours) != 0) return false;
+    return theirs.st_dev != ours.st_dev || theirs.st_ino != ours.st_ino;
+}
 
 std::vector<kit::process> holders_of(const std::string& directory) {
     return kit::processes_that([&](const std::string& process) { return holds(process, directory); });

@@ -15,4 +15,7 @@ namespace mainstay::filesystem {
 // user, or a shell that root has left there, could keep a package from starting.
 [[nodiscard]] std::vector<kit::process> hidden_by_mount(const std::string& directory);
 
+// True for /proc/PID of a container. Its paths are its own, even when they read like ours, so it is never a holder.
+[[nodiscard]] bool lives_elsewhere(const std::string& process);
+
 }  // namespace mainstay::filesystem

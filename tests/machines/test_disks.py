@@ -73,6 +73,15 @@ class Disks(MachinesCase):
             self.until("node1", "pgrep -cu bin tail", "1")
             self.on("node1", "hactl package halt shop")
             self.refused("node1", "pgrep -r S tail")
+        with self.subTest("the sandbox of another package is ended only if it uses the mount"):
+            self.on("node1", "hactl package start shop")
+            for name, place in {"idle": "/", "busy": "/srv"}.items():
+                self.machines.write("node1", "/root/box.conf", f"package_name {name}\nservice_name {name}\n"
+                                    f"service_user daemon\nservice_cmd /bin/unshare -Urm -w {place} tail -F {name}\n")
+                self.on("node1", "hactl package add box.conf")
+            self.until("node1", "pgrep -cu daemon tail", "2")
+            self.on("node1", "hactl package halt shop")
+            self.assertRegex(self.on("node1", "pgrep -a -r S,R,D tail"), r"^\d+ tail -F idle\n$")
         for process in ("-u bin sleep", "-o mainstay-guard"):
             with self.subTest(f"the pid file of another node names {process}"):
                 self.on("node1", f"pgrep {process} >/opt/pid; hactl package start shop; hactl package halt shop")
