@@ -164,6 +164,7 @@ public:
         return "the store in " + options_.state_dir +
                " was removed or emptied, and no new daemon could go on here: reboot this machine";
     }
+    [[nodiscard]] std::string key_warning() const override { return unfinished_key_change(options_.config_dir); }
     [[nodiscard]] std::string initial_problem() const override { return initial_problem_; }
     void ask(node::admin_body body, const std::string& actor, duration patience, progress_handler progress,
              done_handler done) override {

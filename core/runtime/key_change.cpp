@@ -41,6 +41,13 @@ bool is_outdated(const std::string& next_file, const std::string& key_file, cons
     return std::filesystem::last_write_time(next_file, none) < std::filesystem::last_write_time(key_file, none);
 }
 
+// 0 if there is no such file.
+duration age_of(const std::string& file) {
+    struct stat info {};
+    if (::stat(file.c_str(), &info) != 0) return {};
+    return std::chrono::seconds(std::max<std::int64_t>(::time(nullptr) - info.st_mtime - 1, 0));
+}
+
 }  // namespace
 
 result<cluster_keys> read_cluster_keys(const std::string& config_dir) {
@@ -56,9 +63,14 @@ result<cluster_keys> read_cluster_keys(const std::string& config_dir) {
     auto read = secret::read_key_file(next);
     if (!read) return tl::make_unexpected(read.error());
     out.next = *read;
-    if (struct stat info{}; ::stat(next.c_str(), &info) == 0)
-        out.next_age = std::chrono::seconds(std::max<std::int64_t>(::time(nullptr) - info.st_mtime - 1, 0));
+    out.next_age = age_of(next);
     return out;
+}
+
+std::string unfinished_key_change(const std::string& config_dir) {
+    if (age_of(config_dir + "/key.next") < std::chrono::seconds(30)) return {};
+    return "a change of the cluster's key was not finished on this node, so the former key may still count. When all "
+           "nodes are up, run hactl cluster key new again";
 }
 
 void key_change::begin(const std::vector<std::string>& nodes, handlers tell) {

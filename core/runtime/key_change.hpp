@@ -14,6 +14,9 @@ namespace mainstay::runtime {
 // meant to follow another key.
 [[nodiscard]] result<cluster_keys> read_cluster_keys(const std::string& config_dir);
 
+// Returns a warning if `key.next` is older than any change that is still under way. Else empty.
+[[nodiscard]] std::string unfinished_key_change(const std::string& config_dir);
+
 class key_change {
 public:
     struct handlers {

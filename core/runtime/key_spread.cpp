@@ -50,8 +50,10 @@ bool next_key::is_newest(const std::string& from, const std::string& session, st
     return true;
 }
 
+bool next_key::is_awaited(time_point now) const { return last_ && now - asked_ < holds; }
+
 bool next_key::takes(const std::string& from, const secret::key& item, time_point now) {
-    bool other = last_ && *last_ != item && from_ != from && now - asked_ < holds;
+    bool other = is_awaited(now) && *last_ != item && from_ != from;
     if (other) return false;
     from_ = from;
     last_ = item;

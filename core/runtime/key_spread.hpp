@@ -56,6 +56,8 @@ public:
     // Frees the place, because the key is now in use or was given up.
     void free() { last_.reset(); }
     [[nodiscard]] bool is_named(std::string_view name) const { return last_ && secret::name_of(*last_) == name; }
+    // The key was offered so lately that its change may still be under way.
+    [[nodiscard]] bool is_awaited(time_point now) const;
     [[nodiscard]] const std::string& holder() const { return from_; }
 
 private:

@@ -51,7 +51,10 @@ void key_talk::tick(time_point now) {
     if (auto end = watching_.ended(now)) out_.tell(key_use_end{std::move(end->missing)});
 }
 
-void key_talk::greeted_by(const seals::greeted& word) {
+void key_talk::greeted_by(const seals::greeted& word, time_point now) {
+    // After a change that was broken off, the greeting may be a recording. A new session has answered a fresh
+    // challenge.
+    if (word.by_next && (coming_.is_awaited(now) || word.is_new_session)) follow(now);
     watching_.answered(word.sender);
     // A session may be learned a second time. Somebody with the key may have pushed its counter ahead before.
     if (word.is_new_session) coming_.forget_counter(word.sender);

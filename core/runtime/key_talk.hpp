@@ -42,7 +42,7 @@ public:
     void use_spread_key(const std::vector<std::string>& nodes, time_point now);
     // Another node uses the next key already.
     void follow(time_point now);
-    void greeted_by(const seals::greeted& word);
+    void greeted_by(const seals::greeted& word, time_point now);
     // The sender has answered the ping that this node sent at `asked`.
     void pong_heard(const seals::opened& pong, time_point asked);
     // Takes a frame about keys. Returns false for an offer that this session can't open, or that may be old. The caller

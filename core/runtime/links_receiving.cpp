@@ -96,11 +96,10 @@ void links::worker::greeted(link& from, std::string_view datagram, time_point no
             tell.log("info", "link " + from.config.name + ": " + heard->sender + " has the key, and is no node here");
         return;
     }
-    if (heard->by_next) talk.follow(now);
     if (heard->is_new_holder) tell.log("info", "gives its session key to a daemon of " + heard->sender);
     if (heard->is_new_session)
         tell.log("info", "accepts a new session of " + heard->sender + " on link " + from.config.name);
-    talk.greeted_by(*heard);
+    talk.greeted_by(*heard, now);
     for (auto& item : list) {
         if (item->slow && !heard->for_slow_links) continue;
         for (const auto& answer : heard->answers)

@@ -198,8 +198,10 @@ class NewKey(Services):
         self.lab.kill("node2", "mainstayd")
         self.lab.wait("its next daemon is in", lambda: len(self.kinds("node3", kind="node_joined")) > joined)
         self.lab.wait_nodes({n: "running" for n in self.lab.names})
+        self.assertIn("key was not finished", str(self.lab.status("node2")))
         self.lab.hactl("node1", "cluster", "key", "new")
         self.lab.wait("all have the same key", lambda: len(set(self.keys().values())) == 1)
+        self.assertNotIn("key was not finished", str(self.lab.status("node2")))
 
     def key_file_that_stays(self):
         """Nobody can replace a file that is a mount point."""

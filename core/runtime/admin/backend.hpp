@@ -46,6 +46,8 @@ public:
     [[nodiscard]] virtual std::vector<std::string> machine_troubles() const = 0;
     // Why the next daemon would not find the name, the key or the store that this one uses; or empty.
     [[nodiscard]] virtual std::string restart_trouble() const = 0;
+    // Says that a change of the key was broken off; or empty.
+    [[nodiscard]] virtual std::string key_warning() const { return {}; }
     virtual void ask(node::admin_body body, const std::string& actor, duration patience, progress_handler progress,
                      done_handler done) = 0;
 };

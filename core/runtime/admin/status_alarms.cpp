@@ -57,8 +57,8 @@ private:
     void add_own_troubles(json& alarms) const {
         if (auto trouble = backend_.restart_trouble(); !trouble.empty())
             alarms.push_back({{"severity", "warning"}, {"since", nullptr}, {"no_restart", true}, {"text", trouble}});
-        if (auto hint = upgrade_hint(); !hint.empty())
-            alarms.push_back({{"severity", "warning"}, {"since", nullptr}, {"text", hint}});
+        for (const auto& hint : {upgrade_hint(), backend_.key_warning()})
+            if (!hint.empty()) alarms.push_back({{"severity", "warning"}, {"since", nullptr}, {"text", hint}});
         if (auto names = foreign_with_packages(); !names.empty())
             alarms.push_back({{"severity", "critical"},
                               {"since", nullptr},

@@ -676,9 +676,25 @@ TEST_CASE("a counter that was pushed ahead hides no offer of a key once its sess
     key_talk talk("n1", two.n1.sealing, {.tell = [&offers](const key_news&) { ++offers; }});
     const auto session = two.n2.sealing.session_now();
     REQUIRE(talk.take({frame_kind::key_given_up, {}, "n2", session, std::uint64_t{1} << 60}, now));
-    talk.greeted_by({.sender = "n2", .is_new_session = true});
+    talk.greeted_by({.sender = "n2", .is_new_session = true}, now);
     talk.pong_heard({frame_kind::pong, {}, "n2", session, 5}, now);
     const auto key = two.n2.sealing.seal_for("n1", secret::view_of(key_of(2))).value();
     CHECK(talk.take({frame_kind::key_offered, key, "n2", session, 6}, now));
     CHECK(offers == 1);
+}
+
+TEST_CASE("the key of a change that was broken off is used when a node proves it, not for a recorded greeting") {
+    const cluster_keys keys{key_of(1), key_of(2), std::chrono::seconds(80)};
+    seals n1(keys, new_session(), "n1");
+    seals n2({key_of(2), {}}, new_session(), "n2");
+    bool has_followed = false;
+    key_talk talk("n1", n1,
+                  {.tell = [&](const key_news&) { has_followed = true; }, .session_began = [](time_point) {}});
+    talk.resume(keys, now);
+    const auto hello = n1.hear(n2.hello().front(), now).value();
+    talk.greeted_by(hello, now);
+    CHECK_FALSE(has_followed);
+    const auto echo = n2.hear(hello.answers.at(0), now).value().answers.at(0);
+    talk.greeted_by(n1.hear(echo, now).value(), now);
+    CHECK(has_followed);
 }
