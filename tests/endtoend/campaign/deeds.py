@@ -165,6 +165,11 @@ def applied(site, dice, change):
     for each in [node, *dice.sample(site.names, dice.randrange(len(site.names) + 1))]:
         site.write(each, "/etc/mainstay/cluster.conf", site.text)
     until_taken(site, "cluster apply", lambda: site.apply(node, check=False))
+    # A node updates its files a moment after each change. A file that takes this change back so soon looks outdated,
+    # and is replaced. `apply` has then found nothing new.
+    if site.run(node, "cat", "/etc/mainstay/cluster.conf").stdout != site.text:
+        site.write(node, "/etc/mainstay/cluster.conf", site.text)
+        until_taken(site, "cluster apply", lambda: site.apply(node, check=False))
 
 
 @deed(2)
