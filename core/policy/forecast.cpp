@@ -6,6 +6,7 @@
 
 #include "cluster/configuration.hpp"
 #include "cluster/service_warnings.hpp"
+#include "cluster/unfit_node.hpp"
 #include "consensus/voters.hpp"
 #include "model/syntax/changes.hpp"
 #include "policy/explain.hpp"
@@ -148,7 +149,9 @@ forecaster::forecaster(const cluster::state& now, const outset& from)
         for (const auto& resource : state_.find_package(name)->generic_resources)
             if (auto value = value_by_own_monitor(state_, name, resource)) own_values_[name][resource.name] = *value;
         if (cluster::fails_changed_check(state_, name)) doubtful_[name] = "fails a check that was changed while it ran";
-        if (!cluster::address_conflict(state_, name).empty())
+        // If a node has the address, that is the first reason of why_unfit(), and the forecast knows what follows.
+        if (auto conflict = cluster::address_conflict(state_, name);
+            !conflict.empty() && conflict == cluster::why_unfit(state_, name, state_.packages.at(name).owner))
             doubtful_[name] = "has an address that another machine has too";
     }
 }

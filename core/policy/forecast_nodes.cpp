@@ -97,7 +97,7 @@ bool forecaster::report_lacks() {
 void forecaster::tell_doubts(const std::string& name, node_id node) {
     auto warn = [&](const std::string& text) { tell(text, "package_failed", "warning", node); };
     const auto there = name + " on " + state_.node_name(node);
-    if (auto doubt = doubtful_.find(name); doubt != doubtful_.end() && !cluster::is_unfit(state_, name, node))
+    if (auto doubt = doubtful_.find(name); doubt != doubtful_.end())
         warn("package " + name + ' ' + doubt->second + ": this start may fail, here and on each other node");
     if (cluster::has_failed_start(state_, name, node))
         warn("last start of " + there + " has failed: this one may fail too");
