@@ -18,6 +18,10 @@ void key_talk::use_spread_key(const std::vector<std::string>& nodes, time_point 
     watching_.begin(spreading_.key(), nodes, now);
 }
 
+void key_talk::stored(const seal_key& item) {
+    if (coming_.is_named(secret::name_of(item))) sealing_.accept(item);
+}
+
 void key_talk::follow(time_point now) {
     use_next(now);
     out_.tell(next_key_used{});
@@ -89,10 +93,13 @@ bool key_talk::take(const seals::opened& item, time_point now) {
     }
     auto key = raw ? secret::key_from(*raw) : std::nullopt;
     if (!key || !is_fresh(item, now)) return false;
-    if (coming_.takes(item.sender, *key, now))
-        out_.tell(key_offered{item.sender, *key});
-    else
+    if (!coming_.takes(item.sender, *key, now)) {
         out_.send(item.sender, frame_kind::key_refused, coming_.holder());
+        return true;
+    }
+    // key.next is about to be replaced. Its former key must not come into use, or the disk would have another one.
+    if (!sealing_.is_next(secret::name_of(*key))) sealing_.drop_next();
+    out_.tell(key_offered{item.sender, *key});
     return true;
 }
 

@@ -40,6 +40,8 @@ public:
     void resume(const cluster_keys& keys, time_point now);
     void spread(const seal_key& item, const std::vector<std::string>& nodes, time_point now);
     void use_spread_key(const std::vector<std::string>& nodes, time_point now);
+    // An offered key is on the disk now. Meanwhile it may have come into use, or another offer may have replaced it.
+    void stored(const seal_key& item);
     // Another node uses the next key already.
     void follow(time_point now);
     void greeted_by(const seals::greeted& word, time_point now);

@@ -125,7 +125,7 @@ void links::spread_key(const seal_key& item, std::vector<std::string> nodes) {
 }
 
 void links::accept_key(const seal_key& next) {
-    ask([next](worker& me) { me.sealing.accept(next); });
+    ask([next](worker& me) { me.talk.stored(next); });
 }
 
 void links::key_taken(const std::string& from, const seal_key& item) {

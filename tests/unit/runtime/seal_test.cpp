@@ -698,3 +698,24 @@ TEST_CASE("the key of a change that was broken off is used when a node proves it
     talk.greeted_by(n1.hear(echo, now).value(), now);
     CHECK(has_followed);
 }
+
+TEST_CASE("only the newest offer can come into use, and only once, however late the disk answers") {
+    pair_of both;
+    both.meet();
+    auto& n1 = both.n1.sealing;
+    key_talk talk("n1", n1, {.tell = [](const key_news&) {}, .session_began = [](time_point) {}});
+    auto from_n2 = [&both](frame_kind what) {
+        auto key = both.n2.sealing.seal_for("n1", secret::view_of(key_of(3))).value();
+        return both.n1.open(long_form(both.n2.sealing.seal(what, key))).value();
+    };
+    n1.accept(key_of(2));
+    talk.pong_heard(from_n2(frame_kind::pong), now);
+    REQUIRE(talk.take(from_n2(frame_kind::key_offered), now));
+    talk.stored(key_of(2));
+    CHECK_FALSE(n1.is_next(secret::name_of(key_of(2))));
+    talk.stored(key_of(3));
+    CHECK(n1.is_next(secret::name_of(key_of(3))));
+    talk.follow(now);
+    talk.stored(key_of(3));
+    CHECK_FALSE(n1.is_next(secret::name_of(key_of(3))));
+}
