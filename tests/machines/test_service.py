@@ -31,6 +31,16 @@ class Service(MachinesCase):
         self.on("node1", "systemctl start mainstay; test -S /run/mainstay/admin.sock")
         self.assertIn("mainstayd is ready", self.on("node1", STATUS))
 
+    def test_an_upgrade_gives_up_a_detach_that_does_not_end(self):
+        self.boot(1)
+        self.on("node1", f"{INSTALL}; hactl cluster init one; cp /usr/sbin/hactl /opt; rm /usr/sbin/hactl")
+        hangs = UNANSWERED_DETACH.replace("pkill -KILL mainstayd; exit 3", "exec tail -f /dev/null")
+        self.machines.write("node1", "/usr/sbin/hactl", hangs, 0o755)
+        self.on("node1", "sed -i 's/foreground 180/foreground 10/' /usr/lib/mainstay/service-steps")
+        self.assertIn("has not come to rest", self.refused("node1", "dpkg -i mainstay_*.deb"))
+        self.until("node1", "hactl history", "attach")
+        self.until("node1", "hactl status | grep -c detached", "0")
+
     def make_the_daemon_slow(self, node):
         """Its start takes longer than member_timeout."""
         self.on(node, "mv /usr/sbin/mainstayd /usr/sbin/mainstayd.new")
