@@ -37,7 +37,8 @@ class Service(MachinesCase):
         hangs = UNANSWERED_DETACH.replace("pkill -KILL mainstayd; exit 3", "exec tail -f /dev/null")
         self.machines.write("node1", "/usr/sbin/hactl", hangs, 0o755)
         self.on("node1", "sed -i 's/foreground 180/foreground 10/' /usr/lib/mainstay/service-steps")
-        self.assertIn("has not come to rest", self.refused("node1", "dpkg -i mainstay_*.deb"))
+        said = self.on("node1", "dpkg -i mainstay_*.deb")
+        self.assertRegex(said, "(?s)has not come to rest.*the former version still runs")
         self.until("node1", "hactl history", "attach")
         self.until("node1", "hactl status | grep -c detached", "0")
 
