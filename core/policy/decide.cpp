@@ -506,6 +506,8 @@ private:
                        : by_itself(other) && other.where != other.now->owner ? moving(other)
                                                                              : std::string();
             if (!why.empty()) return ", which leaves: " + why;
+            if (other.where != other.here)
+                return other.where ? ", which goes to " + state_.node_name(other.where) : ", which has to halt";
         }
         return ", which is not up any more";
     }

@@ -112,6 +112,7 @@ std::string against_stranding(const cluster::state& state, const cluster::packag
 
 // These may set off a failback, or start a package that takes others along.
 bool may_move_others(const cluster::command_body& asked) {
+    if (std::holds_alternative<cluster::package_halt_asked>(asked)) return true;
     const auto* flag = std::get_if<cluster::package_switching>(&asked);
     return (flag != nullptr && flag->enabled) || std::holds_alternative<cluster::package_pin>(asked) ||
            std::holds_alternative<cluster::package_start_asked>(asked);
@@ -183,11 +184,13 @@ std::string against_detaching_now(const cluster::state& state, const cluster::no
     return {};
 }
 
-// Nothing if the command is refused, or can't move other packages because none depends on another.
+// Nothing if the command is refused, or can't move other packages because there are no dependencies or capacities.
 std::optional<cluster::state> state_after(const cluster::state& state, const cluster::command_body& asked) {
     const auto& all = state.config.packages;
+    const auto& nodes = state.config.cluster.nodes;
     const bool has_ties =
-        std::any_of(all.begin(), all.end(), [](const auto& item) { return !item.dependencies.empty(); });
+        std::any_of(all.begin(), all.end(), [](const auto& item) { return !item.dependencies.empty(); }) ||
+        std::any_of(nodes.begin(), nodes.end(), [](const auto& item) { return !item.capacities.empty(); });
     if (!has_ties && !std::holds_alternative<cluster::configure>(asked)) return {};
     auto then = state;
     cluster::command entry;
@@ -196,6 +199,11 @@ std::optional<cluster::state> state_after(const cluster::state& state, const clu
     for (const auto& [name, item] : state.packages) entry.when.us = std::max(entry.when.us, item.start_by.when.us + 1);
     if (!cluster::apply(then, log_index{state.applied.value + 1}, {{}, consensus::payload{encode(entry)}}).accepted)
         return {};
+    // A package holds the failback of another one back until its halt has ended.
+    if (const auto* halt = std::get_if<cluster::package_halt_asked>(&asked))
+        for (auto& [name, item] : then.packages)
+            if (cluster::package_of(name) == halt->package && item.phase == cluster::package_phase::running)
+                item.phase = cluster::package_phase::down;
     return then;
 }
 
@@ -245,7 +253,10 @@ std::string against_moves_that_strand(const cluster::state& state, const cluster
     const plan after(then);
     for (const auto* leaving : leaving_by_it(before, after)) {
         const auto& moved = *leaving;
-        if (!moved.where) continue;
+        // A halt is refused only for what a pin can prevent.
+        const bool halts = std::holds_alternative<cluster::package_halt_asked>(asked);
+        const auto& cause = moved.why == subject::choice::taken_along ? after.all()[moved.taken_by] : moved;
+        if (!moved.where || (halts && cause.why != subject::choice::back_to_first)) continue;
         if (auto wrong = against_start_in_doubt(then, moved.name()); !wrong.empty())
             return fmt::format("package {} would go to {} at once. But {}", moved.name(), then.node_name(moved.where),
                                wrong);
@@ -262,7 +273,7 @@ std::string against_moves_that_strand(const cluster::state& state, const cluster
 
 std::vector<std::string> side_effects(const cluster::state& state, const cluster::command_body& asked) {
     const auto* halt = std::get_if<cluster::package_halt_asked>(&asked);
-    const auto then = halt != nullptr || may_move_others(asked) ? state_after(state, asked) : std::nullopt;
+    const auto then = may_move_others(asked) ? state_after(state, asked) : std::nullopt;
     if (!then) return {};
     const plan after(*then);
     std::vector<std::string> lines;

@@ -749,3 +749,41 @@ TEST_CASE("an address conflict counts only while the node that has seen it is up
     s.lab.state.nodes.at(n1).status = cluster::node_status::lost;
     CHECK_FALSE(cluster::is_unfit(s.lab.state, "web", n2));
 }
+
+TEST_CASE("a halt does not release a failback that would leave another package down") {
+    const std::string needs_db = "  dependency_name d\n  dependency_condition db = UP\n";
+    situation s(text(two_strips) +
+                "package_name db\n  node_name n2\n  node_name n1\n  failback_policy automatic\n  priority 2\n"
+                "package_name top\n  priority 1\n" +
+                needs_db + "package_name app\n" + needs_db);
+    for (const char* name : {"db", "top", "app"}) s.lab.run(name, n1);
+    const cluster::package_halt_asked halt{"top"};
+    CHECK(policy::against_sending(s.lab.state, halt).empty());
+    CHECK(policy::side_effects(s.lab.state, halt).size() == 2);
+    s.lab.say(cluster::package_switching{"app", "n2", false});
+    CHECK_THAT(policy::against_sending(s.lab.state, halt), Catch::StartsWith("package db would go to n2 at once"));
+    CHECK(policy::against_sending(s.lab.state, cluster::package_halt_asked{"app"}).empty());
+}
+
+TEST_CASE("an enable tells of the package that has to make room") {
+    const std::string heavy = "  node_name n2\n  weight_name load\n  weight_value 5\n";
+    auto all = text(two_strips) + "package_name batch\n" + heavy + "package_name db\n  priority 1\n" + heavy;
+    all.insert(all.find("node_name n3\n"), "  capacity_name load\n  capacity_value 5\n");
+    situation s(all);
+    s.lab.say(cluster::package_switching{"db", "", false});
+    s.lab.run("batch", n2);
+    const auto lines = policy::side_effects(s.lab.state, cluster::package_switching{"db", "", true});
+    REQUIRE(lines.size() == 1);
+    CHECK_THAT(lines.front(), Catch::StartsWith("package batch is halted"));
+}
+
+TEST_CASE("a package is not moved if one that needs it from another node would not start again") {
+    situation s(text(two_strips) +
+                "package_name app\n  node_name n3\n  dependency_name d\n  dependency_condition web = UP\n"
+                "  dependency_location any_node\n");
+    s.lab.run("app", n3);
+    const cluster::package_move move{"web", "n2"};
+    CHECK(policy::against_sending(s.lab.state, move).empty());
+    s.lab.state.alarms["app program_missing n3"].text = "nginx is masked";
+    CHECK_THAT(policy::against_sending(s.lab.state, move), Catch::Contains("would not start again"));
+}
