@@ -61,8 +61,9 @@ std::uint32_t stranded_port(const address& gone, const address& present, kernel&
         if (item.local == gone) return 0;
     const auto all = listeners();
     std::set<std::uint32_t> reached;
+    // 0.0.0.0 and :: have all addresses of their family. Beside a listener for IPv4, :: can't have those of IPv4 too.
     for (const auto& [host, port] : all)
-        if (host == present || host == address{host.family}) reached.insert(port);  // 0.0.0.0 and :: have them all
+        if (host == present || host == address{present.family}) reached.insert(port);
     for (const auto& [host, port] : all)
         if (host == gone && !reached.contains(port)) return port;
     return 0;

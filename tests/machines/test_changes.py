@@ -97,7 +97,7 @@ class Changes(MachinesCase):
 
     def test_a_new_address_comes_with_a_word_about_the_settings_of_the_server(self):
         self.form_as_the_readme_says()
-        listen = "echo 'server { listen 10.77.0.%d:81; }' >/etc/nginx/conf.d/more.conf; nginx -s reload"
+        listen = "echo 'server { listen 10.77.0.%d:81; listen [::]:81; }' >/etc/nginx/conf.d/more.conf; nginx -s reload"
         self.on("node1", listen % 100)
         self.until("node1", "ss -ltn", "10.77.0.100:81")
         self.on("node1", "sed -i s/10.77.0.100/10.77.0.110/ web.conf")
