@@ -28,9 +28,11 @@ bool has_option(std::string_view list, const std::string& word) {
 
 // Also the last of several letters: -vk 5.
 bool takes_next_word(std::string_view list, const std::string& word) {
-    bool letters = word.size() > 2 && word.size() <= 4 &&
-                   std::all_of(word.begin() + 1, word.end(), [](unsigned char c) { return std::isalpha(c) != 0; });
-    return is_among(list, word) || (letters && !has_option(list, word) && is_among(list, {'-', word.back()}));
+    auto is_flag = [list](char c) {
+        return std::isalpha(static_cast<unsigned char>(c)) != 0 && !is_among(list, {'-', c});
+    };
+    return is_among(list, word) || (word.size() > 2 && std::all_of(word.begin() + 1, word.end() - 1, is_flag) &&
+                                    is_among(list, {'-', word.back()}));
 }
 
 // A program that runs the rest of its arguments as a command, with the same rights.
@@ -49,7 +51,7 @@ constexpr std::array wrappers{
     wrapper{" daemonize ", " -c -e -E -o -p -l ", 0, " -u ", " -c "},
     wrapper{" nsenter ", " -t --target "},
     wrapper{" exec ", " -a "},
-    wrapper{" env ", " -u --unset -C --chdir ", 0, "", " -C -iC --chdir "},
+    wrapper{" env ", " -u --unset -C --chdir ", 0, "", " -C --chdir "},
     wrapper{" nice ionice ", " -n -c --adjustment --class --classdata "},
     wrapper{" stdbuf time ", " -i -o -e -f "},
     wrapper{" numactl ", " -N -C -m -i -p "},
@@ -156,8 +158,12 @@ private:
                 if (open.names == " systemd-run " && sets_user_property(words)) return {};
                 if (open.names == " flock " && is_among(" -c --command ", word))
                     return line(words[1]), rest_of_command();
-                if (has_option(open.changes_directory, word)) change_directory(value_of(open.changes_directory, words));
-                if (takes_next_word(open.options_with_value, word)) words = words.subspan(1);
+                const bool has_value = takes_next_word(open.options_with_value, word);
+                if (has_option(open.changes_directory, word))
+                    change_directory(value_of(open.changes_directory, words));
+                else if (has_value && takes_next_word(open.changes_directory, word))
+                    change_directory(words[1]);
+                if (has_value) words = words.subspan(1);
             } else if (open.operands > 0) {
                 --open.operands;
             } else if (is_assignment(word)) {
@@ -415,6 +421,10 @@ std::vector<std::string> bare_words_of(const std::string& command) {
         if (!word.empty()) words.push_back(word.substr(word.rfind('/') + 1));
     }
     return words;
+}
+
+bool is_group_with_power(const std::string& name) {
+    return is_among(" 0 root dialout disk docker incus-admin kmem libvirt lxd shadow sudo ", name);
 }
 
 bool keeps_group_root(const std::string& command) {

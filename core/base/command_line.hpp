@@ -29,6 +29,9 @@ struct files_run {
 // The words of a line without quotes, signs and directories: "/bin/su --user=a" gives su, --user and a.
 [[nodiscard]] std::vector<std::string> bare_words_of(const std::string& command);
 
+// A member of such a group can read or change what is root's, or reach the devices of the cluster.
+[[nodiscard]] bool is_group_with_power(const std::string& name);
+
 // True if a setpriv in the line changes the user, but leaves its program in the group root.
 [[nodiscard]] bool keeps_group_root(const std::string& command);
 

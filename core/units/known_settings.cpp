@@ -4,6 +4,8 @@
 #include <sstream>
 #include <string_view>
 
+#include "base/command_line.hpp"
+
 namespace mainstay::units {
 
 namespace {
@@ -40,9 +42,6 @@ constexpr std::string_view harmless_settings =
 constexpr std::string_view harmless_for_root =
     "AmbientCapabilities CPUScheduling* Delegate Group KeyringMode LimitNICE LimitRT* SecureBits SupplementaryGroups";
 
-// A member of one of these can read or change what is root's, or reach the devices of the cluster.
-constexpr std::string_view groups_with_power = "0 root dialout disk docker incus-admin kmem libvirt lxd shadow sudo";
-
 word_list words_of(std::string_view text) {
     word_list out;
     std::istringstream in{std::string(text)};
@@ -60,7 +59,7 @@ bool lists(std::string_view list, const std::string& name) {
 // A number, a quote or a specifier could stand for any group.
 bool is_plain_group(const std::string& name) {
     return name.find_first_of("0123456789") != 0 && name.find_first_of("%\"'\\") == std::string::npos &&
-           !lists(groups_with_power, name);
+           !is_group_with_power(name);
 }
 
 bool is_known(const std::string& name, const word_list& values, bool runs_as_root) {

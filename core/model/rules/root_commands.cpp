@@ -201,6 +201,10 @@ std::vector<std::string> slips_in_command(const std::string& command, bool by_ro
         out.emplace_back(
             "without another group the program stays in the group root, and can read the logs of all packages; add "
             "--regid GROUP --init-groups");
+    if (const auto group = std::find(list.begin(), list.end(), "--regid");
+        out.empty() && list.end() - group > 1 && is_group_with_power(group[1]))
+        out.push_back("the group " + group[1] +
+                      " gives the program a part of root's rights; name the user's own group");
     constexpr std::array change_user{"su",        "runuser", "setpriv",    "sudo",      "gosu",       "chpst",
                                      "setuidgid", "--chuid", "--userspec", "daemonize", "systemd-run"};
     bool mixes = by_root && std::any_of(change_user.begin(), change_user.end(),

@@ -62,6 +62,7 @@ TEST_CASE("a program is found wherever it stands in the line") {
                              "choom -n 100 -- /srv/p",
                              "sudo -D /srv sh p",
                              "unshare --wd=/srv sh p",
+                             "unshare -Urmw /srv sh p",
                              "systemd-run --working-directory /srv sh p",
                              "sudo -u root /srv/p",
                              "setpriv --reuid=0 /srv/p",
@@ -231,6 +232,11 @@ TEST_CASE("only a plain change of the user gets no warning") {
         CHECK(mainstay::slips_in_command(line, true).size() == 1);
         CHECK(mainstay::slips_in_command(line, false).empty());
     }
+}
+
+TEST_CASE("setpriv gets a warning for a group that leads to root") {
+    for (const std::string groups : {"--regid disk --init-groups", "--regid=docker --clear-groups"})
+        CHECK(mainstay::slips_in_command("/bin/setpriv --reuid app " + groups + " /usr/bin/env x", true).size() == 1);
 }
 
 TEST_CASE("a shell may find its script in the search path") {
