@@ -128,6 +128,14 @@ void doubt_fences_side_by_side(state& now, node_id booting) {
             fence.request.reason += not_heard;
 }
 
+void doubt_fence_after_reset(state& now, node_id booted) {
+    if (confirmed_fence(now, booted) == nullptr) return;
+    auto& request = now.fences.at(booted).request;
+    if (now.nodes.at(booted).boot.machine <= request.boot.machine + 1 && !request.reason.starts_with(asked_for) &&
+        !is_blind(request))
+        request.reason += not_heard;
+}
+
 std::string actor_with_device(const std::string& actor, const std::string& device) {
     return std::string(actor).append(with_device).append(device);
 }

@@ -64,6 +64,8 @@ struct swapped_target {
 // If two fenced nodes are off together, both boot although their addresses or outlets may be swapped. So these fences
 // are no evidence for has_hit(), unless they were tests.
 void doubt_fences_side_by_side(state& now, node_id booting);
+// Nor is the fence of a node that has reset itself, because that node boots without any device.
+void doubt_fence_after_reset(state& now, node_id booted);
 
 // The alarms for a node that has noticed a sign of its own life after its power-off was confirmed: its machine has not
 // booted, or has reset itself later. Both are empty if there is no such sign.

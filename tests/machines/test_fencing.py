@@ -109,6 +109,7 @@ class Fencing(MachinesCase):
         self.machines.write("node2", "/var/lib/mainstay/last-reset", "another boot\nlease ended\n", 0o600)
         self.machines.boot("node2")
         self.until("node1", "hactl status | tr -s ' \\n' ' '", "node node2 ran on")
+        self.until("node1", "hactl status --json", "it fences nobody by itself")
         self.assertNotIn("verified", self.on("node1", "hactl status", check=False))
         self.on("node2", "systemctl stop mainstay")
         self.until("node1", "hactl status", "eth0 hears nobody")

@@ -1,6 +1,7 @@
 // Events of plugins and nodes, the alarms that they raise and clear, and their delivery.
 #include <algorithm>
 
+#include "cluster/fence_test.hpp"
 #include "cluster/log/fold.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
@@ -153,6 +154,7 @@ void apply(fold& at, const cluster_event& body) {
     if (body.event == power_on_event || body.event == power_on_failed_event)
         at.state.to_power_on.erase(at.state.find_node(detail_of(body, "target")));
     note_reader(at, body);
+    if (body.event == "self_reset" && body.source.empty()) doubt_fence_after_reset(at.state, body.node);
     if (body.event == stopping_event && body.source.empty())
         note_that_it_stops(at.state, body.node, at.entry.origin_boot);
     if (body.event == "ups_on_battery" || body.event == "ups_low_battery") {

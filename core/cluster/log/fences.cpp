@@ -18,9 +18,9 @@ std::string fenced_by(const fold& at, node_id node) {
 void distrust_device(fold& at, node_id lives) {
     auto fence = at.state.fences.find(lives);
     auto node = at.state.nodes.find(lives);
-    bool this_life = fence != at.state.fences.end() && node != at.state.nodes.end() &&
-                     fence->second.request.boot.machine == node->second.boot.machine;
-    if (!this_life) return;
+    if (fence == at.state.fences.end() || node == at.state.nodes.end()) return;
+    // A node that was cut off resets itself, and can tell that it ran on only after that boot.
+    if (node->second.boot.machine > fence->second.request.boot.machine + 1) return;
     auto& result = fence->second.result;
     if (fence->second.done && result.outcome == fence_outcome::off_confirmed &&
         !result.detail.ends_with(fence_was_wrong))

@@ -247,6 +247,12 @@ TEST_CASE("a fence verifies its device only if nothing else explains the silence
         for (const auto& alarm : cluster::alarms_after_reset(state, n1, wall_time{fence.confirmed.us + 80'000'000}))
             CHECK(s.lab.say(alarm).accepted);
         CHECK(state.alarms.contains("web active_twice"));
+        CHECK(cluster::is_distrusted(state, "strip"));
+    }
+    SECTION("it has reset itself before the fence, and would have booted anyway") {
+        fence.request.reason = "lost while it runs packages";
+        CHECK(s.lab.say(cluster::cluster_event{n1, "", "self_reset", "warning", {}}).accepted);
+        CHECK_FALSE(cluster::is_distrusted(state, "strip"));
     }
     CHECK_FALSE(cluster::has_hit(state, n1));
 }
