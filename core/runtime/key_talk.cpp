@@ -25,6 +25,8 @@ void key_talk::stored(const seal_key& item) {
 void key_talk::follow(time_point now) {
     use_next(now);
     out_.tell(next_key_used{});
+    // That node waits for a hello. In a large cluster its turn may be far off.
+    for (const auto& word : sealing_.hello()) out_.greet(coming_.holder(), word);
 }
 
 void key_talk::use_next(time_point now) {
@@ -59,7 +61,7 @@ void key_talk::greeted_by(const seals::greeted& word, time_point now) {
     // After a change that was broken off, the greeting may be a recording. A new session has answered a fresh
     // challenge.
     if (word.by_next && (coming_.is_awaited(now) || word.is_new_session)) follow(now);
-    watching_.answered(word.sender);
+    if (word.is_hello) watching_.answered(word.sender);
     // A session may be learned a second time. Somebody with the key may have pushed its counter ahead before.
     if (word.is_new_session) coming_.forget_counter(word.sender);
 }

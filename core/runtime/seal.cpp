@@ -232,6 +232,7 @@ std::optional<seals::greeted> seals::hear(std::string_view datagram, time_point 
         return std::nullopt;
     }
     greeted out{item->sender, {}, with != &keys_.key};
+    out.is_hello = item->kind == says::hello;
     if (!on_link.empty() && std::count(on_link.begin(), on_link.end(), item->sender) == 0) return out;
     if (!out.by_next && shut_out_.contains(item->sender)) return out;
     if (item->sender == name_ || *session == own_.id || (coming_ && *session == coming_->id)) return out;

@@ -109,6 +109,8 @@ public:
         // Anybody can replay greetings on a network, and the answers would fill a serial line. So few go there, unless
         // the greeting has come over such a line.
         bool for_slow_links = false;
+        // A node answers under the key of the question, which may be only its next one. A hello has the key in use.
+        bool is_hello = false;
         bool is_new_session = false;  // it may speak as the sender from now on
     };
     // Returns nothing if none of our cluster keys has sealed the datagram. `on_link` names the nodes of the link, if it

@@ -689,7 +689,9 @@ TEST_CASE("the key of a change that was broken off is used when a node proves it
     seals n2({key_of(2), {}}, new_session(), "n2");
     bool has_followed = false;
     key_talk talk("n1", n1,
-                  {.tell = [&](const key_news&) { has_followed = true; }, .session_began = [](time_point) {}});
+                  {.tell = [&](const key_news&) { has_followed = true; },
+                   .session_began = [](time_point) {},
+                   .greet = [](const auto&, const auto&) {}});
     talk.resume(keys, now);
     const auto hello = n1.hear(n2.hello().front(), now).value();
     talk.greeted_by(hello, now);
@@ -703,7 +705,9 @@ TEST_CASE("only the newest offer can come into use, and only once, however late 
     pair_of both;
     both.meet();
     auto& n1 = both.n1.sealing;
-    key_talk talk("n1", n1, {.tell = [](const key_news&) {}, .session_began = [](time_point) {}});
+    key_talk talk(
+        "n1", n1,
+        {.tell = [](const key_news&) {}, .session_began = [](time_point) {}, .greet = [](const auto&, const auto&) {}});
     auto from_n2 = [&both](frame_kind what) {
         auto key = both.n2.sealing.seal_for("n1", secret::view_of(key_of(3))).value();
         return both.n1.open(long_form(both.n2.sealing.seal(what, key))).value();
@@ -718,4 +722,24 @@ TEST_CASE("only the newest offer can come into use, and only once, however late 
     talk.follow(now);
     talk.stored(key_of(3));
     CHECK_FALSE(n1.is_next(secret::name_of(key_of(3))));
+}
+
+TEST_CASE("a node that only answers under the new key does not count as using it") {
+    seals n1({key_of(1), {}}, new_session(), "n1");
+    seals n2({key_of(1), key_of(2)}, new_session(), "n2");
+    bool has_ended = false;
+    key_talk talk("n1", n1,
+                  {.tell = [&](const key_news& news) { has_ended = std::holds_alternative<key_use_end>(news); },
+                   .session_began = [](time_point) {}});
+    auto hear = [&](const bytes& word) {
+        talk.greeted_by(n1.hear(word, now).value(), now);
+        talk.tick(now);
+    };
+    talk.spread(key_of(2), {}, now);
+    talk.use_spread_key({"n2"}, now);
+    hear(n2.hear(n1.hello().front(), now).value().answers.at(0));
+    CHECK_FALSE(has_ended);
+    n2.use_next(new_session(), now);
+    hear(n2.hello().front());
+    CHECK(has_ended);
 }
