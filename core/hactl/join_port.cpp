@@ -25,7 +25,6 @@ namespace {
 
 constexpr std::size_t visitors_max = 32;
 constexpr timeval talk_limit{10, 0};
-constexpr timeval answer_limit{180, 0};  // the configuration is checked on all nodes meanwhile
 
 void limit_waiting(int fd, const timeval& limit) {
     for (int option : {SO_RCVTIMEO, SO_SNDTIMEO}) (void)::setsockopt(fd, SOL_SOCKET, option, &limit, sizeof limit);
@@ -154,13 +153,19 @@ void serve_joins(int listener, const secret::key& token, const join_handlers& ha
 }
 
 result<std::string> ask_inviter(const std::string& host, std::uint16_t port, const secret::key& token,
-                                const std::string& question) {
+                                const std::string& question, std::chrono::milliseconds answer_limit) {
     auto connected = connect_to(host, port);
     if (!connected) return tl::make_unexpected(connected.error());
-    limit_waiting(connected->get(), answer_limit);
-    auto talk = sealed_talk::begin(connected->get(), token, true);
-    auto said = talk ? talk->say(question) : tl::make_unexpected(talk.error());
-    auto heard = said ? talk->hear() : tl::make_unexpected(said.error());
+    limit_waiting(connected->get(), {});
+    auto answer = std::async(std::launch::async, [&]() -> result<std::string> {
+        auto talk = sealed_talk::begin(connected->get(), token, true);
+        auto said = talk ? talk->say(question) : tl::make_unexpected(talk.error());
+        return said ? talk->hear() : tl::make_unexpected(said.error());
+    });
+    const bool is_late = answer.wait_for(answer_limit) != std::future_status::ready;
+    if (is_late) ::shutdown(connected->get(), SHUT_RDWR);  // ends that thread
+    auto heard = answer.get();
+    if (!heard && is_late) heard = fail("its answer has not come in time");
     if (heard) return heard;
     return fail(host + " did not let this machine in: " + heard.error().message +
                 ". Is this the token that the newest hactl cluster invite has shown there? It also ends when a machine "

@@ -26,8 +26,10 @@ struct join_handlers {
 void serve_joins(int listener, const secret::key& token, const join_handlers& handlers,
                  std::chrono::milliseconds question_limit = std::chrono::seconds(10));
 
-// One question and its answer. The error names the remedy.
+// One question and its answer. The error names the remedy. The limit is long, because the configuration is checked on
+// all nodes meanwhile.
 [[nodiscard]] result<std::string> ask_inviter(const std::string& host, std::uint16_t port, const secret::key& token,
-                                              const std::string& question);
+                                              const std::string& question,
+                                              std::chrono::milliseconds answer_limit = std::chrono::minutes(3));
 
 }  // namespace mainstay::hactl

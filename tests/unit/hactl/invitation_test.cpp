@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <catch2/catch.hpp>
+#include <future>
 #include <nlohmann/json.hpp>
 #include <thread>
 
@@ -70,6 +71,25 @@ TEST_CASE("a request that is passed on byte by byte is turned away") {
     handlers.is_over = [&] { return !why.empty() || ::send(relay.get(), "x", 1, MSG_NOSIGNAL) != 1; };
     serve_joins(listener.get(), {}, handlers, std::chrono::milliseconds(200));
     CHECK(why.starts_with("its request has not come in time"));
+}
+
+TEST_CASE("a join gives up an answer that comes byte by byte") {
+    if (::geteuid() != 0) return;  // only root may join
+    REQUIRE(sodium_init() >= 0);
+    const runtime::unique_fd listener(::socket(AF_INET, SOCK_STREAM, 0));
+    sockaddr_in address{AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
+    socklen_t size = sizeof address;
+    auto* any = reinterpret_cast<sockaddr*>(&address);
+    REQUIRE((::bind(listener.get(), any, size) == 0 && ::listen(listener.get(), 1) == 0));
+    REQUIRE(::getsockname(listener.get(), any, &size) == 0);
+    using namespace std::chrono_literals;
+    auto asked = std::async(std::launch::async,
+                            [&] { return ask_inviter("127.0.0.1", ntohs(address.sin_port), {}, "", 500ms); });
+    const runtime::unique_fd inviter(::accept(listener.get(), nullptr, nullptr));
+    while (asked.wait_for(400ms) != std::future_status::ready) (void)::send(inviter.get(), "x", 1, MSG_NOSIGNAL);
+    const auto answer = asked.get();
+    REQUIRE_FALSE(answer);
+    CHECK_THAT(answer.error().message, Catch::Contains("its answer has not come in time"));
 }
 
 TEST_CASE("a token is read as people write it") {
