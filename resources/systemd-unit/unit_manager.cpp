@@ -440,26 +440,32 @@ bool unit_manager::remains_after_exit(const std::string& unit) {
 
 // systemd forgets at each reload that a socket has started these, so they are found by their name.
 std::vector<std::string> unit_manager::connections_of(const std::string& socket) {
+    const bool accepts = over_upgrades([&] {
+        int value = 0;
+        (void)sd_bus_get_property_trivial(bus_.get(), service, path_of(socket).c_str(),
+                                          "org.freedesktop.systemd1.Socket", "Accept", nullptr, 'b', &value);
+        return value != 0;
+    });
+    if (!accepts) return {};
+    std::string pattern;
+    for (char c : socket.substr(0, std::min(socket.find('@'), socket.rfind('.')))) pattern += c == '\\' ? '?' : c;
+    return active_units(pattern + "@*.service");
+}
+
+std::vector<std::string> unit_manager::active_units(const std::string& pattern) {
     return over_upgrades([&] {
         std::vector<std::string> names;
-        int accepts = 0;
-        (void)sd_bus_get_property_trivial(bus_.get(), service, path_of(socket).c_str(),
-                                          "org.freedesktop.systemd1.Socket", "Accept", nullptr, 'b', &accepts);
-        if (accepts == 0) return names;
-        std::string pattern;
-        for (char c : socket.substr(0, std::min(socket.find('@'), socket.rfind('.')))) pattern += c == '\\' ? '?' : c;
-        pattern += "@*.service";
         sd_bus_message* raw = nullptr;
         check(sd_bus_call_method(bus_.get(), service, root, manager, "ListUnitsByPatterns", nullptr, &raw, "asas", 4,
                                  "active", "activating", "deactivating", "reloading", 1, pattern.c_str()),
-              socket);
+              pattern);
         const message answer(raw, sd_bus_message_unref);
-        check(sd_bus_message_enter_container(raw, 'a', "(ssssssouso)"), socket);
+        check(sd_bus_message_enter_container(raw, 'a', "(ssssssouso)"), pattern);
         for (const char* name = nullptr; sd_bus_message_enter_container(raw, 'r', "ssssssouso") > 0;) {
-            check(sd_bus_message_read(raw, "s", &name), socket);
+            check(sd_bus_message_read(raw, "s", &name), pattern);
             names.emplace_back(name);
-            check(sd_bus_message_skip(raw, "sssssouso"), socket);
-            check(sd_bus_message_exit_container(raw), socket);
+            check(sd_bus_message_skip(raw, "sssssouso"), pattern);
+            check(sd_bus_message_exit_container(raw), pattern);
         }
         return names;
     });

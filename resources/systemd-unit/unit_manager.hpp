@@ -54,6 +54,7 @@ public:
     [[nodiscard]] bool remains_after_exit(const std::string& unit);
     // For a socket with Accept=yes: the services that serve its connections now.
     [[nodiscard]] std::vector<std::string> connections_of(const std::string& socket);
+    [[nodiscard]] std::vector<std::string> active_units(const std::string& pattern);
     [[nodiscard]] std::string real_name(const std::string& unit);  // of an alias; else `unit`
     [[nodiscard]] bool runs_as_root(const std::string& unit);
     [[nodiscard]] std::string pam_name(const std::string& unit);

@@ -94,15 +94,21 @@ void mark_unit(unit_manager& systemd, const std::string& unit) {
 std::vector<std::string> sessions_of(unit_manager& systemd, const std::string& unit) {
     std::vector<std::string> scopes;
     auto mark = mark_of(unit, false);
-    for (const auto& session : mark == 0 ? std::vector<std::string>() : all_sessions()) {
-        if (is_login(session) || is_su_to_oneself(record_of(session))) continue;
-        auto scope = "session-" + session + ".scope";
+    if (mark == 0) return scopes;
+    auto add_if_marked = [&](const std::string& scope, const std::string& session) {
         auto pids = systemd.processes(scope);
         auto marked = std::find_if(pids.begin(), pids.end(),
                                    [mark](pid_t pid) { return number_in(pid, "timerslack_ns") == mark; });
-        if (marked != pids.end() && is_opened_by_service(session, *marked, systemd.pam_name(unit)))
-            scopes.push_back(std::move(scope));
-    }
+        if (marked != pids.end() &&
+            is_opened_by_service(session, *marked, session.empty() ? "" : systemd.pam_name(unit)))
+            scopes.push_back(scope);
+    };
+    for (const auto& session : all_sessions())
+        if (!is_login(session) && !is_su_to_oneself(record_of(session)))
+            add_if_marked("session-" + session + ".scope", session);
+    // These are from systemd-run --scope. Other scopes may be containers or guests that are meant to outlast their
+    // engine.
+    for (const auto& scope : systemd.active_units("run-*.scope")) add_if_marked(scope, "");
     return scopes;
 }
 

@@ -13,7 +13,7 @@ namespace mainstay::systemd_unit {
 // Gives the mark to the processes of the unit's next start. It lasts until the next boot.
 void mark_unit(unit_manager& systemd, const std::string& unit);
 
-// The scope units of the sessions that `unit` has opened, and that still have one of its processes. A user who
+// The scope units, mostly sessions, that `unit` has opened, and that still have one of its processes. A user who
 // runs a service and knows a password can forge such a session. So it may be ended, but it must not fail a halt by
 // appearing again, or raise an alarm.
 [[nodiscard]] std::vector<std::string> sessions_of(unit_manager& systemd, const std::string& unit);

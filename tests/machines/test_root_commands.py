@@ -257,6 +257,7 @@ class RootCommands(MachinesCase):
                              ("/opt/loader", "loads code from there"),
                              ("/opt/runpath", "loads code from there"),
                              ("/usr/sbin/service forgot start", "no halt would end it"),
+                             ("/usr/bin/systemd-run --wait /bin/cat", "no halt would end it"),
                              ("/opt/by-runpath", "loads code from there"),
                              ("/bin/systemctl start dbus && exec /bin/cat", "accepted"),
                              ("/usr/bin/env PATH=/opt/bin:/usr/bin runpath", "loads code from there"),

@@ -125,14 +125,17 @@ bool leaves_a_unit_behind(const std::string& command) {
     bool starts = false;
     for (auto& each : simple_commands_of(command)) {
         auto& words = each.words;
+        // The guard follows a process into a scope.
+        const bool in_scope = std::count(words.begin(), words.end(), "--scope") > 0;
         std::erase_if(words, [](const auto& word) { return word.starts_with('-') || word == "exec"; });
         if (words.empty()) continue;
         const auto name = words[0].substr(words[0].rfind('/') + 1);
         if (name == "sleep" || name == "tail") continue;
         const std::size_t verb = name == "service" || name == "invoke-rc.d" ? 2 : 1;
         bool by_systemd = verb == 2 || name == "systemctl" || words[0].starts_with("/etc/init.d/");
-        if (!by_systemd || words.size() <= verb || (words[verb] != "start" && words[verb] != "restart")) return false;
-        starts = true;
+        starts = (name == "systemd-run" && !in_scope) ||
+                 (by_systemd && words.size() > verb && (words[verb] == "start" || words[verb] == "restart"));
+        if (!starts) return false;
     }
     return starts;
 }
@@ -218,8 +221,9 @@ std::vector<std::string> slips_in_command(const std::string& command, bool by_ro
         out.emplace_back(
             "setpriv also starts a program that its user may not run. A user who can put a link in its place could so "
             "reach a set-user-id program; write /usr/bin/env before the program, or use service_user USER");
-    if ((words.contains("systemctl") || words.contains("service") || words.contains("invoke-rc.d")) &&
-        (words.contains("start") || words.contains("restart")))
+    const bool asks_systemd = words.contains("systemctl") || words.contains("service") || words.contains("invoke-rc.d");
+    if ((asks_systemd && (words.contains("start") || words.contains("restart"))) ||
+        (words.contains("systemd-run") && !words.contains("--scope")))
         out.emplace_back(
             "if this starts a unit or an init script, nobody checks what that runs as root, and a halt may not end it; "
             "use a resource with the plugin systemd-unit or init-script");
