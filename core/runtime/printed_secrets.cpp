@@ -45,9 +45,10 @@ void printed_secrets::follow(const cluster::state& state) {
     std::erase_if(values_, [&shown](const auto& value) { return shown.find(value) != std::string::npos; });
 }
 
-// These two plugins name processes, directories and units. Their own words have no password.
+// These three plugins name processes, directories, units and ports. Their own words have no password.
 void printed_secrets::plugin_is_called(const node::call_plugin& call) {
-    if (units_.contains(call.instance) || call.instance.find("/filesystem /") != std::string::npos)
+    if (units_.contains(call.instance) || call.instance.find("/filesystem /") != std::string::npos ||
+        call.instance.find("/address ") != std::string::npos)
         quoting_.insert(call.request);
 }
 

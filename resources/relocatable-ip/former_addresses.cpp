@@ -17,6 +17,7 @@ namespace {
 struct listener {
     address host;
     std::uint32_t port = 0;
+    std::string uid{};
 };
 
 std::uint32_t from_hex(std::string_view text) {
@@ -46,27 +47,27 @@ std::vector<listener> listeners() {
         std::ifstream in(table);
         std::string line;
         for (std::getline(in, line); all.size() < listeners_max && std::getline(in, line);) {
-            std::string number, local, remote, state;
-            std::istringstream(line) >> number >> local >> remote >> state;
+            std::string number, local, remote, state, queues, timer, retries, uid;
+            std::istringstream(line) >> number >> local >> remote >> state >> queues >> timer >> retries >> uid;
             if (state != "0A") break;  // the listeners come first
-            all.push_back(parse_listener(local));
+            all.emplace_back(parse_listener(local)).uid = uid;
         }
     }
     return all;
 }
 
-// A port that is open on `gone`, and not on `present`. 0 if there is none.
-std::uint32_t stranded_port(const address& gone, const address& present, kernel& machine) {
+// A port that is open on `gone`, and not on `present`; or empty. Any user can open one, so its owner is named.
+std::string stranded_port(const address& gone, const address& present, kernel& machine) {
     for (const auto& item : machine.addresses(gone.family))
-        if (item.local == gone) return 0;
+        if (item.local == gone) return {};
     const auto all = listeners();
     std::set<std::uint32_t> reached;
     // 0.0.0.0 and :: have all addresses of their family. Beside a listener for IPv4, :: can't have those of IPv4 too.
-    for (const auto& [host, port] : all)
+    for (const auto& [host, port, uid] : all)
         if (host == present || host == address{present.family}) reached.insert(port);
-    for (const auto& [host, port] : all)
-        if (host == gone && !reached.contains(port)) return port;
-    return 0;
+    for (const auto& [host, port, uid] : all)
+        if (host == gone && !reached.contains(port)) return "TCP port " + std::to_string(port) + ", as uid " + uid;
+    return {};
 }
 
 }  // namespace
@@ -81,8 +82,8 @@ std::string former_addresses::stranded_listener(const address& present, kernel& 
     std::error_code missing;
     for (const auto& note : std::filesystem::directory_iterator(folder_, missing)) {
         const auto gone = parse_address(note.path().filename());
-        if (const auto port = gone ? stranded_port(*gone, present, machine) : 0; port != 0)
-            return to_string(*gone) + ", TCP port " + std::to_string(port);
+        if (const auto port = gone ? stranded_port(*gone, present, machine) : ""; !port.empty())
+            return to_string(*gone) + ", " + port;
         std::filesystem::remove(note, missing);
     }
     return {};

@@ -151,7 +151,8 @@ public:
             if (auto stranded = former_.stranded_listener(address_, kernel_); !stranded.empty())
                 return {sdk::outcome::unknown,
                         describe("is here, but a server still listens on the former address " + stranded +
-                                 ". Correct its settings on each node, then halt and start the package")};
+                                 ". If it is the package's (see ss -ltnp), correct its settings on each node, then "
+                                 "halt and start the package")};
             return {sdk::outcome::ok, {}, {{"interface", link.name}}};
         }
         return {sdk::outcome::unknown, describe("was on an interface that just went away")};

@@ -104,7 +104,7 @@ class Changes(MachinesCase):
         for more in ("--plan", ""):
             said = " ".join(self.on("node1", f"hactl package change web.conf {more}").split())
             self.assertIn("loses address 10.77.0.100, and its servers are not restarted", said)
-        self.until("node2", "hactl status --json", "still listens on the former address 10.77.0.100, TCP port 81")
+        self.until("node2", "hactl status --json", "on the former address 10.77.0.100, TCP port 81, as uid 0")
         self.on("node1", f"systemctl reload mainstay; {listen % 110}")
         self.until("node2", "hactl status --json | grep -c 'still listens'", "0")
         self.runs_on("node1")

@@ -18,6 +18,7 @@ TEST_CASE("a name that a user has chosen does not confirm the guess of a passwor
     };
     CHECK(shown("db/filesystem /srv", "kept busy by summer0417") == "kept busy by summer0417");
     CHECK(shown("db/filesystem /srv", "exit 1, said: \nsummer0417") == "exit 1, said:  (hidden)");
+    CHECK(shown("db/address 10.0.0.1", "port summer0417") == "port summer0417");
     CHECK(shown("strip", "no login with summer0417") == "no login with (hidden)");
 
     node::input check = node::process_exited{.tail = "try summer0417"};
