@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
@@ -31,6 +32,17 @@ std::string read_short(const std::string& path, bool& blind) {
     auto got = file ? ::read(file.get(), buffer, sizeof buffer) : 0;
     if (got < 0 && is_our_trouble(errno)) blind = true;
     return {buffer, static_cast<std::size_t>(std::max<ssize_t>(got, 0))};
+}
+
+// A user can end a session of their own, and keep a killed process there until logind drops its record. But a record is
+// also missing if /run was full. So this asks for the link that systemd has for each active unit, which needs no room.
+bool is_given_up(const std::string& sessions, const std::string& session) {
+    auto is_gone = [&sessions](const std::string& unit) {
+        const auto link = sessions.substr(0, sessions.rfind('/')) + "/units/invocation:" + unit;
+        struct stat found {};
+        return ::lstat(link.c_str(), &found) != 0 && errno == ENOENT;
+    };
+    return is_gone("session-" + session + ".scope") && !is_gone("systemd-logind.service");
 }
 
 std::string path_of(const std::string& proc, pid_t pid, const char* file) {
@@ -309,7 +321,9 @@ bool process_table::is_of_a_stranger(pid_t pid, std::string_view group, std::str
     auto login_of = [&](pid_t of) { return read_short(path_of(proc_, of, "loginuid"), blind); };
     if (is_of_somebody_else(group, own_group, login_of(pid) != login_of(root_))) return true;
     const auto session = group == own_group ? "" : session_of(group);
-    return !session.empty() && is_su_to_oneself(read_short(sessions_ + '/' + session, blind));
+    if (session.empty()) return false;
+    const auto record = read_short(sessions_ + '/' + session, blind);
+    return record.empty() ? is_given_up(sessions_, session) : is_su_to_oneself(record);
 }
 
 // A process whose parent is not among `all` lost it while we looked, or came since: both are looked at once more. If

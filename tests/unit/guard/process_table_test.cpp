@@ -114,6 +114,23 @@ TEST_CASE("a brand counts in a session that a package has made with su, and not 
     for (pid_t pid : {30, 31, 40, 50, 60, 61, 62, 63}) CHECK(of(*all, pid).brand == 0);
 }
 
+TEST_CASE("a brand does not count in a session that systemd has killed and given up") {
+    made_up_proc proc;
+    for (pid_t pid : {10, 20, 30}) proc.add(pid, 0, "");
+    proc.place(10, "/system.slice/mainstay.service", "4294967295");
+    proc.place(20, "/user.slice/user-104.slice/session-c1.scope", "4294967295");
+    proc.place(30, "/user.slice/user-1000.slice/session-c2.scope", "4294967295");
+    std::filesystem::create_directory(proc.path() + "/units");
+    for (const char* unit : {"systemd-logind.service", "session-c1.scope"})
+        std::filesystem::create_symlink("1f", proc.path() + "/units/invocation:" + unit);
+    process_table table(proc.path(), 10, proc.path() + "/sessions");
+    table.take_over();
+    auto all = table.look();
+    REQUIRE(all);
+    CHECK(of(*all, 20).brand == 77);  // on a full /run, logind has no record of a living session either
+    CHECK(of(*all, 30).brand == 0);
+}
+
 TEST_CASE("a process whose parent nobody has seen counts as ours") {
     made_up_proc proc;
     proc.add(10, 1, "");
