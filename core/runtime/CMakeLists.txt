@@ -1,6 +1,7 @@
 # The only place with sockets, files, processes and clocks.
 add_subdirectory(plugin)
 mainstay_library(runtime
+  alike_names.cpp
   beside.cpp
   clock.cpp
   configuration_files.cpp

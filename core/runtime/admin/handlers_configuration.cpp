@@ -23,6 +23,7 @@
 #include "runtime/admin/problem.hpp"
 #include "runtime/admin/quorum.hpp"
 #include "runtime/admin/standing.hpp"
+#include "runtime/alike_names.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/configuration_files.hpp"
 #include "runtime/instance_configs.hpp"
@@ -341,6 +342,7 @@ void parse_candidate(const shared_candidate& c, const result<plugin_list>& insta
             if (item.severity == problem::level::error) out.checked.canonical.clear();
             out.checked.found.push_back(std::move(item));
         }
+        add_problems(out.checked, files, against_alike_names(now->config, out.checked.config));
         add_problems(out.checked, files, against_unit_starts(now->config, out.checked.config));
         add_problems(out.checked, files, about_strays_left_behind(*now, out.checked.config));
         note_active_nodes(*now, out.programs);

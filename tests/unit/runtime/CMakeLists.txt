@@ -19,7 +19,7 @@ add_executable(test_runtime
   store_wipe_test.cpp
   subnet_watch_test.cpp
   unit_locks_test.cpp
-  key_file_test.cpp
+  alike_names_test.cpp key_file_test.cpp
   links_test.cpp)
 target_link_libraries(test_runtime PRIVATE mainstay_runtime mainstay_test_options)
 target_include_directories(test_runtime PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
