@@ -233,7 +233,7 @@ std::vector<cluster_event> alarms_without_boot(const state& now, node_id self) {
 }
 
 // A reset shortly before a fence is usual, and the two times come from two clocks. So a small difference is no sign.
-std::vector<cluster_event> alarms_after_reset(const state& now, node_id self, wall_time reset) {
+std::vector<cluster_event> alarms_after_reset(const state& now, node_id self, wall_time reset, wall_time present) {
     constexpr std::int64_t clocks_differ_us = 500'000;
     const auto* fence = confirmed_fence(now, self);
     if (fence == nullptr || now.nodes.at(self).boot.machine != fence->request.boot.machine + 1) return {};
@@ -242,6 +242,9 @@ std::vector<cluster_event> alarms_after_reset(const state& now, node_id self, wa
     if (late_us < clocks_differ_us || now.alarms.contains(subject_of(alarm_kind::clock_off, name))) return {};
     auto sign = fmt::format("it reset itself {:.1f} s later by its own clock", static_cast<double>(late_us) / 1e6);
     std::vector<cluster_event> alarms{lived_on(now, self, *fence, sign)};
+    // The leader has dated the join of this node, so the node's clock is not further ahead than this.
+    const auto ahead_us = present.us - now.nodes.at(self).status_by.when.us;
+    if (late_us - ahead_us >= clocks_differ_us) alarms.front().details.emplace_back(sure_after_reset, "yes");
     for (const auto& [package, item] : now.packages)
         if (item.owner != self && item.start_by.when < reset && rests_on(now, item, *fence))
             alarms.push_back(active_twice(now, self, package));

@@ -64,13 +64,17 @@ struct swapped_target {
 // If two fenced nodes are off together, both boot although their addresses or outlets may be swapped. So these fences
 // are no evidence for has_hit(), unless they were tests.
 void doubt_fences_side_by_side(state& now, node_id booting);
-// Nor is the fence of a node that has reset itself, because that node boots without any device.
+// A node that has reset itself boots anyway, so its boot does not verify the device.
 void doubt_fence_after_reset(state& now, node_id booted);
 
 // The alarms for a node that has noticed a sign of its own life after its power-off was confirmed: its machine has not
 // booted, or has reset itself later. Both are empty if there is no such sign.
 [[nodiscard]] std::vector<cluster_event> alarms_without_boot(const state& now, node_id self);
-[[nodiscard]] std::vector<cluster_event> alarms_after_reset(const state& now, node_id self, wall_time reset);
+// Both times are by the node's own clock. It has joined shortly before `present`.
+[[nodiscard]] std::vector<cluster_event> alarms_after_reset(const state& now, node_id self, wall_time reset,
+                                                            wall_time present);
+// A detail of that alarm: no difference of the clocks explains it. So the device is not used any more.
+inline constexpr const char* sure_after_reset = "sure";
 
 [[nodiscard]] cluster_event active_twice(const state& now, node_id self, const std::string& package);
 

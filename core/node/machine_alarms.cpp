@@ -45,7 +45,8 @@ void machine_alarms::tell_of_false_proof(turn& now) {
     if (!std::exchange(proof_checked_, true))
         for (auto& alarm : cluster::alarms_without_boot(now.state, now.self.id)) now.submit(std::move(alarm));
     if (auto reset = std::exchange(reset_at_, std::nullopt))
-        for (auto& alarm : cluster::alarms_after_reset(now.state, now.self.id, *reset)) now.submit(std::move(alarm));
+        for (auto& alarm : cluster::alarms_after_reset(now.state, now.self.id, *reset, now.wall))
+            now.submit(std::move(alarm));
 }
 
 void machine_alarms::note_reset(const plugin_event& event) {

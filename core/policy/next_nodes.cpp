@@ -110,9 +110,16 @@ std::string against_stranding(const cluster::state& state, const cluster::packag
     return {};
 }
 
+// The package that the command halts; or empty.
+std::string halted_by(const cluster::command_body& asked) {
+    if (const auto* there = std::get_if<cluster::package_halt_asked_on>(&asked)) return there->package;
+    const auto* halt = std::get_if<cluster::package_halt_asked>(&asked);
+    return halt != nullptr ? halt->package : "";
+}
+
 // These may set off a failback, or start a package that takes others along.
 bool may_move_others(const cluster::command_body& asked) {
-    if (std::holds_alternative<cluster::package_halt_asked>(asked)) return true;
+    if (!halted_by(asked).empty()) return true;
     const auto* flag = std::get_if<cluster::package_switching>(&asked);
     return (flag != nullptr && flag->enabled) || std::holds_alternative<cluster::package_pin>(asked) ||
            std::holds_alternative<cluster::package_start_asked>(asked);
@@ -200,10 +207,9 @@ std::optional<cluster::state> state_after(const cluster::state& state, const clu
     if (!cluster::apply(then, log_index{state.applied.value + 1}, {{}, consensus::payload{encode(entry)}}).accepted)
         return {};
     // A package holds the failback of another one back until its halt has ended.
-    if (const auto* halt = std::get_if<cluster::package_halt_asked>(&asked))
-        for (auto& [name, item] : then.packages)
-            if (cluster::package_of(name) == halt->package && item.phase == cluster::package_phase::running)
-                item.phase = cluster::package_phase::down;
+    if (auto halted = then.packages.find(halted_by(asked));
+        halted != then.packages.end() && halted->second.phase == cluster::package_phase::running)
+        halted->second.phase = cluster::package_phase::down;
     return then;
 }
 
@@ -254,7 +260,7 @@ std::string against_moves_that_strand(const cluster::state& state, const cluster
     for (const auto* leaving : leaving_by_it(before, after)) {
         const auto& moved = *leaving;
         // A halt is refused only for what a pin can prevent.
-        const bool halts = std::holds_alternative<cluster::package_halt_asked>(asked);
+        const bool halts = !halted_by(asked).empty();
         const auto& cause = moved.why == subject::choice::taken_along ? after.all()[moved.taken_by] : moved;
         if (!moved.where || (halts && cause.why != subject::choice::back_to_first)) continue;
         if (auto wrong = against_start_in_doubt(then, moved.name()); !wrong.empty())
@@ -264,21 +270,23 @@ std::string against_moves_that_strand(const cluster::state& state, const cluster
             if (const auto& item = *after.find(other); before.find(other)->where && (!item.where || !item.wanted))
                 return fmt::format(
                     "package {0} would go to {1} at once: {4}. Package {2} needs it, and would stay down ({3}). "
-                    "To do it all the same: hactl package halt {2} first",
+                    "To do it all the same: hactl package halt {2} first{5}",
                     moved.name(), then.node_name(moved.where), other,
-                    item.wanted ? after.reason(item) : "its switching is off", after.reason(moved));
+                    item.wanted ? after.reason(item) : "its switching is off", after.reason(moved),
+                    halts
+                        ? ". To keep both running: hactl package pin " + cause.name() + ' ' + then.node_name(cause.here)
+                        : "");
     }
     return {};
 }
 
 std::vector<std::string> side_effects(const cluster::state& state, const cluster::command_body& asked) {
-    const auto* halt = std::get_if<cluster::package_halt_asked>(&asked);
     const auto then = may_move_others(asked) ? state_after(state, asked) : std::nullopt;
     if (!then) return {};
     const plan after(*then);
     std::vector<std::string> lines;
     for (const auto* item : leaving_by_it(plan(state), after))
-        if (halt == nullptr || cluster::package_of(item->name()) != halt->package)
+        if (cluster::package_of(item->name()) != halted_by(asked))
             lines.push_back(fmt::format("package {} {}: {}", item->name(),
                                         item->where ? "goes to " + then->node_name(item->where) : "is halted",
                                         after.reason(*item)));

@@ -25,7 +25,7 @@ void key_talk::stored(const seal_key& item) {
 void key_talk::follow(time_point now) {
     use_next(now);
     out_.tell(next_key_used{});
-    // That node waits for a hello. In a large cluster its turn may be far off.
+    // The node that has offered the key waits for a hello. In a large cluster its turn may be far off.
     for (const auto& word : sealing_.hello()) out_.greet(coming_.holder(), word);
 }
 

@@ -62,7 +62,7 @@ std::string stranded_port(const address& gone, const address& present, kernel& m
         if (item.local == gone) return {};
     const auto all = listeners();
     std::set<std::uint32_t> reached;
-    // 0.0.0.0 and :: have all addresses of their family. Beside a listener for IPv4, :: can't have those of IPv4 too.
+    // 0.0.0.0 and :: have all addresses of their family. If the port has an IPv4 listener, one on :: has only IPv6.
     for (const auto& [host, port, uid] : all)
         if (host == present || host == address{present.family}) reached.insert(port);
     for (const auto& [host, port, uid] : all)

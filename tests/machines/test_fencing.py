@@ -1,5 +1,7 @@
 """Two nodes and their BMCs: no healthy machine loses its power."""
 import json
+import os
+import time
 
 from case import INSTALL, MachinesCase
 
@@ -107,6 +109,7 @@ class Fencing(MachinesCase):
         # As if the BMC had switched another machine, and node2 had run on until its lease ended.
         self.on("node1", "hactl node fence node2")
         self.machines.write("node2", "/var/lib/mainstay/last-reset", "another boot\nlease ended\n", 0o600)
+        os.utime(self.machines.root("node2") + "/var/lib/mainstay/last-reset", (time.time() + 30,) * 2)
         self.machines.boot("node2")
         self.until("node1", "hactl status | tr -s ' \\n' ' '", "node node2 ran on")
         self.until("node1", "hactl status --json", "it fences nobody by itself")

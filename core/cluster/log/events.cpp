@@ -186,7 +186,7 @@ void apply(fold& at, const cluster_event& body) {
         at.raise(subject, package_down_text(body));
     } else if (body.event == lived_on_event) {
         auto target = at.state.find_node(detail_of(body, "target"));
-        distrust_device(at, target);
+        distrust_device(at, target, !detail_of(body, sure_after_reset).empty());
         correct_proof(at.state, target);
         at.raise(subject, lived_on_text(body));
     } else if (subject == subject_of(alarm_kind::fence_limit) && body.severity == "alarm") {

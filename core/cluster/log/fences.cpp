@@ -15,12 +15,11 @@ std::string fenced_by(const fold& at, node_id node) {
 
 }  // namespace
 
-void distrust_device(fold& at, node_id lives) {
+void distrust_device(fold& at, node_id lives, bool has_booted) {
     auto fence = at.state.fences.find(lives);
     auto node = at.state.nodes.find(lives);
     if (fence == at.state.fences.end() || node == at.state.nodes.end()) return;
-    // A node that was cut off resets itself, and can tell that it ran on only after that boot.
-    if (node->second.boot.machine > fence->second.request.boot.machine + 1) return;
+    if (node->second.boot.machine != fence->second.request.boot.machine + (has_booted ? 1 : 0)) return;
     auto& result = fence->second.result;
     if (fence->second.done && result.outcome == fence_outcome::off_confirmed &&
         !result.detail.ends_with(fence_was_wrong))

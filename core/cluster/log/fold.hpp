@@ -74,7 +74,8 @@ void touch_packages_of(fold& at, node_id node);
 // ---- fences.cpp
 // The detail of a fence ends so if its node has spoken afterwards.
 inline constexpr const char* fence_was_wrong = ", which was wrong: the node ran on";
-void distrust_device(fold& at, node_id lives);
+// A node that was cut off resets itself. It can tell that it ran on only when it `has_booted` again.
+void distrust_device(fold& at, node_id lives, bool has_booted = false);
 void distrust_device(fold& at, const std::string& device, const std::string& lives);
 void died_with_node(state& current, const std::string& package, proof_kind proof, provenance why);
 void proven_dead(state& current, applied& outcome, node_id target, boot_id boot, proof_kind proof,

@@ -243,11 +243,14 @@ TEST_CASE("a fence verifies its device only if nothing else explains the silence
     SECTION("it has reset itself after its package was started elsewhere") {
         s.lab.run("web", n2);
         state.packages.at("web").proof = cluster::proof_kind::fenced;
-        CHECK(cluster::alarms_after_reset(state, n1, wall_time{fence.confirmed.us + 100'000}).empty());
-        for (const auto& alarm : cluster::alarms_after_reset(state, n1, wall_time{fence.confirmed.us + 80'000'000}))
+        const bool is_clock_ahead = GENERATE(false, true);
+        const wall_time present{state.nodes.at(n1).status_by.when.us + (is_clock_ahead ? 81'000'000 : 0)};
+        CHECK(cluster::alarms_after_reset(state, n1, wall_time{fence.confirmed.us + 100'000}, present).empty());
+        for (const auto& alarm :
+             cluster::alarms_after_reset(state, n1, wall_time{fence.confirmed.us + 80'000'000}, present))
             CHECK(s.lab.say(alarm).accepted);
         CHECK(state.alarms.contains("web active_twice"));
-        CHECK(cluster::is_distrusted(state, "strip"));
+        CHECK(cluster::is_distrusted(state, "strip") == !is_clock_ahead);
     }
     SECTION("it has reset itself before the fence, and would have booted anyway") {
         fence.request.reason = "lost while it runs packages";
@@ -768,6 +771,8 @@ TEST_CASE("a halt does not release a failback that would leave another package d
     CHECK(policy::side_effects(s.lab.state, halt).size() == 2);
     s.lab.say(cluster::package_switching{"app", "n2", false});
     CHECK_THAT(policy::against_sending(s.lab.state, halt), Catch::StartsWith("package db would go to n2 at once"));
+    CHECK_THAT(policy::against_sending(s.lab.state, cluster::package_halt_asked_on{"top", "n1"}),
+               Catch::EndsWith("hactl package pin db n1"));
     CHECK(policy::against_sending(s.lab.state, cluster::package_halt_asked{"app"}).empty());
 }
 
