@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <sstream>
 #include <stdexcept>
 
 #include "base/su_session.hpp"
@@ -68,6 +69,31 @@ bool is_opened_by_service(const std::string& session, pid_t member, const std::s
     return no_login || (!by_anybody && !pam_name.empty() && ask_session(sd_session_get_service, session) == pam_name);
 }
 
+// The number behind `title` at the start of a line. Nothing for "unlimited".
+std::optional<long long> number_behind(const std::string& title, const std::string& path) {
+    std::ifstream in(path);
+    long long number = 0;
+    for (std::string line; std::getline(in, line);)
+        if (line.starts_with(title) && std::istringstream(line.substr(title.size())) >> number) return number;
+    return std::nullopt;
+}
+
+// What the guard has started is no unit's. It has a brand in this limit, and can't lose it (see guard/brand.hpp).
+bool has_brand(pid_t pid) {
+    constexpr long long lowest_brand = 1LL << 48;
+    return number_behind("Max file locks", "/proc/" + std::to_string(pid) + "/limits") >= lowest_brand;
+}
+
+// The `su` that root has started stays in its session. No user can change its mark.
+bool is_led_by_other_unit(const std::string& session, const std::vector<pid_t>& members, long mark) {
+    if (session.empty()) return false;
+    const auto leader =
+        std::find(members.begin(), members.end(),
+                  number_behind("LEADER=", std::filesystem::path(sessions_folder) / session).value_or(0));
+    return leader != members.end() && number_behind("Uid:", "/proc/" + std::to_string(*leader) + "/status") == 0 &&
+           number_in(*leader, "timerslack_ns").value_or(mark) != mark;
+}
+
 std::vector<std::string> all_sessions() {
     char** raw = nullptr;
     int count = sd_get_sessions(&raw);
@@ -97,9 +123,10 @@ std::vector<std::string> sessions_of(unit_manager& systemd, const std::string& u
     if (mark == 0) return scopes;
     auto add_if_marked = [&](const std::string& scope, const std::string& session) {
         auto pids = systemd.processes(scope);
-        auto marked = std::find_if(pids.begin(), pids.end(),
-                                   [mark](pid_t pid) { return number_in(pid, "timerslack_ns") == mark; });
-        if (marked != pids.end() &&
+        auto marked = std::find_if(pids.begin(), pids.end(), [mark](pid_t pid) {
+            return number_in(pid, "timerslack_ns") == mark && !has_brand(pid);
+        });
+        if (marked != pids.end() && !is_led_by_other_unit(session, pids, mark) &&
             is_opened_by_service(session, *marked, session.empty() ? "" : systemd.pam_name(unit)))
             scopes.push_back(scope);
     };

@@ -222,6 +222,22 @@ class Doors(MachinesCase):
         self.assertIn("===== node2: mainstayd.log", self.on("node1", "grep ^= s"))
         self.refused("node1", "grep '^===== forged' s")
 
+    def test_the_user_of_a_session_forges_neither_its_record_nor_the_mark_of_a_unit(self):
+        self.form_as_the_readme_says()
+        with self.subTest("the record"):
+            call = "busctl call org.freedesktop.login1 /org/freedesktop/login1/session/self"
+            said = self.refused("node1", f"{USER} {call} org.freedesktop.login1.Session SetDisplay s :0")
+            self.assertRegex(said, "Access denied|Rejected send")
+        slack = self.on("node1", "systemctl show --value -p TimerSlackNSec nginx").strip()
+        self.machines.write("node1", "/opt/pose", f"echo {slack} >/proc/$$/timerslack_ns; exec sleep 2001\n")
+        script = "#!/bin/sh\ntest $1 != start || su - postgres -c 'setsid -f sh /opt/pose'\n"
+        self.machines.write("node1", "/opt/script", script, 0o755)
+        self.machines.write("node1", "/root/p.conf", "package_name p\nnode_name node1\nexternal_script /opt/script\n")
+        self.on("node1", "hactl package add p.conf; systemd-run su - postgres -c 'sh /opt/pose'")
+        self.until("node1", "pgrep -cxf 'sleep 2001'", "2")
+        self.on("node1", "hactl package halt web")
+        self.assertEqual(self.on("node1", "pgrep -cxf 'sleep 2001'", check=False), "2\n")
+
     def test_a_halt_and_a_reload_outlast_a_stalled_systemd(self):
         """A user stalls it with a socket whose close waits. SIGSTOP has the same effect, and can be taken back."""
         self.form_as_the_readme_says()

@@ -26,8 +26,9 @@ UNITS = {
 }
 FORGE = """#!/bin/sh
 mark=$(systemctl show --value -p TimerSlackNSec nginx)
+echo $mark >/proc/$$/timerslack_ns
 while sleep 0.05; do  # pace: it replaces its session as soon as the halt has ended one
-    pgrep -x tail || su postgres -c "echo $mark >/proc/\\$\\$/timerslack_ns; exec tail -f /dev/null" &
+    pgrep -x tail || su postgres -c "exec tail -f /dev/null" &
 done
 """
 
