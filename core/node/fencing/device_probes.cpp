@@ -29,6 +29,11 @@ duration turn_of(const cluster_config& cluster, const std::string& self) {
     return each * (std::find_if(cluster.nodes.begin(), cluster.nodes.end(), is_self) - cluster.nodes.begin());
 }
 
+std::uint64_t boot_of_machine(const cluster::state& state, const std::string& node) {
+    const auto found = state.nodes.find(state.find_node(node));
+    return found == state.nodes.end() ? 0 : found->second.boot.machine;
+}
+
 // 0 = none.
 std::uint64_t newest_fence_by(const cluster::state& state, const std::string& device) {
     std::uint64_t newest = 0;
@@ -92,6 +97,7 @@ void device_probes::tick(const cluster::state& state, const std::string& self, b
             auto request = out.call(asker::device_probe, device.name, "status", {{"node", node}}, device.timeout);
             seen.open[request] = node;
             seen.asked = now;
+            seen.boots[node] = boot_of_machine(state, node);
         };
         // The device has just switched a node off. If we had found it broken, ask it again at once.
         auto fence = newest_fence_by(state, device.name);
@@ -155,7 +161,9 @@ bool device_probes::answered(const cluster::state& state, const plugin_answer& i
                                            (item.text.empty() ? std::string(to_string(item.outcome)) : item.text);
         auto node = asked->second;
         seen.open.erase(asked);
-        bool off_and_heard = item.outcome == call_outcome::off && heard.contains(node);
+        // A true "off" may arrive after the next boot, above all if somebody holds it back.
+        bool off_and_heard = item.outcome == call_outcome::off && heard.contains(node) &&
+                             seen.boots[node] == boot_of_machine(state, node);
         bool first = seen.doubted.try_emplace(node, never).second;
         if (first) seen.slowest = std::max(seen.slowest, at.now - seen.asked);
         // The node may have lost its power just now, while its last beats still count as heard.

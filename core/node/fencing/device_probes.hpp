@@ -32,6 +32,7 @@ public:
         wall_time when;                 // the time of that round
         std::uint64_t fence = 0;        // the newest fence that the device has confirmed
         std::map<std::string, std::string> settings;  // its parameters, by node; "" = those for all nodes
+        std::map<std::string, std::uint64_t> boots;   // of each machine when it was last asked about
 
         // The device fails for every node. So the fault is in the device itself, or on the way to it.
         [[nodiscard]] bool fails_for_all() const { return !failing.empty() && failing.size() == asked_about; }
@@ -39,7 +40,7 @@ public:
             return !works && when.us != 0 && (next != never || !open.empty() || !left.empty());
         }
         MAINSTAY_FIELDS(next, open, doubted, troubles, failing, lives, asked_about, left, asked, slowest, works, when,
-                        fence, settings)
+                        fence, settings, boots)
     };
 
     // Asks whatever is due. `self`: the own name; nobody asks about itself. `fences`: this node needs a device just

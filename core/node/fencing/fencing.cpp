@@ -25,8 +25,11 @@ void fencing::fencer_answered(turn& now, const plugin_answer& answer) {
 void fencing::device_answered(const view& now, const plugin_answer& answer) {
     auto alive = heard_nodes(now);
     std::erase_if(alive, [&now](const std::string& name) {
-        const auto* known = now.heard.find(now.state.find_node(name));
-        return known == nullptr || known->clock.lived_until() <= now.at - 2 * now.times.member_timeout;
+        const auto id = now.state.find_node(name);
+        const auto* known = now.heard.find(id);
+        // The probes know boots only from the log, which may not have the newest one yet.
+        if (known == nullptr || known->boot.machine != now.state.nodes.at(id).boot.machine) return true;
+        return known->clock.lived_until() <= now.at - 2 * now.times.member_timeout;
     });
     devices_.answered(now.state, answer, alive, {now.at, now.wall});
 }

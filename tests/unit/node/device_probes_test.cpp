@@ -115,6 +115,12 @@ TEST_CASE("a device that calls a node off that is heard, and goes on doing so, s
         CHECK(look.lives == "n2");
         CHECK(look.failing.at("n2").starts_with("it says that n2 is off, and n2 is heard: it switches something else"));
     }
+    SECTION("it has booted while the answer was on its way") {
+        ++lab.state.nodes[lab.state.ids["n2"] = node_id{2}].boot.machine;
+        REQUIRE(lab.probes.answered(lab.state, {calls[0].request, call_outcome::off, ""}, {"n2"},
+                                    {silent_by, wall_time{1}}));
+        CHECK(look.lives.empty());
+    }
     SECTION("it is silent now") {
         REQUIRE(
             lab.probes.answered(lab.state, {calls[0].request, call_outcome::off, ""}, {}, {silent_by, wall_time{1}}));
