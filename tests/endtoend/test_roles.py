@@ -32,6 +32,13 @@ print("held", flush=True)
 signal.alarm(120)
 signal.pause()
 """
+ASK = """
+import socket, sys
+door = socket.socket(socket.AF_UNIX)
+door.connect("/run/mainstay/users.sock")
+door.sendall(sys.argv[1].encode() + b"\\n")
+print(door.makefile().readline()[:200])
+"""
 LINGER = """
 import contextlib, signal, socket, struct
 server = socket.create_server(("127.0.0.1", 0))
@@ -195,3 +202,23 @@ class Roles(MainstayCase):
         self.assertEqual(sum("daemon has no role" in text for text in said), 8, said)
         self.apply("", "")
         self.assertFalse(self.has_user_socket("node1"))
+
+
+class LargeAnswers(MainstayCase):
+    def make(self):
+        idle = "package_name p{0}\nservice_name s{0}\nservice_cmd /bin/sleep 1000\n"
+        return Cluster(nodes=3, packages={"web": lambda lab: echo_package(shared=lab.shared),
+                                          **{f"p{i}": lambda _, i=i: idle.format(i) for i in range(30)}})
+
+    def test_a_user_gets_no_forecast_that_would_stall_the_daemon(self):
+        self.lab.write("node1", "/etc/mainstay/cluster.conf", self.lab.text + POLICIES)
+        self.lab.hactl("node1", "cluster", "apply")
+        steps = [{"kind": kind, "node": node} for node in self.lab.names for kind in ("halt_node", "run_node")]
+
+        def answer(rounds):
+            asked = json.dumps({"id": 1, "method": "simulate", "params": {"happenings": steps * rounds}})
+            return self.lab.run("node1", "setpriv", "--reuid", "daemon", sys.executable, "-c", ASK, asked,
+                                check=False).stdout
+
+        self.lab.wait("a small forecast is answered", lambda: '"result"' in answer(1))
+        self.assertIn("more than 512 KiB", answer(16))

@@ -40,6 +40,11 @@ void answer_forecast(admin_request& r, See see, json more) {
     };
     r.beside_core(std::move(work), [more = std::move(more), refusal](admin_request& self, auto told) mutable {
         if (!told) return not_foreseen(self, told.error(), refusal);
+        // The loop reads and writes the whole answer. With many megabytes a user could make this node seem dead.
+        constexpr std::size_t user_kib_max = 512;
+        if (!self.caller().is_root() && told->size() > user_kib_max * 1024)
+            return self.error(refused, "this forecast has more than " + std::to_string(user_kib_max) +
+                                           " KiB: ask for fewer steps, or ask as root");
         more.update(json::parse(*told));
         self.answer(std::move(more));
     });

@@ -99,12 +99,16 @@ void hide_plan_ids(std::string& line) {
     auto fits = [](char wanted, char c) {
         return wanted == '-' ? c == '-' : (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
     };
+    std::string shown;
+    std::size_t from = 0;
     for (auto at = line.find("plan "); at != std::string::npos; at = line.find("plan ", at + 1)) {
         auto dash = line.find_first_not_of("0123456789", at + 5);
-        if (dash == std::string::npos || line.size() - dash < form.size()) return;
-        if (std::equal(form.begin(), form.end(), line.begin() + static_cast<std::ptrdiff_t>(dash), fits))
-            line.replace(dash + 1, form.size() - 1, hidden_value);
+        if (dash == std::string::npos || line.size() - dash < form.size()) break;
+        if (!std::equal(form.begin(), form.end(), line.begin() + static_cast<std::ptrdiff_t>(dash), fits)) continue;
+        shown.append(line, from, dash + 1 - from).append(hidden_value);
+        from = dash + form.size();
     }
+    line.replace(0, from, shown);
 }
 
 }  // namespace
