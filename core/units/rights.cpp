@@ -230,6 +230,11 @@ private:
         doubt_way_to(std::filesystem::path(unit_.one("PIDFile")).parent_path());
         for (const auto& kind : directory_kinds)
             for (const auto& name : unit_.all(kind.key)) doubt_way_to(kind.place + name);
+        // systemd mounts such a path onto itself. A user who swaps a link meanwhile can cover /etc/pam.d with it.
+        for (const auto& word :
+             unit_.all_of({"ReadWritePaths", "ReadOnlyPaths", "InaccessiblePaths", "ExecPaths", "NoExecPaths"}))
+            if (const auto begin = word.find('/'); begin != std::string::npos)
+                if (auto wrong = against_way_to(word.substr(begin)); !wrong.empty()) found_.doubt = std::move(wrong);
         look_at_mount();
         for (const auto& [key, words] : unit_.values)
             for (const auto& word : words)

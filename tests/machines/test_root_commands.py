@@ -80,6 +80,7 @@ WARNED_OF = {
                "escape": "P=/var/lib/\\app/server\n"},
     "pid": {"pid.service": AS_USER + "PIDFile=/var/lib/app/run/pid\n"},
     "pid-link": {"pid-link.service": AS_USER + "PIDFile=/media/link/pid\n"},
+    "writable": {"writable.service": AS_USER + "ReadWritePaths=-/var/lib/app/data\n"},
     "cell": {"cell.service": AS_USER + "RootDirectory=/var/lib/app\n"},
     "home": {"home.service": AS_USER + "WorkingDirectory=~\nExecStartPre=+/bin/true\n"},
 }
