@@ -17,3 +17,4 @@ mainstay_library(policy
   replaced_links.cpp
   start_in_doubt.cpp
   LINK mainstay_cluster)
+mainstay_small(mainstay_policy)
