@@ -97,6 +97,8 @@ inline constexpr std::size_t user_commands_waiting = 16;
 // Forecasts and looks into the past, of all users of a node together. Each works on its own copy of the state.
 inline constexpr rate user_long_questions{20, duration{500'000}};
 inline constexpr std::size_t user_long_questions_waiting = 4;
+// The loop searches each answer to a user for words that only root may see.
+inline constexpr std::size_t user_forecast_bytes = 512U << 10U;
 // The refused changes that a node writes into the history.
 inline constexpr rate refusals_told{10, duration{60'000'000}};
 

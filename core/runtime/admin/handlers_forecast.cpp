@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/limits.hpp"
 #include "cluster/change_refusals.hpp"
 #include "cluster/log/waiting.hpp"
 #include "cluster/newer_keywords.hpp"
@@ -38,15 +39,13 @@ void answer_forecast(admin_request& r, See see, json more) {
         if (!found) return tl::make_unexpected(found.error());
         return forecast_json(*now, *found);
     };
-    r.beside_core(std::move(work), [more = std::move(more), refusal](admin_request& self, auto told) mutable {
+    r.beside_core(std::move(work), [more = std::move(more), refusal](admin_request& self, auto told) {
         if (!told) return not_foreseen(self, told.error(), refusal);
-        // The loop reads and writes the whole answer. With many megabytes a user could make this node seem dead.
-        constexpr std::size_t user_kib_max = 512;
-        if (!self.caller().is_root() && told->size() > user_kib_max * 1024)
-            return self.error(refused, "this forecast has more than " + std::to_string(user_kib_max) +
+        if (!self.caller().is_root() && told->size() > limits::user_forecast_bytes)
+            return self.error(refused, "this forecast has more than " +
+                                           std::to_string(limits::user_forecast_bytes / 1024) +
                                            " KiB: ask for fewer steps, or ask as root");
-        more.update(json::parse(*told));
-        self.answer(std::move(more));
+        self.answer_text(*told, more);
     });
 }
 

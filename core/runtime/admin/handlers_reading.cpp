@@ -22,19 +22,18 @@ namespace mainstay::runtime::handlers {
 namespace {
 
 // A node without a leader knows only the past: what it calls running may have ended with its machine.
-json dated(const admin_request& r, json value) {
+json note_of_age(const admin_request& r) {
     const auto& core = r.core();
     auto heard = core.last_led();
-    if (is_led(core.look(boot_now())) || !r.state().formed()) return value;
+    if (is_led(core.look(boot_now())) || !r.state().formed()) return json::object();
     auto age = heard == time_point::min() ? std::string("before")
                                           : fmt::format("{} s ago", (boot_now() - heard).count() / 1'000'000);
-    value["stale"] = core.name() + " hears no leader; this is what it knew " + age;
-    return value;
+    return {{"stale", core.name() + " hears no leader; this is what it knew " + age}};
 }
 
 void answer_explanation(const admin_request& r, const result<std::string>& told) {
     if (!told) return r.error(not_found, told.error().message);
-    r.answer(dated(r, json::parse(*told)));
+    r.answer_text(*told, note_of_age(r));
 }
 
 template <class Then>
@@ -54,7 +53,7 @@ void timing(admin_request& r) { r.answer(json::parse(timing_json(r.core()))); }
 void proof(admin_request& r) {
     auto told = proof_json(r.core(), r.text("package"));
     if (told.empty()) return r.error(not_found, "there is no package " + r.text("package"));
-    r.answer(dated(r, json::parse(told)));
+    r.answer_text(told, note_of_age(r));
 }
 
 void explain(admin_request& r) {
@@ -74,7 +73,7 @@ void history(admin_request& r) {
     history_question asked{r.text("package"), r.text("node"), {}, {}};
     if (auto before = r.number("before", -1); before >= 0) asked.before = log_index{static_cast<std::uint64_t>(before)};
     asked.limit = static_cast<std::size_t>(std::clamp<std::int64_t>(r.number("limit", 50), 1, 1000));
-    r.answer(dated(r, json::parse(history_json(r.core().history(), asked))));
+    r.answer_text(history_json(r.core().history(), asked), note_of_age(r));
 }
 
 void cluster_get(admin_request& r) {

@@ -114,6 +114,17 @@ void admin_request::answer(json value) const {
     send_(dump({{"jsonrpc", "2.0"}, {"id", parsed_->id}, {"result", std::move(value)}}));
 }
 
+void admin_request::answer_text(std::string_view object, const json& more) const {
+    auto line = R"({"jsonrpc":"2.0","id":)" + dump(parsed_->id) + R"(,"result":{)";
+    line.reserve(line.size() + object.size() + 1);
+    if (!more.empty()) {
+        const auto members = dump(more);
+        line.append(members, 1, members.size() - 2).append(object == "{}" ? "" : ",");
+    }
+    line.append(object.substr(1)) += '}';
+    send_(std::move(line));
+}
+
 void admin_request::error(admin_error code, const std::string& message) const { error(code, message, nullptr); }
 
 void admin_request::error(admin_error code, const std::string& message, json data) const {

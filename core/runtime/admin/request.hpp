@@ -67,6 +67,8 @@ public:
     [[nodiscard]] bool is_deeper_than(int levels) const;
 
     void answer(json value) const;
+    // `object` is the text of a JSON object, and gets the members of `more`. Parsing a large one would stall the loop.
+    void answer_text(std::string_view object, const json& more) const;
     void error(admin_error code, const std::string& message) const;
     void error(admin_error code, const std::string& message, json data) const;
     void progress(const std::string& text) const;
