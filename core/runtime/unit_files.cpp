@@ -159,6 +159,24 @@ std::vector<std::string> mounts_for(const std::vector<std::string>& paths) {
     return out;
 }
 
+// The mounts and slices that systemd lets a unit require, though no Requires= names them.
+std::vector<std::string> implied_by(const std::string& unit) {
+    auto paths =
+        named_by(unit, {"RequiresMountsFor", "WorkingDirectory", "RootDirectory", "RootImage", "ListenStream",
+                        "ListenDatagram", "ListenSequentialPacket", "ListenFIFO", "PathExists", "PathExistsGlob",
+                        "PathChanged", "PathModified", "DirectoryNotEmpty", "What", "Where"});
+    std::erase_if(paths, [](const std::string& word) { return !word.starts_with('/'); });
+    for (const auto& kind : units::directory_kinds)
+        for (const auto& name : named_by(unit, {kind.key})) paths.push_back(kind.place + name);
+    auto out = mounts_for(paths);
+    if (const auto slices = named_by(unit, {"Slice"}); !slices.empty()) out.push_back(slices.back());
+    // a-b.slice lies in a.slice.
+    if (const auto dash = unit.rfind('-'); unit.ends_with(".slice") && dash != 0 && dash != std::string::npos)
+        out.push_back(unit.substr(0, dash) + ".slice");
+    std::erase_if(out, units::is_of_the_machine);
+    return out;
+}
+
 // The unit that a socket, a timer or a path starts; else empty.
 std::string triggered_by(const std::string& unit) {
     if (!unit.ends_with(".socket") && !unit.ends_with(".timer") && !unit.ends_with(".path")) return {};
@@ -184,7 +202,7 @@ std::string started_with(const std::string& unit) {
         if (!seen.insert(name).second || name == "sysinit.target") continue;
         text += name + ' ';
         for (auto& other : units_pulled_in_by(name)) units.push_back(std::move(other));
-        for (auto& other : mounts_for(named_by(name, {"RequiresMountsFor"}))) units.push_back(std::move(other));
+        for (auto& other : implied_by(name)) units.push_back(std::move(other));
         if (auto other = triggered_by(name); !other.empty()) units.push_back(std::move(other));
     }
     return text;

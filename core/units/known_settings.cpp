@@ -14,28 +14,27 @@ namespace {
 
 // `rights` follows the commands, paths and units that these name.
 constexpr std::string_view judged =
-    "Accept BindsTo CacheDirectory* Conflicts DynamicUser Environment EnvironmentFile ExecCondition ExecReload "
-    "ExecSearchPath ExecStart* ExecStop* ListenDatagram ListenSequentialPacket ListenStream LoadCredential* "
-    "LogsDirectory* OnFailure OnSuccess Options PIDFile PartOf PermissionsStartOnly PropagatesStopTo Requires "
-    "RequiresMountsFor Requisite RootDirectory* RootImage RuntimeDirectory* Service Slice Sockets StandardError "
-    "StandardInput StandardOutput StateDirectory* StopPropagatedFrom Unit UnsetEnvironment Upholds User Wants What "
-    "Where WorkingDirectory";
+    "Accept BindsTo CacheDirectory* ConfigurationDirectory Conflicts DynamicUser Environment EnvironmentFile "
+    "ExecCondition ExecPaths ExecReload ExecSearchPath ExecStart* ExecStop* Inaccessible* ListenDatagram "
+    "ListenSequentialPacket ListenStream LoadCredential* LogsDirectory* NoExecPaths OnFailure OnSuccess Options "
+    "PIDFile PartOf PermissionsStartOnly PropagatesStopTo ReadOnly* ReadWrite* Requires RequiresMountsFor Requisite "
+    "RootDirectory* RootImage RuntimeDirectory* Service Slice Sockets StandardError StandardInput StandardOutput "
+    "StateDirectory* StopPropagatedFrom Unit UnsetEnvironment Upholds User Wants What Where WorkingDirectory";
 
 // These describe a unit, say when it runs, set its share of the resources, or take rights away from it.
 constexpr std::string_view harmless_settings =
     "AccuracySec After Alias Allowed* Also AppArmorProfile Assert* Backlog Before BindIPv6Only BindToDevice BlockIO* "
     "CPUAccounting CPUAffinity CPUQuota* CPUShares CPUWeight CapabilityBoundingSet CollectMode Condition* "
-    "ConfigurationDirectory DefaultDependencies DefaultInstance Description Device* DirectoryNotEmpty Documentation "
-    "ExecPaths ExitType FileDescriptorName FinalKillSignal FreeBind GuessMainPID IOAccounting IORead* IOScheduling* "
-    "IOWeight IOWrite* IPAccounting IPAddress* Ignore* Inaccessible* JobRunningTimeoutSec JobTimeoutSec KeepAlive* "
-    "KillMode KillSignal LimitAS LimitCORE LimitCPU LimitDATA LimitFSIZE LimitMEMLOCK LimitNOFILE LimitNPROC "
-    "LimitRSS LimitSTACK LockPersonality LogExtraFields LogLevelMax LogNamespace LogRateLimit* MaxConnections* "
-    "Memory* Nice NoDelay NoExecPaths NoNewPrivileges NonBlocking NotifyAccess OOM* OnActiveSec OnBootSec OnCalendar "
-    "OnStartupSec OnUnit* PAMName PathChanged PathExists* PathModified Persistent Private* ProcSubset Protect* "
-    "RandomizedDelaySec ReadOnly* ReadWrite* RefuseManual* RemainAfter* RemoveIPC RemoveOnStop RequiredBy Restart* "
-    "Restrict* ReusePort RuntimeMaxSec SendSIG* SetCredential* SocketBind* SocketMode SocketUser SocketGroup "
-    "SourcePath StartLimitBurst StartLimitInterval* SuccessExitStatus Syslog* SystemCall* Tasks* Timeout* "
-    "TimerSlackNSec TriggerLimit* Type UMask WantedBy Watchdog* X-* "
+    "DefaultDependencies DefaultInstance Description Device* DirectoryNotEmpty Documentation ExitType "
+    "FileDescriptorName FinalKillSignal FreeBind GuessMainPID IOAccounting IORead* IOScheduling* IOWeight IOWrite* "
+    "IPAccounting IPAddress* Ignore* JobRunningTimeoutSec JobTimeoutSec KeepAlive* KillMode KillSignal LimitAS "
+    "LimitCORE LimitCPU LimitDATA LimitFSIZE LimitMEMLOCK LimitNOFILE LimitNPROC LimitRSS LimitSTACK LockPersonality "
+    "LogExtraFields LogLevelMax LogNamespace LogRateLimit* MaxConnections* Memory* Nice NoDelay NoNewPrivileges "
+    "NonBlocking NotifyAccess OOM* OnActiveSec OnBootSec OnCalendar OnStartupSec OnUnit* PAMName PathChanged "
+    "PathExists* PathModified Persistent Private* ProcSubset Protect* RandomizedDelaySec RefuseManual* RemainAfter* "
+    "RemoveIPC RemoveOnStop RequiredBy Restart* Restrict* ReusePort RuntimeMaxSec SendSIG* SetCredential* SocketBind* "
+    "SocketMode SocketUser SocketGroup SourcePath StartLimitBurst StartLimitInterval* SuccessExitStatus Syslog* "
+    "SystemCall* Tasks* Timeout* TimerSlackNSec TriggerLimit* Type UMask WantedBy Watchdog* X-* "
     "AmbientCapabilities=CAP_NET_BIND_SERVICE Delegate=no FailureAction=none StartLimitAction=none";
 
 // These give rights that root has anyway.

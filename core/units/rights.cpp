@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <filesystem>
 #include <sstream>
 
@@ -62,17 +61,6 @@ word_list files_that_match(const std::string& pattern) {
     ::globfree(&found);
     return out;
 }
-
-// systemd makes these directories at each start, and gives them to the unit's user.
-struct directory_kind {
-    const char* key;
-    const char* place;
-    const char* variable;
-};
-constexpr std::array directory_kinds{directory_kind{"RuntimeDirectory", "/run/", "RUNTIME_DIRECTORY"},
-                                     directory_kind{"StateDirectory", "/var/lib/", "STATE_DIRECTORY"},
-                                     directory_kind{"CacheDirectory", "/var/cache/", "CACHE_DIRECTORY"},
-                                     directory_kind{"LogsDirectory", "/var/log/", "LOGS_DIRECTORY"}};
 
 // For the few lines that we read ourselves. A specifier that is not listed here becomes a variable of unknown value.
 std::string without_specifiers(std::string line, const std::string& unit) {
@@ -221,25 +209,38 @@ private:
         }
     }
 
-    // systemd makes sockets, mounts and much else as root. So each path counts, unless we know that it is harmless.
+    // systemd makes sockets, mounts and much else as root. So each path counts, except in the settings listed here.
+    // Those are only a text, or have a rule of their own.
     void look_at_other_paths() {
-        constexpr std::string_view harmless =
+        constexpr std::string_view left_out =
             " Asserts Conditions ControlGroup Description ExecPaths ExecSearchPath InaccessiblePaths NoExecPaths "
             "PIDFile Paths ReadOnlyPaths ReadWritePaths RequiresMountsFor StatusText WantsMountsFor What "
             "Where WorkingDirectory ";
         doubt_way_to(std::filesystem::path(unit_.one("PIDFile")).parent_path());
         for (const auto& kind : directory_kinds)
             for (const auto& name : unit_.all(kind.key)) doubt_way_to(kind.place + name);
-        // systemd mounts such a path onto itself. A user who swaps a link meanwhile can cover /etc/pam.d with it.
-        for (const auto& word :
-             unit_.all_of({"ReadWritePaths", "ReadOnlyPaths", "InaccessiblePaths", "ExecPaths", "NoExecPaths"}))
-            if (const auto begin = word.find('/'); begin != std::string::npos)
-                if (auto wrong = against_way_to(word.substr(begin)); !wrong.empty()) found_.doubt = std::move(wrong);
+        for (const auto& name : unit_.all("ConfigurationDirectory")) doubt_way_to("/etc/" + name);
+        for (const char* key : {"ReadWritePaths", "ReadOnlyPaths", "InaccessiblePaths", "ExecPaths", "NoExecPaths"})
+            look_at_remounted_paths(key);
         look_at_mount();
         for (const auto& [key, words] : unit_.values)
             for (const auto& word : words)
-                if (word.starts_with('/') && harmless.find(' ' + key + ' ') == std::string_view::npos)
+                if (word.starts_with('/') && left_out.find(' ' + key + ' ') == std::string_view::npos)
                     doubt_paths_in(as_shell_word(word));
+    }
+
+    // systemd mounts such a path onto itself. A user who swaps a link meanwhile can cover /etc/pam.d with it, and call
+    // su. Only the check refuses that: many units are written so, and a package that is in force has to fail over.
+    void look_at_remounted_paths(const std::string& key) {
+        const bool can_call_su = !is_of_root_ && unit_.all_of({"NoNewPrivileges", "DynamicUser"}).empty();
+        for (const auto& word : unit_.all(key)) {
+            const auto begin = word.find('/');  // marks may stand before it
+            auto wrong = begin == std::string::npos ? "" : against_way_to(word.substr(begin));
+            if (wrong.empty()) continue;
+            if (can_call_su && !is_as_shipped_ && found_.refusal.empty())
+                found_.refusal.append(swapped_link_text).append(key).append("=: ").append(wrong);
+            found_.doubt = std::move(wrong);
+        }
     }
 
     [[nodiscard]] bool is_marked(const std::string& key, const command& each) const {

@@ -1,6 +1,7 @@
 // Asks systemd for the settings of a unit. Only systemd knows which drop-ins count, and what a specifier stands for.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <map>
 #include <optional>
@@ -61,5 +62,16 @@ private:
     std::map<std::string, settings> known_;
     bool silent_ = false;
 };
+
+// systemd makes these directories at each start, and gives them to the unit's user.
+struct directory_kind {
+    const char* key;
+    const char* place;
+    const char* variable;
+};
+inline constexpr std::array directory_kinds{directory_kind{"RuntimeDirectory", "/run/", "RUNTIME_DIRECTORY"},
+                                            directory_kind{"StateDirectory", "/var/lib/", "STATE_DIRECTORY"},
+                                            directory_kind{"CacheDirectory", "/var/cache/", "CACHE_DIRECTORY"},
+                                            directory_kind{"LogsDirectory", "/var/log/", "LOGS_DIRECTORY"}};
 
 }  // namespace mainstay::units

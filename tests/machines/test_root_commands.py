@@ -49,6 +49,8 @@ REFUSED = {
                                           "EnvironmentFile=-/run/g/settings\n"},
     "each.socket": {"each.socket": "[Socket]\nListenStream=9000\nAccept=yes\n",
                     "each@.service": f"[Service]\nExecStart={HIS}\n"},
+    **{kind: {f"{kind}.service": AS_USER + f"{kind}Paths=-/var/lib/app/data\n"}
+       for kind in ("ReadWrite", "ReadOnly", "Inaccessible", "Exec", "NoExec")},
 }
 WARNED_OF = {
     "rival": {"rival.service": "[Unit]\nConflicts=plus.service\n" + HARMLESS},
@@ -80,7 +82,8 @@ WARNED_OF = {
                "escape": "P=/var/lib/\\app/server\n"},
     "pid": {"pid.service": AS_USER + "PIDFile=/var/lib/app/run/pid\n"},
     "pid-link": {"pid-link.service": AS_USER + "PIDFile=/media/link/pid\n"},
-    "writable": {"writable.service": AS_USER + "ReadWritePaths=-/var/lib/app/data\n"},
+    "writable": {"writable.service": AS_USER + "ReadWritePaths=-/var/lib/app/data\nNoNewPrivileges=yes\n"},
+    "settings": {"settings.service": AS_USER + "ConfigurationDirectory=postgresql/mine\n"},
     "cell": {"cell.service": AS_USER + "RootDirectory=/var/lib/app\n"},
     "home": {"home.service": AS_USER + "WorkingDirectory=~\nExecStartPre=+/bin/true\n"},
 }

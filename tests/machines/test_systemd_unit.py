@@ -470,6 +470,10 @@ class SystemdUnit(MachinesCase):
                             ("RequiresMountsFor=/srv/my-data/files", "disk")):
             said = self.add_unit("user@9.target", {"user@.target": f"[Unit]\n{line}\n"}, "user")
             self.assertRegex(said, f"also starts .* of package {other}")
+        self.add_unit("bank.slice", {"bank.slice": "[Slice]\n"}, "bank")
+        for line, other in (("WorkingDirectory=/srv/my-data/files", "disk"), ("Slice=bank-east.slice", "bank")):
+            said = self.add_unit("tied.service", {"tied.service": f"{server}{line}\n"}, "tied")
+            self.assertRegex(said, f"also starts .* of package {other}")
 
         # An enabled part starts with its target, and not at boot. Without parts, a target runs nothing.
         files = {"shop.target": "[Unit]\n",

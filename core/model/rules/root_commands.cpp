@@ -287,8 +287,12 @@ void judge_root_commands(const named_program& item, const program_looks& looks, 
             ? "give it to root, or run the whole line as that user: service_user USER"
             : "give it to root, or leave it to a program behind /usr/bin/setpriv --reuid USER --regid GROUP "
               "--init-groups /usr/bin/env";
+    constexpr const char* remedy_for_link =
+        "let root own the directory above it, or add NoNewPrivileges=yes (then systemctl daemon-reload)";
     for (const auto& [text, nodes] : refusals)
-        report(found, item, !item.in_force, text + " on " + listed(nodes) + "; " + remedy);
+        report(found, item, !item.in_force,
+               text + " on " + listed(nodes) + "; " +
+                   (text.find(swapped_link_text) == std::string::npos ? remedy : remedy_for_link));
     for (const auto& [text, nodes] : doubts)
         report(found, item, false,
                text + " on " + listed(nodes) +
