@@ -260,8 +260,9 @@ void node::send_requests(turn& now) {
 }
 
 void node::publish(turn& now) {
-    if (!transport_.publish(now)) return;
-    if (auto* own = as_leader()) own->note_acknowledged(peers_);
+    const bool acknowledges = transport_.publish(now);
+    if (auto* own = as_leader()) acknowledges ? own->note_acknowledged(peers_, now.at) : own->note_unacknowledged();
+    if (!acknowledges) return;
     auto required = mutated(mutation::lease_names_no_entry) ? log_index{} : replica_.newest_package_entry();
     lease_.dates().acknowledged(now.raft.current_term(), now.raft.quorum_contact(now.at), now.times.lease, required);
 }

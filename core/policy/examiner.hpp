@@ -51,6 +51,7 @@ private:
     [[nodiscard]] bool seen_since(const std::string& node, wall_time failure) const;
     [[nodiscard]] bool can_switch_off(const std::string& name) const;
     [[nodiscard]] std::string why_no_quorum(const std::set<node_id>& left) const;
+    [[nodiscard]] std::string why_a_lease_ends(const std::set<node_id>& left) const;
     [[nodiscard]] bool waits_for_fence_limit(node_id lost, const std::set<node_id>& left) const;
 
     // protection_packages.cpp: would each package go on, or find a node on which it serves?

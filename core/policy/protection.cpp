@@ -170,6 +170,7 @@ std::string examiner::why_not_with(const std::set<node_id>& left) const {
     if (std::all_of(left.begin(), left.end(), [this](node_id id) { return cluster::is_shutting_down(state_, id); }))
         return "the other nodes are being stopped";
     auto why = why_no_quorum(left);
+    if (why.empty()) why = why_a_lease_ends(left);
     return why.empty() ? why_packages_stay(left) : why;
 }
 

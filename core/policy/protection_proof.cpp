@@ -172,6 +172,19 @@ std::string examiner::why_no_quorum(const std::set<node_id>& left) const {
            (needs_fence ? ", and no fence would break the tie" : "");
 }
 
+// The lease of three nodes has no time for a tie-break, and only that of the two voters has no end.
+std::string examiner::why_a_lease_ends(const std::set<node_id>& left) const {
+    const auto& cluster = state_.config.cluster;
+    if (cluster.nodes.size() != 3 || cluster.tie_break != cluster_config::tie::automatic || now_.voters.size() != 2 ||
+        std::includes(left.begin(), left.end(), now_.voters.begin(), now_.voters.end()))
+        return {};
+    for (const auto& [name, item] : state_.packages)
+        if (item.active() && left.contains(item.owner) && !now_.voters.contains(item.owner) &&
+            !state_.is_detached(item.owner))
+            return state_.node_name(item.owner) + " has no vote now, and a slow tie-break would end " + name + " there";
+    return {};
+}
+
 // Neither a tie-break nor a watchdog would give the proof sooner.
 bool examiner::waits_for_fence_limit(node_id lost, const std::set<node_id>& left) const {
     if (state_.config.cluster.fencing == cluster_config::fencing_mode::none) return false;

@@ -86,7 +86,7 @@ void leader::lead(turn& now, arbitrators& arbiters, fencing& fences, stall_watch
     raise_feature_level(now);
     stalls.report(now);
     decide(now, stalls);
-    tend_members(now, arbiters);
+    tend_members(now, arbiters, acknowledges_since_);
     switch_on_again(now, fences);
     auto has_asked = [&](node_id id) {
         auto applied = now.state.submissions.find(id);
@@ -103,7 +103,8 @@ std::pair<boot_id, std::uint64_t> leader::accepted_of(node_id origin) const {
 
 // A lease runs from when the acknowledged beat was sent, which was before it came in. So a silent node gains nothing,
 // although every beat still names it.
-void leader::note_acknowledged(const peers& heard) {
+void leader::note_acknowledged(const peers& heard, time_point at) {
+    acknowledges_since_ = std::min(acknowledges_since_, at);
     for (const auto& [id, known] : heard.all())
         if (known.echo != time_point::min()) acknowledged_at_[id] = std::max(acknowledged_at_[id], known.echo_received);
 }

@@ -30,13 +30,14 @@ public:
     // The newest life of that node, and its newest serial, that this leader has written down.
     [[nodiscard]] std::pair<boot_id, std::uint64_t> accepted_of(node_id origin) const;
     // Our beat has just acknowledged the beats that it names.
-    void note_acknowledged(const peers& heard);
+    void note_acknowledged(const peers& heard, time_point at);
+    void note_unacknowledged() { acknowledges_since_ = never; }
     [[nodiscard]] time_point deadline() const { return look_again_; }
     void accept(turn& now, const std::vector<cluster::command>& commands, wall_time sent);
     void fence_ended(const view& now, const cluster::fence_result& result);
 
     MAINSTAY_FIELDS(term_, accepted_, boots_proposed_, fence_tries_, fence_again_, fence_asked_at_, on_again_,
-                    acknowledged_at_, look_again_)
+                    acknowledged_at_, acknowledges_since_, look_again_)
 
 private:
     void take_over(turn& now);
@@ -54,6 +55,7 @@ private:
     std::map<node_id, time_point> fence_asked_at_;  // of nodes that are up
     std::map<node_id, time_point> on_again_;  // when a fenced node is switched on from here; never = that was done
     std::map<node_id, time_point> acknowledged_at_;
+    time_point acknowledges_since_ = never;  // without a break
     time_point look_again_ = never;
     std::optional<nothing_to_decide> decided_;  // derived
     policy::planner planner_;                   // derived

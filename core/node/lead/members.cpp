@@ -138,7 +138,7 @@ consensus::voter_wish voter_wish(const view& now, const std::map<std::string, ar
         bool heir = leader_goes && cluster::stay_of(now.state, id) == longest;
         member.leaving = id == wish.leader ? leader_goes : !heir && cluster::gives_vote_up(now.state, id, longest);
         if (votes_stay) member.leaving = !base.contains(id);
-        if (rests) member.leaving = false;
+        if (rests) member.leaving = !base.contains(id) && cluster::is_shutting_down(now.state, id);
         if (rests) member.alive = member.alive || base.contains(id);
         wish.members.push_back(member);
     }
@@ -179,6 +179,19 @@ bool voters_acknowledged(const view& now) {
         if (item.node == now.self.id || known == nullptr || now.at - known->heard > now.times.member_timeout)
             return true;
         return now.heard.echoed(item.node, now.self.id, now.self.boot) > known->since;
+    });
+}
+
+// A new leader waits until each voter has answered a beat that renewed its lease, but no longer than T. It must not
+// wait without need: the lease of a third node without a vote is too short for a slow tie-break of the two.
+bool has_led_long_enough(const view& now, time_point acknowledges_since) {
+    if (now.at - now.raft.elected_at() >= now.times.member_timeout) return true;
+    if (acknowledges_since == never) return false;
+    // The links may send the former beat once more, before they get the new one.
+    const auto sure = acknowledges_since + now.times.heartbeat_interval / 2;
+    const auto& voters = now.raft.active().back().set.voters;
+    return std::all_of(voters.begin(), voters.end(), [&](const auto& item) {
+        return item.node == now.self.id || now.heard.echoed(item.node, now.self.id, now.self.boot) > sure;
     });
 }
 
@@ -232,7 +245,7 @@ bool should_relieve_leader(const view& now) {
     return 2 * (behind_us + 1) > std::ssize(voters);
 }
 
-void tend_members(turn& now, arbitrators& arbiters) {
+void tend_members(turn& now, arbitrators& arbiters, time_point acknowledges_since) {
     // A leader that was taken out of the configuration still has to hand its leadership on.
     bool taken_out = now.self.id && !now.state.nodes.contains(now.self.id);
     if (!now.raft.may_decide() || now.replicated.stopped_applying() || (!now.settled() && !taken_out)) return;
@@ -249,7 +262,7 @@ void tend_members(turn& now, arbitrators& arbiters) {
     if (!next) return;
     // "Two voters": an owner whose lease had no end must have been acknowledged before the set grows.
     bool growing = next->voters.size() > 2 && now.raft.active().back().set.voters.size() <= 2;
-    if (growing && (now.at - now.raft.elected_at() < now.times.member_timeout || !voters_acknowledged(now))) return;
+    if (growing && (!has_led_long_enough(now, acknowledges_since) || !voters_acknowledged(now))) return;
     next->when = now.wall;
     now.log.propose(std::move(*next), now.at);
 }

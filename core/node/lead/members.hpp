@@ -10,7 +10,7 @@ namespace mainstay::node {
 [[nodiscard]] bool vote_is_awaited(const view& now, time_point quiet_since);
 // The leader has only its serial cable left, and this node is at the other end, with a majority on its network.
 [[nodiscard]] bool should_relieve_leader(const view& now);
-// The leader's part of each turn.
-void tend_members(turn& now, arbitrators& arbiters);
+// The leader's part of each turn. Its beats renew leases since `acknowledges_since`.
+void tend_members(turn& now, arbitrators& arbiters, time_point acknowledges_since);
 
 }  // namespace mainstay::node
