@@ -29,6 +29,9 @@ inline constexpr const char* never_answered = "does not answer yet, and has not 
 // The package runs, but a step of a change is slow, or a service that was started since does not answer yet.
 [[nodiscard]] bool awaits_a_part(const state& current, const std::string& instance);
 
+// ", but service web has ended", if that happened in maintenance; or empty.
+[[nodiscard]] std::string lack_in_maintenance(const state& current, const std::string& instance);
+
 // The warning that another machine has an address of the running package; or empty.
 [[nodiscard]] std::string address_conflict(const state& current, const std::string& instance);
 
@@ -36,7 +39,9 @@ inline constexpr const char* never_answered = "does not answer yet, and has not 
 [[nodiscard]] bool says_not_ready(const std::string& warning);
 // The warning says `never_passed` in Mainstay's own words.
 [[nodiscard]] bool says_never_passed(const std::string& warning);
-// A service of the package has such a warning, and its check has failed.
+// A service of the package has such a warning. Its check may still be under way.
+[[nodiscard]] bool has_unproven_check(const state& current, const std::string& instance);
+// The same, and its check has failed.
 [[nodiscard]] bool fails_changed_check(const state& current, const std::string& instance);
 
 }  // namespace mainstay::cluster

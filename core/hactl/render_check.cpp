@@ -28,6 +28,15 @@ std::vector<std::string> silent_links(const json& status) {
     return found;
 }
 
+// No alarm tells of these.
+std::vector<std::string> ended_in_maintenance(const json& package) {
+    std::vector<std::string> names;
+    if (text_of(package, "state") != "running" || !member(package, "maintenance").is_object()) return names;
+    for (const auto& service : member(package, "services"))
+        if (text_of(service, "state") == "failed") names.push_back(text_of(service, "name"));
+    return names;
+}
+
 bool has_package_in_transition(const json& status) {
     const auto& all = member(status, "packages");
     return std::any_of(all.begin(), all.end(), [](const json& package) {
@@ -55,6 +64,8 @@ health health_of(const json& status) {
         is_stuck = is_stuck || (state == "starting" && !member(package, "not_added").empty());
         bool bad = state == "failed" || state == "lost" || is_stuck || state == "unknown";
         running += state == "running" ? 1 : 0;
+        for (const auto& service : ended_in_maintenance(package))
+            warnings.push_back(fmt::format("service {} of {} has ended in maintenance", service, name));
         if (state == "running" && !is_set(package, "switching") && !on_demand)
             warnings.push_back(name + " has its switching off");
         if (state == "running" && !member(package, "disabled_on").empty())

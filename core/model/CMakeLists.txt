@@ -31,6 +31,7 @@ mainstay_library(model
   rules/program_problems.cpp
   rules/programs.cpp
   rules/root_commands.cpp
+  rules/service_copies.cpp
   rules/shared_units.cpp
   rules/unit_lacks.cpp
   rules/unit_problems.cpp

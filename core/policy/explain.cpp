@@ -167,7 +167,8 @@ std::string headline(const cluster::state& state, const plan& made, const std::s
     bool silent = now.active() && is_silent_detached(state, now.owner);
     switch (now.phase) {
         case package_phase::running:
-            told = package + (lost || silent || past ? " ran on " : " runs on ") + owner;
+            told = package + (lost || silent || past ? " ran on " : " runs on ") + owner +
+                   cluster::lack_in_maintenance(state, package);
             // The reason describes other nodes as they were at the start. "That node" below means the owner.
             if (!lost) told += " (at its start: " + now.phase_by.reason + ")";
             if (now.failing) told = package + " has failed on " + owner + ": " + now.phase_by.reason;

@@ -148,6 +148,8 @@ forecaster::forecaster(const cluster::state& now, const outset& from)
             doubtful_[name] = "did not take " + part + " when it was added";
         for (const auto& resource : state_.find_package(name)->generic_resources)
             if (auto value = value_by_own_monitor(state_, name, resource)) own_values_[name][resource.name] = *value;
+        if (cluster::has_unproven_check(state_, name))
+            doubtful_[name] = "has not passed its check since it was changed";
         if (cluster::fails_changed_check(state_, name)) doubtful_[name] = "fails a check that was changed while it ran";
         // If a node has the address, that is the first reason of why_unfit(), and the forecast knows what follows.
         if (auto conflict = cluster::address_conflict(state_, name);

@@ -45,6 +45,9 @@ std::string against_start_in_doubt(const cluster::state& state, const std::strin
     auto name = start_in_doubt(state, moved);
     if (name.empty()) return {};
     auto part = cluster::failed_to_add(state, name);
+    if (part.empty() && !cluster::fails_changed_check(state, name))
+        return "package " + name +
+               " has not passed its check since it was changed: try again when that warning has left hactl status";
     auto doubt =
         part.empty() ? " fails a check that was changed while it ran" : " did not take " + part + " when it was added";
     return fmt::format(

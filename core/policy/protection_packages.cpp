@@ -101,8 +101,7 @@ std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
         if (auto part = cluster::failed_to_add(state_, name); !part.empty())
             return std::string(name).append(" did not take ").append(part) +=
                    " when it was added, and may not start elsewhere";
-        if (cluster::says_never_passed(cluster::service_warning(state_, name)) ||
-            cluster::fails_changed_check(state_, name))
+        if (cluster::has_unproven_check(state_, name))
             return name + " has a check that has never passed, and may fail at its next start";
         if (!cluster::parts_warned_of(state_, name, "service_busy").empty())
             return name + " does not serve according to its check, and its next start may wait for that";

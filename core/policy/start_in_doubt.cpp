@@ -15,7 +15,7 @@ std::string start_in_doubt(const cluster::state& state, const std::string& moved
     auto halted = cluster::all_active_dependents(state, moved);
     halted.insert(halted.begin(), moved);
     for (const auto& name : halted)
-        if (!cluster::failed_to_add(state, name).empty() || cluster::fails_changed_check(state, name)) return name;
+        if (!cluster::failed_to_add(state, name).empty() || cluster::has_unproven_check(state, name)) return name;
     return {};
 }
 

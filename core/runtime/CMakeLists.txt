@@ -38,6 +38,7 @@ mainstay_library(runtime
   store_wipe.cpp
   stray_parts.cpp
   stray_servers.cpp
+  stray_services.cpp
   subnet_watch.cpp
   unit_files.cpp
   unit_keeper.cpp

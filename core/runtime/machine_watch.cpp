@@ -11,6 +11,7 @@
 
 #include "runtime/plugin/loader.hpp"
 #include "runtime/store.hpp"
+#include "runtime/stray_services.hpp"
 #include "runtime/unit_files.hpp"
 #include "secret/box.hpp"
 #include "secret/key.hpp"
@@ -62,6 +63,7 @@ machine_watch::machine_watch(boost::asio::io_context& loop, options places, edge
       around_(std::move(around)),
       address_reader_(loop),
       mount_reader_(loop),
+      process_reader_(loop),
       program_reader_(loop),
       service_reader_(loop) {}
 
@@ -130,6 +132,10 @@ bool machine_watch::is_starting(const std::string& package) const {
 void machine_watch::halted(const std::string& package) {
     // A start that is undone may have failed because of a stray part, which is then still there.
     if (is_starting(package) && told_.parts.contains(package)) return;
+    // The next start may follow at once, and has to know of a copy that somebody has started meanwhile.
+    auto others = packages_begun();
+    others.erase(package);
+    look_for_stray_services(others);
     servers_.forget(package);
     // A halt leaves an address or a mount of the machine's own in place. The next look shows whether it is there.
     if (strays_.contains(package) && told_.parts.contains(package)) return;
@@ -176,7 +182,25 @@ void machine_watch::look_for_strays(const std::vector<host_address>& here, const
     strays_ = std::move(now);
     ask_about_servers(begun);
     both.merge(servers_.found());
+    both.insert(copies_.begin(), copies_.end());
     tell({std::move(both)});
+    look_for_stray_services(own);
+}
+
+// One sight is enough, because the processes of packages are never taken for a copy.
+void machine_watch::look_for_stray_services(const std::set<std::string>& own) {
+    if (reads_processes_) return;
+    auto sought = services_to_seek(around_.core().state().config, places_.node, own);
+    if (sought.empty() && copies_.empty()) return;
+    auto found = std::make_shared<std::map<std::string, std::string>>();
+    reads_processes_ = process_reader_.run([found, sought = std::move(sought)] { *found = stray_services(sought); },
+                                           [this, found] {
+                                               reads_processes_ = false;
+                                               copies_ = *found;
+                                               auto parts = told_.parts;
+                                               parts.merge(*found);
+                                               tell({std::move(parts)});
+                                           });
 }
 
 void machine_watch::ask_about_servers(const std::set<std::string>& begun) {

@@ -63,6 +63,7 @@ private:
     [[nodiscard]] bool is_starting(const std::string& package) const;
     void read_mounts_then_look_for_strays(std::vector<host_address> here);
     void look_for_strays(const std::vector<host_address>& here, const mounted_devices& mounted);
+    void look_for_stray_services(const std::set<std::string>& own);
     void ask_about_servers(const std::set<std::string>& begun);
     void look_for_lost_addresses(const std::vector<host_address>& here) const;
     void look_for_missing_programs();
@@ -73,16 +74,19 @@ private:
     // One thread for each, because each may wait for something else.
     beside address_reader_;
     beside mount_reader_;
+    beside process_reader_;
     beside program_reader_;
     beside service_reader_;
     std::uint64_t looks_ = 0;
     int early_looks_ = 0;
     bool reads_programs_ = false;
     bool reads_mounts_ = false;
+    bool reads_processes_ = false;
     bool programs_changed_ = false;
     bool programs_seen_ = false;
     std::map<std::string, std::string> strays_;   // as the last look found them
     std::map<std::string, std::string> missing_;  // programs, by package
+    std::map<std::string, std::string> copies_;   // of services, by package
     std::vector<std::string> in_fstab_;
     node::strays_seen told_{.complete = false};
     stray_servers servers_;

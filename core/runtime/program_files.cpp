@@ -19,11 +19,13 @@
 #include "guard/script_start.hpp"
 #include "guard/writers.hpp"
 #include "model/rules/root_commands.hpp"
+#include "model/rules/service_copies.hpp"
 #include "model/rules/unit_lacks.hpp"
 #include "runtime/host_addresses.hpp"
 #include "runtime/options.hpp"
 #include "runtime/plugin_catalog.hpp"
 #include "runtime/stray_parts.hpp"
+#include "runtime/stray_services.hpp"
 #include "runtime/subnet_watch.hpp"
 #include "runtime/unit_files.hpp"
 #include "units/lacks.hpp"
@@ -220,7 +222,12 @@ std::vector<program_seen> look_at_programs(const std::vector<std::string>& paths
     units::timely_systemd systemd;
     std::vector<program_seen> seen;
     seen.reserve(paths.size());
-    auto look = [&systemd](const std::string& path) {
+    std::set<std::string> lines;
+    for (const auto& path : paths)
+        if (path.starts_with(copy_prefix)) lines.insert(path.substr(copy_prefix.size()));
+    auto copies = running_copies(lines);
+    auto look = [&](const std::string& path) {
+        if (path.starts_with(copy_prefix)) return as_answer({.doubt = copies[path.substr(copy_prefix.size())]});
         if (path.starts_with(commands_prefix)) return look_at_commands(path.substr(commands_prefix.size()), systemd);
         if (path.starts_with(lacks_prefix)) return as_answer({.doubt = lack_asked_for(path, systemd)});
         if (!path.starts_with(unit_prefix)) return look_at_program(path);

@@ -1,4 +1,4 @@
-"""Ways by which the server of a unit has run on two nodes, or was dead and looked well."""
+"""Ways by which a server has run on two nodes, or was dead and looked well."""
 from case import MachinesCase
 from unit_campaign import Round, form
 
@@ -36,6 +36,29 @@ class SecondCopies(MachinesCase):
         said = " ".join(self.on("node1", "hactl package add t.conf").split())
         self.assertIn("t.target starts loose.service, but a halt does not stop it", said)
         self.assertEqual(said.count("a halt does not stop it"), 1, said)
+
+    def test_a_copy_of_a_service_that_root_has_started(self):
+        self.form_as_the_readme_says()
+        for node in self.machines.names:
+            self.on(node, "cp /bin/sleep /opt/server")
+        self.machines.write("node1", "/root/app.conf",
+                            "package_name app\nnode_name *\nservice_name s\nservice_cmd /opt/server 7001\n")
+        self.on("node2", "systemd-run -u own -p Type=exec /opt/server 7001")
+        self.assertIn("runs already on node2", self.refused("node1", "hactl package add app.conf"))
+        # Other arguments make another server, and no user can pose as a copy.
+        self.on("node2", "systemctl stop own; systemd-run /opt/server 17001; systemd-run --uid bin /opt/server 7001")
+        self.assertIn("runs on node1", self.on("node1", "hactl package add app.conf"))
+
+        self.on("node1", "hactl package disable app; hactl package maintenance on app; pkill -x server")
+        self.until("node1", "hactl status --check", "service s of package app has ended")
+        self.assertIn("but service s has ended", self.on("node1", "hactl explain app"))
+        self.on("node1", "systemd-run -u own -p Type=exec /bin/sh -c 'cd /opt; exec ./server 7001'")
+        self.assertIn("Stop a copy", self.refused("node1", "hactl package maintenance off app"))
+        self.on("node1", "hactl package halt app; hactl package maintenance off app")
+        self.until("node1", "hactl status --check", "seen as process")
+        self.assertIn("second copy", self.refused("node1", "hactl package enable app"))
+        self.on("node1", "systemctl stop own")
+        self.until("node1", "hactl history", "has nothing of package app by itself")
 
     def test_a_node_that_is_taken_out_of_the_list(self):
         self.form_as_the_readme_says()

@@ -72,6 +72,9 @@ void apply(fold& at, const package_maintenance& body) {
             return at.refuse("package " + name + " was started partly (" + listed(partly->steps) +
                              ") and can't leave maintenance so: hactl package halt " + name + " first");
         auto wrong = at.state.against_leaving_maintenance(name);
+        if (wrong.starts_with("service ") && wrong.ends_with(" has ended"))
+            return at.refuse("package " + name + " can't leave maintenance: " + wrong + "; hactl package halt " + name +
+                             ", then hactl package start. Stop a copy that you have started by hand");
         if (!wrong.empty())
             return at.refuse("package " + name + " can't leave maintenance: " + wrong +
                              "; repair it, or hactl package halt " + name + " first");

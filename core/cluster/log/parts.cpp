@@ -122,6 +122,13 @@ bool awaits_a_part(const state& current, const std::string& instance) {
     return !unready.empty() || !parts_warned_of(current, instance, "change_takes_long").empty();
 }
 
+std::string lack_in_maintenance(const state& current, const std::string& instance) {
+    const auto& item = current.packages.at(instance);
+    const bool lacks =
+        item.phase == package_phase::running && item.maintained && !item.maintained->services_down.empty();
+    return lacks ? ", but " + current.against_leaving_maintenance(instance) : "";
+}
+
 std::string address_conflict(const state& current, const std::string& instance) {
     // Only the node that runs the package could take the warning back.
     auto item = current.packages.find(instance);
@@ -142,6 +149,14 @@ bool fails_changed_check(const state& current, const std::string& instance) {
     return std::any_of(parts.begin(), parts.end(), [&](const auto& part) {
         return piece_of_warning(current.alarms.at(part_alarm(instance) + part).text, 2).ends_with(and_has_failed);
     });
+}
+
+bool has_unproven_check(const state& current, const std::string& instance) {
+    const auto begin = part_alarm(instance) + answers_part("");
+    for (auto item = current.alarms.lower_bound(begin); item != current.alarms.end() && item->first.starts_with(begin);
+         ++item)
+        if (says_never_passed(item->second.text)) return true;
+    return false;
 }
 
 std::vector<std::string> parts_not_added(const state& current, const std::string& instance) {

@@ -3,6 +3,7 @@
 
 #include "cluster/failed_starts.hpp"
 #include "cluster/log/fold.hpp"
+#include "cluster/service_warnings.hpp"
 #include "model/partial_start.hpp"
 
 namespace mainstay::cluster {
@@ -174,7 +175,7 @@ std::string active_on(const state& current, const std::string& name, const packa
     auto text = std::string(to_string(item.phase)) + " on " + current.node_name(item.owner);
     auto owner = current.nodes.find(item.owner);
     if (owner == current.nodes.end() || owner->second.status == node_status::up)
-        return "package " + name + " is " + text;
+        return "package " + name + " is " + text + lack_in_maintenance(current, name);
     return "package " + name + " was " + text + ", which is not heard now: hactl explain " + package_of(name);
 }
 

@@ -304,15 +304,16 @@ void runner::set_config(package_config config) {
 void runner::take_config(package_config config, string_pairs environment, effects& out) {
     bool begun = now_.phase != runner_phase::over || halt_failure_;
     if (begun && !needs_down(now_.config, config, true).empty()) return;
+    const bool goes_on = now_.phase == runner_phase::running || now_.phase == runner_phase::starting;
     for (const auto& held : now_.parts) {
-        if (held.how() != run_as::process || now_.phase != runner_phase::running) continue;
+        if (held.how() != run_as::process || !goes_on) continue;
         const auto& was = settings_of(now_, held).probes;
         for (const auto& wanted : config.services) {
             if (wanted.name != held.what.name) continue;
             const auto& probes = wanted.probes;
-            bool other = config.variables != now_.config.variables || wanted.user != settings_of(now_, held).user;
-            if (other || probes.check_command != was.check_command || probes.timeout < was.timeout)
-                services_.doubt_check(wanted.name, out);
+            bool other = config.variables != now_.config.variables || wanted.user != settings_of(now_, held).user ||
+                         probes.timeout < was.timeout;
+            if (other || probes.check_command != was.check_command) services_.doubt_check(wanted.name, out);
             if (!probes.ready_command.empty() && (other || probes.ready_command != was.ready_command))
                 services_.doubt_ready_command(wanted.name, out);
         }

@@ -10,9 +10,9 @@
 #include "cluster/newer_keywords.hpp"
 #include "cluster/plan_id.hpp"
 #include "cluster/unfit_node.hpp"
-#include "model/links_in_use.hpp"
 #include "model/rules/check.hpp"
 #include "model/rules/root_commands.hpp"
+#include "model/rules/service_copies.hpp"
 #include "model/syntax/difference.hpp"
 #include "model/syntax/written.hpp"
 #include "model/timing.hpp"
@@ -136,18 +136,6 @@ problems failing_devices(const cluster::state& now, const configuration& wanted)
     return found;
 }
 
-// A change of the links may take itself back. A node that was added meanwhile would have no former links to go back to.
-problems nodes_added_with_links(const cluster::state& now, const cluster_config& wanted) {
-    problems found;
-    if (!now.formed() || (!now.former_links && !links_are_replaced(now.config.cluster, wanted))) return found;
-    for (const auto& node : wanted.nodes)
-        if (!now.find_node(node.name))
-            checking::add_error(found, node.where, "node_name",
-                                node.name + " can't be added while the heartbeat links of the others change",
-                                "two steps: change the links, then add the node");
-    return found;
-}
-
 // A node that does not get the change goes on with its slow beats, and the others would fence it.
 problems against_shorter_timeout(const cluster::state& now, const cluster_config& wanted, const program_looks& looks) {
     problems found;
@@ -237,7 +225,7 @@ void compare_with_present(const shared_candidate& c) {
     add_problems(c->checked, c->files, failing_devices(*now, c->checked.config));
     add_problems(c->checked, c->files, cluster::against_swapped_targets(*now, c->checked.config.cluster));
     if (c->checked.ok()) add_problems(c->checked, c->files, cluster::warnings_of_change(*now, c->checked.config));
-    if (c->checked.ok()) add_problems(c->checked, c->files, nodes_added_with_links(*now, c->checked.config.cluster));
+    if (c->checked.ok()) add_problems(c->checked, c->files, against_change_beside_links(*now, c->checked.config));
     if (c->checked.ok())
         add_problems(c->checked, c->files, against_shorter_timeout(*now, c->checked.config.cluster, c->looks));
     auto work = [now, wanted = c->checked.config, good = c->checked.ok(), meant = r.names_in("remove"),
@@ -335,6 +323,8 @@ void parse_candidate(const shared_candidate& c, const result<plugin_list>& insta
         for (auto& item : addresses_of(out.checked.config.cluster)) out.programs.push_back(std::move(item));
         for (auto& item : disks_of(now->config, out.checked.config)) out.programs.push_back(std::move(item));
         spare_unchanged(out.programs, now->config, out.checked.config);
+        for (auto& item : questions_for_copies(now->config, out.checked.config))
+            out.programs.push_back(std::move(item));
         for (auto& item : units_left_behind(now->config, out.checked.config)) out.programs.push_back(std::move(item));
         for (auto& item : units_of_init_scripts(now->config, out.checked.config))
             out.programs.push_back(std::move(item));
@@ -345,6 +335,7 @@ void parse_candidate(const shared_candidate& c, const result<plugin_list>& insta
         add_problems(out.checked, files, against_alike_names(now->config, out.checked.config));
         add_problems(out.checked, files, against_unit_starts(now->config, out.checked.config));
         add_problems(out.checked, files, about_strays_left_behind(*now, out.checked.config));
+        add_problems(out.checked, files, against_untried_settings(*now, out.checked.config));
         note_active_nodes(*now, out.programs);
         require_added_services(*now, out.programs);
         for (auto& item : scripts_to_stop(*now, out.checked.config)) out.programs.push_back(std::move(item));

@@ -1,14 +1,18 @@
 #include "runtime/admin/online_changes.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <set>
 
 #include "cluster/leaving_parts.hpp"
 #include "cluster/service_warnings.hpp"
+#include "model/links_in_use.hpp"
 #include "model/mount_path.hpp"
 #include "model/node_changes.hpp"
 #include "model/parts.hpp"
 #include "model/rules/check.hpp"
+#include "model/syntax/print.hpp"
 
 namespace mainstay::runtime {
 
@@ -64,6 +68,37 @@ void refuse_stop_with_other_variables(const package_config& before, const packag
                                                variable.first + " that it has now",
                                            "two steps: take the script out, wait for package_changed in hactl history, "
                                            "then change the variable");
+}
+
+void refuse_new_checks(const package_config& before, const package_config& after, problems& found) {
+    for (const auto& was : before.services)
+        for (const auto& wanted : after.services) {
+            const auto& probes = wanted.probes;
+            const bool is_new = (!probes.check_command.empty() && probes.check_command != was.probes.check_command) ||
+                                (!probes.ready_command.empty() && probes.ready_command != was.probes.ready_command);
+            if (wanted.name == was.name && is_new)
+                checking::add_error(
+                    found, wanted.where, "service_name",
+                    "package " + after.name +
+                        " is halting, so a new check can't be tried: try again when it runs or is down");
+        }
+}
+
+void warn_of_short_limit(const package_config& package, const char* keyword, std::optional<duration> limit,
+                         std::optional<duration> took, problems& found) {
+    if (!limit || !took || *took <= *limit) return;
+    checking::add_warning(found, checking::position(package.lines, keyword, package.where), keyword,
+                          fmt::format("package {} needed {:.1f} s for that last time, so it may fail with this limit",
+                                      package.name, std::chrono::duration<double>(*took).count()));
+}
+
+std::set<ip_address> heartbeat_addresses_in(const cluster_config& cluster) {
+    std::set<ip_address> all;
+    for (const auto& node : cluster.nodes)
+        for (const auto& interface : node.interfaces)
+            for (const auto& text : interface.heartbeat_ip)
+                if (auto address = parse_address(text.substr(0, text.find('/')))) all.insert(*address);
+    return all;
 }
 
 }  // namespace
@@ -135,6 +170,48 @@ problems against_handing_over(const cluster::state& now, const configuration& wa
                                 "two steps: take it out, wait for package_changed in hactl history, then add it");
         }
     }
+    return found;
+}
+
+problems against_untried_settings(const cluster::state& now, const configuration& wanted) {
+    problems found;
+    for (const auto& after : wanted.packages) {
+        const auto* before = now.find_package(after.name);
+        const auto known = now.packages.find(after.name);
+        if (before == nullptr || known == now.packages.end()) continue;
+        const auto& item = known->second;
+        // After a failure the change may be the repair.
+        if (item.phase == cluster::package_phase::halting && !item.failed) refuse_new_checks(*before, after, found);
+        if (after.run_script_timeout != before->run_script_timeout)
+            warn_of_short_limit(after, "run_script_timeout", after.run_script_timeout, item.start_took, found);
+        if (after.halt_script_timeout != before->halt_script_timeout)
+            warn_of_short_limit(after, "halt_script_timeout", after.halt_script_timeout, item.halt_took, found);
+    }
+    return found;
+}
+
+problems against_change_beside_links(const cluster::state& now, const configuration& wanted) {
+    problems found;
+    const auto& cluster = wanted.cluster;
+    if (!now.formed() || (!now.former_links && !links_are_replaced(now.config.cluster, cluster))) return found;
+    // A new node would have no former links to go back to.
+    for (const auto& node : cluster.nodes)
+        if (!now.find_node(node.name))
+            checking::add_error(found, node.where, "node_name",
+                                node.name + " can't be added while the heartbeat links of the others change",
+                                "two steps: change the links, then add the node");
+    const auto in_use = heartbeat_addresses_in(now.link_configurations().back());
+    for (const auto& package : wanted.packages)
+        for (const auto& item : package.addresses)
+            if (auto address = parse_address(item.address); address && in_use.contains(*address))
+                checking::add_error(found, item.where, "ip_address",
+                                    item.address + " is a heartbeat address until the former links are closed",
+                                    "two steps: change the links, then give the address to the package");
+    if (now.former_links && found.empty() &&
+        print_configuration({with_links_of(now.config.cluster, cluster), {}}) != print_configuration({cluster, {}}))
+        checking::add_error(found, cluster.where, "",
+                            "the heartbeat links are still changing. If they are taken back, this change of links or "
+                            "interfaces would be lost: try again in some seconds");
     return found;
 }
 

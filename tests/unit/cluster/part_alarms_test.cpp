@@ -67,7 +67,8 @@ TEST_CASE("maintenance does not end while a part of the package is down") {
     lab.says("resource_down", "warning");
     auto refused = lab.say(cluster::package_maintenance{"web", "", false, "", {}});
     CHECK(refused.refusal ==
-          "package web can't leave maintenance: service nginx has ended; repair it, or hactl package halt web first");
+          "package web can't leave maintenance: service nginx has ended; hactl package halt web, then hactl package "
+          "start. Stop a copy that you have started by hand");
     lab.says("resource_seen_again", "info");
     CHECK(lab.say(cluster::package_maintenance{"web", "", false, "", {}}).accepted);
 }

@@ -246,10 +246,17 @@ TEST_CASE("a check that is changed while the service runs ends nothing until it 
     answers_lab lab;
     lab.serve();
     auto changed = db_package();
-    SECTION("its command") { changed.services[0].probes.check_command = "/typo"; }
-    SECTION("its time limit") { changed.services[0].probes.timeout = 1'000 * ms; }
-    lab.item.take_config(changed, {}, lab.out);
-    CHECK(lab.pass(0) == words{"run check:s"});
+    SECTION("its command") {
+        changed.services[0].probes.check_command = "/typo";
+        lab.item.take_config(changed, {}, lab.out);
+        CHECK(lab.pass(0) == words{"run check:s"});
+    }
+    SECTION("its time limit, which is that of the ready command too") {
+        changed.services[0].probes.timeout = 1'000 * ms;
+        lab.item.take_config(changed, {}, lab.out);
+        REQUIRE(lab.pass(0) == words{"run ready:s"});
+        CHECK(lab.ends("run ready:s", 0) == words{"run check:s"});
+    }
     CHECK_THAT(lab.told(), Contains("has not passed its check"));  // before any has ended: the daemon may end now
     lab.ends("run check:s", 2);
     for (int i = 0; i < 5; ++i) CHECK(lab.check(2).empty());
@@ -261,6 +268,18 @@ TEST_CASE("a check that is changed while the service runs ends nothing until it 
     lab.pass(0);
     for (int code : {0, 1, 1}) CHECK(lab.check(code).empty());
     CHECK(lab.check(1) == words{"kill service:s"});
+}
+
+TEST_CASE("a check that is changed during the start ends nothing either") {
+    answers_lab lab;
+    lab.begin();
+    auto changed = db_package();
+    changed.services[0].probes.check_command = "/typo";
+    lab.item.take_config(changed, {}, lab.out);
+    lab.ends("run ready:s", 0);
+    lab.pass(0);
+    for (int i = 0; i < 5; ++i) CHECK(lab.check(2).empty());
+    CHECK_THAT(lab.told(), Contains("is not ended for it"));
 }
 
 TEST_CASE("the next daemon can learn at any moment of a restart that a changed check has never passed") {

@@ -71,6 +71,13 @@ TEST_CASE("all is well: every node and link may fail, a device that nothing stan
     CHECK(situation(partly).told().find("strip: the only one of n2, n3\nother ok\n") != std::string::npos);
 }
 
+TEST_CASE("the packages of a third node without a vote may not outlast a tie-break") {
+    situation s(text(strip));
+    s.now.tie = cluster_config::tie::proof;
+    s.now.voters = {n2, n3};
+    CHECK_THAT(s.told(), Catch::StartsWith("n1 ok\nn2: n1 has no vote now"));
+}
+
 TEST_CASE("a device that could not switch off one node is no protection against the others") {
     situation s(text(strip));
     s.lab.lose(n3);
@@ -537,7 +544,7 @@ TEST_CASE("a package whose changed check has never passed is not protected") {
         std::string("package web on n1: service in doubt: ") + cluster::never_passed;
     CHECK(s.told().starts_with("n1: web has a check that has never passed"));
     const cluster::package_move move{.package = "web", .node = "n2"};
-    CHECK(policy::against_sending(s.lab.state, move).empty());  // the check has not ended yet
+    CHECK(policy::against_sending(s.lab.state, move).starts_with("package web has not passed"));  // it may hang
     s.lab.state.alarms.begin()->second.text += std::string(cluster::and_has_failed) + ": exit 7";
     CHECK(policy::against_sending(s.lab.state, move).starts_with("package web fails a check"));
 }

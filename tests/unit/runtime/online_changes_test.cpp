@@ -1,6 +1,7 @@
 #include "runtime/admin/online_changes.hpp"
 
 #include "cluster/configuration.hpp"
+#include "model/syntax/print.hpp"
 #include "support/small_cluster.hpp"
 
 using namespace mainstay;
@@ -34,4 +35,47 @@ TEST_CASE("a script does not go together with a variable that its stop may need"
     CHECK(is_refused(""));
     CHECK(is_refused("pev_a 2\n"));
     CHECK_FALSE(is_refused("pev_a 1\npev_b 2\n"));
+}
+
+TEST_CASE("a check is not changed in the middle of a move, and a limit below the last start gets a warning") {
+    const auto head = small::configuration_text() + "package_name a\n";
+    const std::string service = "service_name one\nservice_cmd /opt/server\n";
+    small::cluster_lab lab(head + service);
+    lab.run("a", small::n1);
+    auto said_of = [&](const std::string& lines) {
+        auto found = runtime::against_untried_settings(lab.state, cluster::parse_canonical(head + lines).value());
+        return found.empty() ? "" : to_text(found.front());
+    };
+    auto& item = lab.state.packages.at("a");
+    item.start_took = duration{2'100'000};
+    CHECK(said_of("run_script_timeout 3\n" + service).empty());
+    CHECK_THAT(said_of("run_script_timeout 2\n" + service), Catch::Contains("needed 2.1 s"));
+    const auto with_check = service + "service_check_cmd /bin/false\n";
+    CHECK(said_of(with_check).empty());
+    item.phase = cluster::package_phase::halting;
+    CHECK_THAT(said_of(with_check), Catch::Contains("is halting"));
+}
+
+TEST_CASE("nothing is accepted that the return to the former links would lose or make wrong") {
+    small::cluster_lab lab(small::configuration_text() +
+                           "package_name a\nip_subnet 10.77.0.0/24\nip_address 10.77.0.50\n");
+    auto wanted = lab.state.config;
+    auto said = [&] {
+        auto found = runtime::against_change_beside_links(lab.state, wanted);
+        return found.empty() ? "" : to_text(found.front());
+    };
+    auto& interface = wanted.cluster.nodes.front().interfaces.front();
+    interface.heartbeat_ip = {"10.77.0.99/24"};
+    CHECK(said().empty());
+    REQUIRE(lab.say(cluster::configure{print_configuration(wanted), {}}).accepted);
+    CHECK(said().empty());
+    SECTION("a line of an interface") {
+        interface.network_switch = "left";
+        CHECK_THAT(said(), Catch::Contains("would be lost"));
+    }
+    SECTION("the former address") {
+        for (auto& package : wanted.packages)
+            if (package.name == "a") package.addresses.front().address = "10.77.0.1";
+        CHECK_THAT(said(), Catch::Contains("is a heartbeat address until"));
+    }
 }
