@@ -9,12 +9,6 @@
 
 namespace mainstay {
 
-inline constexpr const char* later_owner_text = "a user may later own ";
-// The name of a unit may stand before these words, but no path: a user may choose the names in it.
-[[nodiscard]] inline bool tells_of_later_owner(const std::string& doubt) {
-    return doubt.find(later_owner_text) < doubt.find('/');
-}
-
 // The paths begin with /, with ~USER or with a variable. They may have patterns in them.
 [[nodiscard]] std::set<std::string> paths_named_by(const std::string& line);
 

@@ -5,8 +5,6 @@
 
 namespace mainstay {
 
-// The warning of a setting in a unit ends with these words if Mainstay can't judge that setting.
-inline constexpr const char* unknown_setting_text = "is not known to be harmless";
 // These words mark the refusal of ReadWritePaths= and the like, which has a remedy of its own.
 inline constexpr const char* swapped_link_text = "a user can become root by a link in place of a path of ";
 

@@ -57,8 +57,8 @@ std::set<std::string> writers_as_shown(const fs::path& path, bool sticky_protect
             bool hidden = errno != ENOENT && errno != ENOTDIR && ::geteuid() == 0;
             if (hidden) out.insert("whoever hides " + next.string() + " from root");
             // logind makes this directory at the next login.
-            if ((here / "").lexically_normal() == "/run/user/" && next.filename() != "0")
-                out.insert("uid " + next.filename().string());
+            if (const std::string uid = next.filename(); (here / "").lexically_normal() == "/run/user/" && uid != "0")
+                out.insert(uid.find_first_not_of("0123456789") == std::string::npos ? "uid " + uid : "whoever logs in");
             break;
         }
         add_writers(next, info, out);
@@ -347,7 +347,7 @@ bool anybody_may_create(const std::string& path) { return writers_on_the_way(pat
 
 std::string against_later_owner(const std::string& path) {
     if (!path.starts_with('/')) return {};
-    auto doubt = [&path](const std::string& why) { return later_owner_text + path + " (" + why + ')'; };
+    auto doubt = [&path](const std::string& why) { return "a user may later own " + path + " (" + why + ')'; };
     if (anybody_may_create(path) && !is_channel(path))
         return doubt("anybody can make a directory in /tmp or the like once it is gone");
     const fs::path real = real_path(path);

@@ -25,7 +25,7 @@ namespace mainstay::guard {
 [[nodiscard]] std::string against_trusting(const std::string& path);
 
 // For a path that is root's now. systemd may make a missing directory for the user of any unit, and a boot empties
-// /tmp. Returns a text that begins with later_owner_text, or empty.
+// /tmp. Returns the words of that doubt, or empty.
 [[nodiscard]] std::string against_later_owner(const std::string& path);
 
 // Like against_trusting(), for what all programs of root's rely on: its PATH, the places of libraries, and the

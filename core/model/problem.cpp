@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/controls.hpp"
+
 namespace mainstay {
 
 namespace {
@@ -39,7 +41,11 @@ std::string to_text(const problem& value) {
     if (!out.empty()) out += ": ";
     out += value.severity == problem::level::error ? "error: " : "warning: ";
     if (!value.keyword.empty()) out += value.keyword + ": ";
-    out += value.message;
+    // A message may quote the name of a user's file. Its own lines stay.
+    auto message = without_controls(value.message);
+    for (std::size_t i = 0; i < message.size(); ++i)
+        if (value.message[i] == '\n') message[i] = '\n';
+    out += message;
     if (!value.expected.empty()) out += "; expected " + value.expected;
     if (!value.nearest.empty()) out += "; did you mean " + value.nearest + "?";
     return out;

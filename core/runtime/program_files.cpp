@@ -13,6 +13,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/controls.hpp"
 #include "base/script_text.hpp"
 #include "guard/as_user.hpp"
 #include "guard/own_path.hpp"
@@ -130,8 +131,9 @@ std::string own_directory_at(const std::string& path) {
 program_seen as_answer(const units::objections& found) {
     constexpr std::size_t bytes_max = 600;
     return {.what = program_seen::kind::good,
-            .digest = found.doubt.substr(0, bytes_max),
-            .writer = found.refusal.substr(0, bytes_max)};
+            .error = static_cast<std::int32_t>(found.kind),
+            .digest = without_controls(found.doubt.substr(0, bytes_max)),
+            .writer = without_controls(found.refusal.substr(0, bytes_max))};
 }
 
 // A build that is not installed lies in the directory of its developer, who needs no warning of that.
@@ -154,8 +156,8 @@ program_seen look_at_machine() {
 }
 
 program_seen look_at_named(const std::string& path) {
-    auto doubt = guard::against_trusting(path);
-    return as_answer({.doubt = doubt.empty() ? guard::against_later_owner(path) : doubt});
+    if (auto doubt = guard::against_trusting(path); !doubt.empty()) return as_answer({.doubt = std::move(doubt)});
+    return as_answer({.doubt = guard::against_later_owner(path), .kind = doubt_kind::later_owner});
 }
 
 program_seen look_at_user(const std::string& asked) {
@@ -214,7 +216,7 @@ program_seen look_at_program(const std::string& path) {
     }
     auto writer = guard::other_writer(path);
     auto seen = look_at_file(path, writer.empty());
-    seen.writer = std::move(writer);
+    seen.writer = without_controls(std::move(writer));
     return seen;
 }
 

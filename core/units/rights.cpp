@@ -169,18 +169,27 @@ public:
         if (found_.doubt.empty() && keeps_root_ && !unread_file_.empty())
             found_.doubt =
                 "a backslash or a value of several lines in " + unread_file_ + " hides who may change what root runs";
-        if (found_.doubt.empty() && !key_of_code_.empty())
-            found_.doubt = key_of_code_ + "= " + std::string(not_plain_text);
-        if (found_.doubt.empty() && !unknown_setting_.empty())
-            found_.doubt = unknown_setting_ + ' ' + std::string(unknown_setting_text);
-        if (found_.doubt.empty()) found_.doubt = later_owner_;
         // MariaDB's unit makes a directory for its user, for example. No administrator could act on a warning of that.
         if (is_as_shipped_) found_.doubt.clear();
         if (keeps_root_) look_at_environment_files();
+        if (found_.doubt.empty() && !is_as_shipped_) add_vague_doubt();
         return std::move(found_);
     }
 
 private:
+    void add_vague_doubt() {
+        if (!key_of_code_.empty()) {
+            found_.doubt = key_of_code_ + "= " + std::string(not_plain_text);
+            found_.kind = doubt_kind::code;
+        } else if (!unknown_setting_.empty()) {
+            found_.doubt = unknown_setting_ + " is not known to be harmless";
+            found_.kind = doubt_kind::unknown_setting;
+        } else if (!later_owner_.empty()) {
+            found_.doubt = later_owner_;
+            found_.kind = doubt_kind::later_owner;
+        }
+    }
+
     void look_at_unit_files() {
         // The owner of an empty drop-in directory could put a file there just after this look.
         for (const char* place : {"/etc/systemd/system/", "/run/systemd/system/"})
@@ -520,9 +529,9 @@ objections judge_all(const std::vector<related_unit>& all, bool wants_doubts) {
         if (each.starts_now && !found.refusal.empty()) return {.refusal = each.name + ": " + found.refusal};
         // A user's file that was really seen is the more urgent news.
         const auto& doubt = found.refusal.empty() ? found.doubt : found.refusal;
-        const bool is_vague = out.doubt.ends_with(not_plain_text) || out.doubt.ends_with(unknown_setting_text) ||
-                              tells_of_later_owner(out.doubt);
-        if (!doubt.empty() && (out.doubt.empty() || is_vague)) out.doubt = each.name + ": " + doubt;
+        if (doubt.empty() || (!out.doubt.empty() && out.kind == doubt_kind::of_a_user)) continue;
+        out.doubt = each.name + ": " + doubt;
+        out.kind = found.refusal.empty() ? found.kind : doubt_kind::of_a_user;
     }
     return out;
 }
@@ -533,8 +542,9 @@ objections objections_to(const std::string& unit, const settings_source& setting
     auto all = units_around(unit, settings_of);
     for (const auto& name : stopped_because_of(all, settings_of)) add_if_new(all, name, settings_of);
     auto out = judge_all(all, true);
-    if (out.doubt.empty() && all.size() == units_max)
-        out.doubt = unit + ": it is tied to so many units that nobody has looked who may change the last of them";
+    if ((out.doubt.empty() || out.kind != doubt_kind::of_a_user) && all.size() == units_max)
+        return {out.refusal,
+                unit + ": it is tied to so many units that nobody has looked who may change the last of them"};
     return out;
 }
 

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "base/doubt_kind.hpp"
 #include "units/settings.hpp"
 
 namespace mainstay::units {
@@ -11,6 +12,7 @@ namespace mainstay::units {
 struct objections {
     std::string refusal{};  // root would run a file that a user may change
     std::string doubt{};    // a command of root's gets such a file, and we can't know what it does with it
+    doubt_kind kind = doubt_kind::of_a_user;
 };
 
 // It also looks at the units that systemd starts with this one, or because of it.

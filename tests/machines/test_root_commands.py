@@ -119,6 +119,7 @@ class RootCommands(MachinesCase):
         self.units_are_judged_as_systemd_reads_them()
         self.a_setting_that_nobody_judges_is_named()
         self.a_directory_that_a_user_may_get_is_named()
+        self.the_names_of_a_user_do_not_change_what_a_warning_means()
         self.a_unit_of_a_user_counts_while_it_can_not_be_opened()
         self.a_link_of_a_user_to_dev_null_masks_nothing()
         self.the_variables_of_systemd_itself_count()
@@ -180,6 +181,16 @@ class RootCommands(MachinesCase):
             of_unit = self.machines.wait("systemd has answered the check", lambda unit=unit: self.answered(unit))
             for said in (of_unit, self.check(f"service_name s\nservice_cmd /bin/sleep 9 >>{path}\n")):
                 self.assertRegex(" ".join(said.split()), f"a user may later own {path} .* accepted")
+
+    def the_names_of_a_user_do_not_change_what_a_warning_means(self):
+        self.machines.write("node1", "/opt/p", "#!/usr/bin/perl -I/var/lib/app/lib\nmkdir '/root/ran';\n", 0o755)
+        self.on("node1", r"ln -s $'/run/user/!a user may later own \e[8m' /var/lib/app/lib")
+        said = self.check("external_script /opt/p\n")
+        self.assertNotIn("\x1b", said)
+        self.on("node1", "test ! -e /root/ran")
+        self.on("node1", r"install -D -o postgres /dev/null $'/opt/drop/\e[8m is not known to be harmless'")
+        said = " ".join(self.check("service_name s\nservice_cmd /bin/run-parts /opt/drop\n").split())
+        self.assertRegex(said, r"may change /opt/drop/ \[8m .* That user could become root")
 
     def a_unit_of_a_user_counts_while_it_can_not_be_opened(self):
         his = "/lib/systemd/system/mail.service"

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/command_line.hpp"
+#include "base/doubt_kind.hpp"
 #include "base/mount_programs.hpp"
 #include "base/named_paths.hpp"
 #include "base/shell_words.hpp"
@@ -150,24 +151,15 @@ void warn_of_code(const named_program& item, const std::string& subject, problem
             other_way);
 }
 
-// These doubts name no file of a user. They are told only of what is new or changed, and are taken out of `doubts`.
-void warn_of_vague_doubts(const named_program& item, findings::nodes_by_text& doubts, problems& found) {
-    for (auto each = doubts.begin(); each != doubts.end();) {
-        const auto text = each->first + " on " + findings::listed(each->second);
-        const bool is_code = each->first.ends_with(not_plain_text);
-        const bool is_setting = each->first.ends_with(unknown_setting_text);
-        if (is_code) warn_of_code(item, text, found);
-        if (is_setting && !item.in_force)
-            findings::report(found, item, false,
-                             text + ". Make sure that it gives no user the rights of root, or power over the node");
-        const bool is_later = tells_of_later_owner(each->first);
-        if (is_later && !item.in_force)
-            findings::report(found, item, false,
-                             text +
-                                 ". Root is told to use it, so that user could become root. Make sure that its "
-                                 "directories stay root's");
-        each = is_code || is_setting || is_later ? doubts.erase(each) : std::next(each);
-    }
+// These doubts name no file of a user. They are told only of what is new or changed.
+void warn_of_vague_doubt(const named_program& item, doubt_kind kind, const std::string& text, problems& found) {
+    if (kind == doubt_kind::code) return warn_of_code(item, text, found);
+    if (item.in_force) return;
+    const char* advice =
+        kind == doubt_kind::later_owner
+            ? ". Root is told to use it, so that user could become root. Make sure that its directories stay root's"
+            : ". Make sure that it gives no user the rights of root, or power over the node";
+    findings::report(found, item, false, text + advice);
 }
 
 }  // namespace
@@ -260,13 +252,15 @@ void judge_root_commands(const named_program& item, const program_looks& looks, 
     if (item.path == line_of_code) return warn_of_code(item, "this command " + std::string(not_plain_text), found);
     nodes_by_text refusals;
     nodes_by_text doubts;
+    std::map<doubt_kind, nodes_by_text> vague;
     std::vector<std::string> silent;
     for (const auto& node : item.nodes) {
         const auto* seen = seen_on(looks, node, item);
         if (seen == nullptr) continue;
         if (seen->error == ETIMEDOUT) silent.push_back(node);
         if (!seen->writer.empty()) refusals[seen->writer].push_back(node);
-        if (seen->writer.empty() && !seen->digest.empty()) doubts[seen->digest].push_back(node);
+        if (seen->writer.empty() && !seen->digest.empty())
+            (seen->error < 0 ? vague[doubt_kind{seen->error}] : doubts)[seen->digest].push_back(node);
     }
     if (item.path == machine_question) {
         for (const auto& [text, nodes] : doubts)
@@ -275,7 +269,8 @@ void judge_root_commands(const named_program& item, const program_looks& looks, 
                        ". That user could become root on all nodes; give it to root (namei -l shows the owners)");
         return;
     }
-    warn_of_vague_doubts(item, doubts, found);
+    for (const auto& [kind, texts] : vague)
+        for (const auto& [text, nodes] : texts) warn_of_vague_doubt(item, kind, text + " on " + listed(nodes), found);
     auto says_more = [&item](const problem& known) {
         return known.message.starts_with(item.path.substr(named_prefix.size()) + " runs as root");
     };

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "base/named_paths.hpp"
+#include "base/doubt_kind.hpp"
 #include "model/parts.hpp"
 #include "model/rules/check.hpp"
 #include "model/rules/root_commands.hpp"
@@ -49,7 +49,7 @@ bool can_run(const program_looks& looks, const std::string& node, const std::str
     if (!look->second.silence.empty() && look->second.silence != not_heard) return false;
     auto doubt = look->second.seen.find(std::string(named_prefix) + path);
     if (doubt != look->second.seen.end() && !doubt->second.digest.empty() &&
-        !tells_of_later_owner(doubt->second.digest))
+        doubt_kind{doubt->second.error} != doubt_kind::later_owner)
         return false;
     auto seen = look->second.seen.find(path);
     return seen == look->second.seen.end() || seen->second.what == program_seen::kind::good;

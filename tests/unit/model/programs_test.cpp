@@ -5,6 +5,7 @@
 #include <catch2/catch.hpp>
 
 #include "base/command_line.hpp"
+#include "base/doubt_kind.hpp"
 #include "model/rules/check.hpp"
 #include "model/rules/root_commands.hpp"
 #include "model/syntax/parse.hpp"
@@ -543,6 +544,7 @@ TEST_CASE("a line of code that root runs gets a warning while its package is cha
         lab one(text);
         add_further_questions(one.config, one.programs);
         one.looks["n1"].seen["commands:u.service"] = good("ExecStop= " + std::string(not_plain_text));
+        one.looks["n1"].seen["commands:u.service"].error = static_cast<std::int32_t>(doubt_kind::code);
         CHECK_THAT(Catch::Detail::stringify(one.judged()), warning && !Catch::Contains("That user"));
         spare_unchanged(one.programs, one.config, one.config);
         CHECK_THAT(Catch::Detail::stringify(one.judged()), !warning);
