@@ -15,8 +15,6 @@ namespace mainstay::cluster {
 
 // The alarm about an address or a disk that a machine has by itself ends so. The alarm about a server does not.
 inline constexpr std::string_view stray_blocks_start = "and the package can't start";
-// In that alarm, between the name of a service and the pid of its copy.
-inline constexpr const char* stray_service = " (a service, seen as process ";
 
 [[nodiscard]] inline bool tells_of_stray_disk(const std::string& alarm) {
     return alarm.ends_with(stray_blocks_start) && alarm.find(stray_mount) != std::string::npos;
@@ -74,9 +72,8 @@ inline constexpr const char* stray_service = " (a service, seen as process ";
             other.status == node_status::up && text.ends_with(stray_blocks_start))
             return text;
     if (auto text = address_conflict(current, instance); !text.empty()) return text;
-    // The plugin systemd-unit refuses to start beside such a server. A service would start beside its copy.
-    if (auto text = alarm_of(stray_event, node);
-        text.find(" runs outside of systemd") != std::string::npos || text.find(stray_service) != std::string::npos)
+    // The plugin systemd-unit refuses to start beside such a server.
+    if (auto text = alarm_of(stray_event, node); text.find(" runs outside of systemd") != std::string::npos)
         return text;
     return alarm_of(program_event, node);
 }

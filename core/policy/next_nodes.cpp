@@ -142,6 +142,7 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
     if (auto awaited = node && node != owner ? awaited_resource(state, move.package, node) : ""; !awaited.empty())
         return "the start on " + state.node_name(node) + " would wait: " + awaited +
                ". To try it all the same: hactl package halt " + move.package + ", then hactl package start";
+    if (auto copy = copy_of_service_on(state, move.package, node); !copy.empty()) return copy;
     auto lack = cluster::why_unfit(state, move.package, node);
     if (node == owner || lack.empty()) return {};
     return lack + ". The node looks again every 5 s. To try it all the same: hactl package halt " + move.package +
@@ -166,8 +167,9 @@ std::string against_second_copy(const cluster::state& state, const cluster::comm
     for (const auto& [id, node] : state.nodes) {
         auto alarm = state.alarms.find(found->first + ' ' + cluster::stray_event + ' ' + node.name);
         if (alarm == state.alarms.end() || node.status != cluster::node_status::up) continue;
-        if (alarm->second.text.ends_with(cluster::stray_blocks_start) || (start != nullptr && start->node == node.name))
-            continue;
+        const bool takes_over =
+            start != nullptr && start->node == node.name && copy_of_service_on(state, found->first, id).empty();
+        if (alarm->second.text.ends_with(cluster::stray_blocks_start) || takes_over) continue;
         return "a start would make a second copy: " + alarm->second.text + ". The node sees that within 30 s";
     }
     return {};

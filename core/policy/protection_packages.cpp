@@ -138,6 +138,8 @@ std::string examiner::why_not_there(const plan& made, const subject& item) const
         return head + ", where its last start has failed";
     if (may_find_mount_point_busy(state_, item.name(), item.where) && !has_another_node(made, item))
         return head + ", where its stray server may keep a mount point busy";
+    if (!copy_of_service_on(state_, item.name(), item.where).empty())
+        return head + ", where a copy of its service runs already";
     if (auto lack = awaited_resource(state_, item.name(), item.where); !lack.empty())
         return head + ", and its start would wait: " + lack;
     if (item.config->filesystems.empty()) return {};

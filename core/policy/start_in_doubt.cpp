@@ -25,6 +25,12 @@ bool may_find_mount_point_busy(const cluster::state& state, const std::string& p
            !state.find_package(package)->filesystems.empty();
 }
 
+std::string copy_of_service_on(const cluster::state& state, const std::string& package, node_id node) {
+    const auto alarm = state.alarms.find(cluster::stray_alarm(package, state.node_name(node)));
+    const bool tells = alarm != state.alarms.end() && alarm->second.text.find(stray_service) != std::string::npos;
+    return tells ? alarm->second.text : "";
+}
+
 bool is_likely_to_fail_on(const cluster::state& state, const std::string& moved, node_id node) {
     const auto& all = state.config.packages;
     if (state.alarms.empty() &&
@@ -41,7 +47,8 @@ bool is_likely_to_fail_on(const cluster::state& state, const std::string& moved,
         const auto name = together[i];
         if (cluster::is_unfit(state, name, node) || cluster::has_failed_start(state, name, node) ||
             may_find_mount_point_busy(state, name, node) || !cluster::why_halt_fails(state, name).empty() ||
-            !awaited_resource(state, name, node).empty() || !start_in_doubt(state, name).empty())
+            !awaited_resource(state, name, node).empty() || !start_in_doubt(state, name).empty() ||
+            !copy_of_service_on(state, name, node).empty())
             return true;
         // A package on another node that needs this one is halted too, and starts again where it is.
         for (const auto& other : cluster::all_active_dependents(state, name))

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "cluster/unfit_node.hpp"
 #include "guard/brand.hpp"
 #include "guard/timely_reader.hpp"
 #include "model/rules/service_copies.hpp"
+#include "policy/start_in_doubt.hpp"
 
 namespace mainstay::runtime {
 
@@ -28,28 +28,24 @@ bool runs_as_root(const std::filesystem::path& process) {
     return ::stat(process.c_str(), &info) == 0 && info.st_uid == 0;
 }
 
-// A user chooses the name and the arguments of a set-user-id program. A container has its own servers.
+// A user chooses the name and the arguments of a set-user-id program, but that keeps the user's group. A process with
+// a second pid is in a container, which has its own servers. The daemon has no right to read the links in /proc/PID.
 bool is_roots_own(const std::filesystem::path& process) {
-    std::error_code gone;
-    struct stat program {};
-    return std::filesystem::read_symlink(process / "ns/pid", gone) ==
-               std::filesystem::read_symlink("/proc/self/ns/pid", gone) &&
-           process_file(process / "status").find("\nUid:\t0\t0\t") != std::string::npos &&
-           ::stat((process / "exe").c_str(), &program) == 0 && (program.st_mode & S_ISUID) == 0 &&
-           runs_as_root(process);
+    const auto status = process_file(process / "status");
+    auto has = [&status](const std::string& text) { return status.find('\n' + text) != std::string::npos; };
+    return has("Uid:\t0\t0\t") && has("Gid:\t0\t0\t") && !has("NSpid:\t" + process.filename().string() + '\t');
 }
 
 // An interpreter or a title may stand before the line: "nginx: master process /usr/sbin/nginx". Somebody who starts a
-// program by hand may leave its directory out.
+// program by hand may leave its directory out. Then only arguments can show that it is the same server.
 bool shows_line(const std::filesystem::path& process, const std::string& line) {
     auto shown = ' ' + process_file(process / "cmdline");
     std::replace(shown.begin(), shown.end(), '\0', ' ');
     shown.erase(shown.find_last_not_of(' ') + 1);
-    if (shown.ends_with(' ' + line)) return true;
-    const auto program = line.substr(0, line.find(' '));
-    std::error_code gone;
-    return shown.ends_with(line.substr(program.rfind('/') + 1)) &&
-           std::filesystem::equivalent(process / "exe", program, gone);
+    const auto arguments = line.find(' ');
+    const auto bare = line.substr(line.rfind('/', arguments) + 1);
+    return shown.ends_with(' ' + line) ||
+           (arguments != std::string::npos && (shown.ends_with(' ' + bare) || shown.ends_with(" ./" + bare)));
 }
 
 }  // namespace
@@ -95,7 +91,7 @@ std::map<std::string, std::string> stray_services(const std::vector<sought_servi
     for (const auto& item : sought)
         if (auto copy = running.find(item.line); copy != running.end())
             found.emplace(item.package,
-                          "resource " + item.name + cluster::stray_service + copy->second + ") is running");
+                          "resource " + item.name + policy::stray_service + copy->second + ") is running");
     return found;
 }
 

@@ -56,9 +56,16 @@ class SecondCopies(MachinesCase):
         self.assertIn("Stop a copy", self.refused("node1", "hactl package maintenance off app"))
         self.on("node1", "hactl package halt app; hactl package maintenance off app")
         self.until("node1", "hactl status --check", "seen as process")
-        self.assertIn("second copy", self.refused("node1", "hactl package enable app"))
+        for command in ("enable app", "start app --node node1"):
+            self.assertIn("second copy", self.refused("node1", f"hactl package {command}"))
         self.on("node1", "systemctl stop own")
         self.until("node1", "hactl history", "has nothing of package app by itself")
+        self.on("node1", "hactl package start app; hactl package enable app")
+        self.on("node2", "systemd-run /opt/server 7001")
+        self.until("node1", "hactl status --check", "seen as process")
+        self.assertIn("seen as process", self.refused("node1", "hactl package move app node2"))
+        self.machines.cut_power("node1")
+        self.runs_on("node2", "app")
 
     def test_a_node_that_is_taken_out_of_the_list(self):
         self.form_as_the_readme_says()

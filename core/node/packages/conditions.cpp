@@ -139,8 +139,10 @@ void conditions::report_of_package(turn& now, const std::string& package, const 
                        !alarm->second.text.ends_with(said) && lacks_said_[package] != said;
     // A disk keeps the package from starting, so it must not hide behind an address or a server.
     if (stands && std::string_view(event) == cluster::stray_event) {
-        const bool is_disk = !said.starts_with("resource ") && said.find(stray_mount) != std::string::npos;
-        is_outdated = is_disk != cluster::tells_of_stray_disk(alarm->second.text);
+        const bool is_server = said.starts_with("resource ");
+        const bool is_disk = !is_server && said.find(stray_mount) != std::string::npos;
+        is_outdated = is_disk != cluster::tells_of_stray_disk(alarm->second.text) ||
+                      (is_server && alarm->second.text.ends_with(cluster::stray_blocks_start));
     }
     if ((said.empty() != stands && !is_outdated) || now.ask.is_open(subject)) return;
     if (std::string_view(event) == cluster::program_event) lacks_said_[package] = said;

@@ -80,6 +80,7 @@ void service_watch::doubt_check(effects& out) {
 
 void service_watch::doubt_ready_command(effects& out) {
     doubt_check(out);
+    if (is_awaited()) end_command(out);  // the success of the former command would say nothing about the new one
     ready_unproven_ = true;
 }
 

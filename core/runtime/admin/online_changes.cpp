@@ -80,7 +80,7 @@ void refuse_new_checks(const package_config& before, const package_config& after
                 checking::add_error(
                     found, wanted.where, "service_name",
                     "package " + after.name +
-                        " is halting, so a new check can't be tried: try again when it runs or is down");
+                        " is halting or starting, so a new check can't be tried: try again when it runs or is down");
         }
 }
 
@@ -180,8 +180,11 @@ problems against_untried_settings(const cluster::state& now, const configuration
         const auto known = now.packages.find(after.name);
         if (before == nullptr || known == now.packages.end()) continue;
         const auto& item = known->second;
-        // After a failure the change may be the repair.
-        if (item.phase == cluster::package_phase::halting && !item.failed) refuse_new_checks(*before, after, found);
+        // After a failure, or in a start that waits, the change may be the repair.
+        const bool moves =
+            item.phase == cluster::package_phase::halting || item.phase == cluster::package_phase::starting;
+        if (moves && !item.failed && cluster::service_warning(now, after.name).empty())
+            refuse_new_checks(*before, after, found);
         if (after.run_script_timeout != before->run_script_timeout)
             warn_of_short_limit(after, "run_script_timeout", after.run_script_timeout, item.start_took, found);
         if (after.halt_script_timeout != before->halt_script_timeout)

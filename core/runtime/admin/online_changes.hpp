@@ -19,8 +19,8 @@ void require_added_services(const cluster::state& now, std::vector<named_program
 // ending.
 [[nodiscard]] problems against_handing_over(const cluster::state& now, const configuration& wanted);
 
-// Only a package that runs can try a changed check without harm, so that change is refused during a halt, which may be
-// half of a move. Warns of a new time limit that the last start or halt would have missed.
+// Only a package that runs can try a changed check without harm, so that change is refused in the middle of a move.
+// Warns of a new time limit that the last start or halt would have missed.
 [[nodiscard]] problems against_untried_settings(const cluster::state& now, const configuration& wanted);
 
 // A change of the heartbeat links may take itself back. Returns an error for what would be lost or wrong then.
