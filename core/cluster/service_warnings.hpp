@@ -22,6 +22,9 @@ inline constexpr const char* never_answered = "does not answer yet, and has not 
 [[nodiscard]] std::string service_warning(const state& current, const std::string& instance,
                                           const std::string& service = {});
 
+// The warning that a step of the package takes long, or empty.
+[[nodiscard]] std::string slow_step_warning(const state& current, const std::string& instance);
+
 // The parts of the package for which this event stands as a warning.
 [[nodiscard]] std::vector<std::string> parts_warned_of(const state& current, const std::string& instance,
                                                        std::string event);

@@ -45,6 +45,9 @@ std::string against_start_in_doubt(const cluster::state& state, const std::strin
     auto name = start_in_doubt(state, moved);
     if (name.empty()) return {};
     auto part = cluster::failed_to_add(state, name);
+    if (part.empty() && is_adding_a_part(state, name))
+        return "package " + name +
+               " is still starting a part that was added: wait for package_changed in hactl history, or halt it";
     if (part.empty() && !cluster::fails_changed_check(state, name))
         return "package " + name +
                " has not passed its check since it was changed: try again when that warning has left hactl status";
@@ -283,6 +286,21 @@ std::string against_moves_that_strand(const cluster::state& state, const cluster
                         : "");
     }
     return {};
+}
+
+std::set<std::string> packages_to_move(const cluster::state& state, const cluster::configure& change) {
+    std::set<std::string> names;
+    const auto then = state_after(state, change);
+    if (!then) return names;
+    const plan after(*then);
+    for (const auto& item : after.all()) {
+        if (item.now->phase != cluster::package_phase::running || !item.where || item.where == item.now->owner ||
+            then->nodes.at(item.now->owner).status != cluster::node_status::up)
+            continue;
+        names.insert(item.name());
+        for (auto& other : cluster::all_active_dependents(*then, item.name())) names.insert(std::move(other));
+    }
+    return names;
 }
 
 std::vector<std::string> side_effects(const cluster::state& state, const cluster::command_body& asked) {

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "cluster/log/commands.hpp"
@@ -37,5 +38,8 @@ private:
 // Checks a command that sends a package to a node. Returns a refusal with advice if failback_policy would take the
 // package back at once, or if another package would stay down because of it. Otherwise returns an empty string.
 [[nodiscard]] std::string against_sending(const cluster::state& state, const cluster::command_body& asked);
+
+// The running packages that would be halted for a move after this change, also for one that was asked for earlier.
+[[nodiscard]] std::set<std::string> packages_to_move(const cluster::state& state, const cluster::configure& change);
 
 }  // namespace mainstay::policy

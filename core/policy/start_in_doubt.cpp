@@ -15,8 +15,14 @@ std::string start_in_doubt(const cluster::state& state, const std::string& moved
     auto halted = cluster::all_active_dependents(state, moved);
     halted.insert(halted.begin(), moved);
     for (const auto& name : halted)
-        if (!cluster::failed_to_add(state, name).empty() || cluster::has_unproven_check(state, name)) return name;
+        if (!cluster::failed_to_add(state, name).empty() || cluster::has_unproven_check(state, name) ||
+            is_adding_a_part(state, name))
+            return name;
     return {};
+}
+
+bool is_adding_a_part(const cluster::state& state, const std::string& package) {
+    return cluster::slow_step_warning(state, package).find(which_is_new) != std::string::npos;
 }
 
 bool may_find_mount_point_busy(const cluster::state& state, const std::string& package, node_id node) {

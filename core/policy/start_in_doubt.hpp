@@ -19,6 +19,10 @@ namespace mainstay::policy {
 // Says which generic resource a start of this running package on that node would wait for in vain; or empty.
 [[nodiscard]] std::string awaited_resource(const cluster::state& state, const std::string& package, node_id node);
 
+// In the warning change_takes_long, behind a part that has never started yet.
+inline constexpr const char* which_is_new = ", which is new";
+[[nodiscard]] bool is_adding_a_part(const cluster::state& state, const std::string& package);
+
 // In the alarm stray_part, between the name of a service and the pid of its copy.
 inline constexpr const char* stray_service = " (a service, seen as process ";
 // The words of that alarm, or empty. A start on that node would not take the copy over, as that of a unit does.

@@ -126,3 +126,11 @@ class Changes(MachinesCase):
         self.until("node1", "pgrep -ax tail", "tail")
         self.until("node1", "pgrep -ax pidwait", "pidwait")
         self.runs_on("node1", "client")
+
+    def test_a_move_waits_for_an_added_script(self):
+        self.form_as_the_readme_says()
+        for node in self.machines.names:
+            self.machines.write(node, "/opt/slow", "#!/bin/sh\n[ $1 != start ] || sleep 9000\n", 0o755)
+        self.on("node1", "echo external_script /opt/slow >>web.conf; systemd-run hactl package change /root/web.conf")
+        self.until("node1", "hactl status --check", "/opt/slow, which is new")
+        self.assertIn("still starting a part", self.refused("node1", "hactl package move web node2"))

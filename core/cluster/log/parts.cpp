@@ -113,6 +113,11 @@ std::vector<std::string> parts_warned_of(const state& current, const std::string
     return parts;
 }
 
+std::string slow_step_warning(const state& current, const std::string& instance) {
+    const auto found = current.alarms.find(part_alarm(instance) + "step");
+    return found == current.alarms.end() ? "" : found->second.text;
+}
+
 bool awaits_a_part(const state& current, const std::string& instance) {
     if (current.packages.at(instance).phase != package_phase::running) return false;
     // The package runs without a new service that has failed.

@@ -4,6 +4,7 @@
 
 #include "cluster/service_warnings.hpp"
 #include "model/syntax/changes.hpp"
+#include "policy/start_in_doubt.hpp"
 
 namespace mainstay::node {
 
@@ -28,6 +29,13 @@ std::string service_that_waits(const situation& now) {
         if (wanted.kind == part_kind::service && (held == nullptr || held->leaving)) return name_of(wanted);
     }
     return {};
+}
+
+// For a step of a running package. Scripts and storage are never restarted in place.
+bool is_first_start(const step& item) {
+    const auto kind = item.what.kind;
+    return (item.to == verb::start || item.to == verb::check) &&
+           (is_script(kind) || kind == part_kind::file_system || kind == part_kind::volume_group);
 }
 
 }  // namespace
@@ -416,16 +424,19 @@ time_point runner::deadline() const {
 // A step that hangs looks like any other. After a while the status says what it waits for.
 void runner::tell_if_slow(time_point at) {
     constexpr duration worth_a_word{30'000'000};
-    constexpr duration without_a_service{1'500'000};
+    constexpr duration in_a_change{1'500'000};
     bool waits = now_.phase != runner_phase::over;
     const auto* first = waits && !under_way_.empty() ? &under_way_.front() : nullptr;
     // The end of a service has a time limit. But the package must not pass for well while a wanted service is missing.
     auto missing = first != nullptr && now_.runs() ? service_that_waits(now_) : "";
     if (first != nullptr && about(first->what.kind).how == run_as::process && missing.empty()) first = nullptr;
+    // A move has to wait for a new script or disk. After its first failure another warning says that.
+    const bool is_new = first != nullptr && first->online && now_.runs() && is_first_start(*first) &&
+                        !stuck_.contains(name_of(first->what));
     if (auto request = first != nullptr ? first->request : request_id{};
         request != slow_step_ || (slow_told_ && !request)) {
         slow_step_ = request;
-        slow_at_ = request ? at + (missing.empty() ? worth_a_word : without_a_service) : never;
+        slow_at_ = request ? at + (missing.empty() && !is_new ? worth_a_word : in_a_change) : never;
         if (std::exchange(slow_told_, false) && waits) now_.tell("step_over", "it goes on", "step");
     }
     if (at < slow_at_ || first == nullptr) return;
@@ -434,6 +445,7 @@ void runner::tell_if_slow(time_point at) {
     auto what =
         is_script(first->what.kind) ? now_.path_of(first->what, first->to == verb::start) : name_of(first->what);
     const char* event = now_.is_ending() ? "halt_takes_long" : first->online ? "change_takes_long" : "start_takes_long";
+    if (is_new) what += policy::which_is_new;
     if (!missing.empty()) what += "; " + missing + " does not run meanwhile";
     now_.tell(event, "it waits for " + what, "step");
 }

@@ -335,7 +335,7 @@ void parse_candidate(const shared_candidate& c, const result<plugin_list>& insta
         add_problems(out.checked, files, against_alike_names(now->config, out.checked.config));
         add_problems(out.checked, files, against_unit_starts(now->config, out.checked.config));
         add_problems(out.checked, files, about_strays_left_behind(*now, out.checked.config));
-        add_problems(out.checked, files, against_untried_settings(*now, out.checked.config));
+        if (out.checked.ok()) add_problems(out.checked, files, against_untried_settings(*now, out.checked.config));
         note_active_nodes(*now, out.programs);
         require_added_services(*now, out.programs);
         for (auto& item : scripts_to_stop(*now, out.checked.config)) out.programs.push_back(std::move(item));

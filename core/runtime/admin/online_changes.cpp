@@ -13,6 +13,7 @@
 #include "model/parts.hpp"
 #include "model/rules/check.hpp"
 #include "model/syntax/print.hpp"
+#include "policy/next_nodes.hpp"
 
 namespace mainstay::runtime {
 
@@ -53,7 +54,9 @@ void warn_of_ending_services(const cluster::state& now, const package_config& pa
 std::vector<std::string> packages_with_slow_change(const cluster::state& now) {
     std::vector<std::string> names;
     for (const auto& [name, item] : now.packages)
-        if (!cluster::parts_warned_of(now, name, "change_takes_long").empty()) names.push_back(name);
+        if (!cluster::parts_warned_of(now, name, "change_takes_long").empty() ||
+            !cluster::parts_not_added(now, name).empty())
+            names.push_back(name);
     return names;
 }
 
@@ -70,18 +73,48 @@ void refuse_stop_with_other_variables(const package_config& before, const packag
                                            "then change the variable");
 }
 
-void refuse_new_checks(const package_config& before, const package_config& after, problems& found) {
+// The same for a script that an earlier change has taken out.
+void refuse_other_variables_before_stop(const cluster::state& now, const std::string& instance,
+                                        const package_config& after, problems& found) {
+    const auto leaving = now.leaving.find(instance);
+    if (leaving == now.leaving.end() || leaving->second.generation != now.packages.at(instance).generation) return;
+    for (const auto& [name, entry] : leaving->second.parts)
+        for (const auto& variable : now.find_package(instance)->variables)
+            if (name.starts_with("external_") &&
+                std::count(after.variables.begin(), after.variables.end(), variable) == 0)
+                return checking::add_error(found, after.where, "package_name",
+                                           name + " has not been stopped yet, and may need pev_" + variable.first +
+                                               " for that: wait for package_changed in hactl history");
+}
+
+// The command of a service, or the path of a script. Else empty.
+std::string program_of(const package_config& package, const part& item) {
+    if (item.kind == part_kind::service) return item.detail;
+    return is_script(item.kind) ? plain_path(item.kind == part_kind::control_script ? package.run_script : item.name)
+                                : "";
+}
+
+// The other package may have named the script by any keyword.
+void refuse_ending_script(const cluster::state& now, const package_config& package, const std::string& path,
+                          problems& found) {
+    for (const auto& row : part_kinds())
+        if (auto text =
+                is_script(row.kind) ? cluster::still_there(now, package.name, std::string(row.label) + path) : "";
+            !text.empty())
+            return checking::add_error(found, package.where, "package_name", std::move(text));
+}
+
+// True for a change that a running package tries without harm, while a mistake in it would fail a start.
+bool needs_a_trial(const package_config& before, const package_config& after) {
     for (const auto& was : before.services)
         for (const auto& wanted : after.services) {
-            const auto& probes = wanted.probes;
-            const bool is_new = (!probes.check_command.empty() && probes.check_command != was.probes.check_command) ||
-                                (!probes.ready_command.empty() && probes.ready_command != was.probes.ready_command);
-            if (wanted.name == was.name && is_new)
-                checking::add_error(
-                    found, wanted.where, "service_name",
-                    "package " + after.name +
-                        " is halting or starting, so a new check can't be tried: try again when it runs or is down");
+            if (wanted.name != was.name) continue;
+            const bool is_other = before.variables != after.variables || wanted.probes.timeout < was.probes.timeout;
+            for (auto command : {&service_probes::check_command, &service_probes::ready_command})
+                if (!(wanted.probes.*command).empty() && (is_other || wanted.probes.*command != was.probes.*command))
+                    return true;
         }
+    return !parts_only_in(after, before).empty();
 }
 
 void warn_of_short_limit(const package_config& package, const char* keyword, std::optional<duration> limit,
@@ -136,9 +169,6 @@ void note_active_nodes(const cluster::state& now, std::vector<named_program>& pr
 }
 
 problems against_handing_over(const cluster::state& now, const configuration& wanted) {
-    auto program_of = [](const part& item) {
-        return item.kind == part_kind::service ? item.detail : is_script(item.kind) ? plain_path(item.name) : "";
-    };
     std::map<std::string, std::string> given_up;  // with the package
     std::set<std::string> seen;
     problems found;
@@ -147,7 +177,8 @@ problems against_handing_over(const cluster::state& now, const configuration& wa
         const auto* after = find_package(wanted, cluster::package_of(name));
         if (!item.active() || before == nullptr || after == nullptr || !seen.insert(after->name).second) continue;
         refuse_stop_with_other_variables(*before, *after, found);
-        for (const auto& going : parts_only_in(*before, *after)) given_up[program_of(going)] = after->name;
+        refuse_other_variables_before_stop(now, name, *after, found);
+        for (const auto& going : parts_only_in(*before, *after)) given_up[program_of(*before, going)] = after->name;
     }
     given_up.erase("");
     const auto changing = packages_with_slow_change(now);
@@ -157,12 +188,10 @@ problems against_handing_over(const cluster::state& now, const configuration& wa
         const auto before = known == nullptr ? package_config() : *known;
         const auto had = parts_of(before);
         for (const auto& coming : parts_only_in(package, before)) {
-            if (auto text = cluster::still_there(now, package.name, name_of(coming));
-                is_script(coming.kind) && !text.empty())
-                checking::add_error(found, package.where, "package_name", std::move(text));
+            if (is_script(coming.kind)) refuse_ending_script(now, package, program_of(package, coming), found);
             if (coming.kind == part_kind::service) warn_of_ending_services(now, package, coming, changing, found);
-            auto from = given_up.find(program_of(coming));
-            auto is_same = [&](const part& item) { return program_of(item) == from->first; };
+            auto from = given_up.find(program_of(package, coming));
+            auto is_same = [&](const part& item) { return program_of(before, item) == from->first; };
             if (from == given_up.end() || std::any_of(had.begin(), had.end(), is_same)) continue;
             checking::add_error(found, package.where, "package_name",
                                 name_of(coming) + " runs what this change takes out of package " + from->second +
@@ -175,6 +204,7 @@ problems against_handing_over(const cluster::state& now, const configuration& wa
 
 problems against_untried_settings(const cluster::state& now, const configuration& wanted) {
     problems found;
+    std::optional<std::set<std::string>> leaving;
     for (const auto& after : wanted.packages) {
         const auto* before = now.find_package(after.name);
         const auto known = now.packages.find(after.name);
@@ -183,8 +213,17 @@ problems against_untried_settings(const cluster::state& now, const configuration
         // After a failure, or in a start that waits, the change may be the repair.
         const bool moves =
             item.phase == cluster::package_phase::halting || item.phase == cluster::package_phase::starting;
-        if (moves && !item.failed && cluster::service_warning(now, after.name).empty())
-            refuse_new_checks(*before, after, found);
+        const bool is_well = !item.failed && !item.failing && cluster::service_warning(now, after.name).empty();
+        if (is_well && item.active() && needs_a_trial(*before, after)) {
+            if (!leaving) leaving = policy::packages_to_move(now, cluster::configure{print_configuration(wanted), {}});
+            // The log itself refuses other parts during a start or a halt.
+            if ((moves && parts_of(after) == parts_of(*before)) || (!moves && leaving->contains(after.name)))
+                checking::add_error(
+                    found, after.where, "package_name",
+                    "package " + after.name + " is " + (moves ? to_string(item.phase) : "about to move") +
+                        ", so this change can't be tried first, and a mistake would end it on each node",
+                    "two steps: let it move, then change its checks, variables or parts");
+        }
         if (after.run_script_timeout != before->run_script_timeout)
             warn_of_short_limit(after, "run_script_timeout", after.run_script_timeout, item.start_took, found);
         if (after.halt_script_timeout != before->halt_script_timeout)

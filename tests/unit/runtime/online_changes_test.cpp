@@ -19,7 +19,9 @@ TEST_CASE("what a running package gives up does not go to another one unnoticed"
     CHECK(said_of("external_script /opt/other\n").empty());
     CHECK_THAT(said_of("external_script /opt//s\n"), Catch::Contains("two steps"));
     REQUIRE(lab.say(cluster::configure{gone, {}}).accepted);
-    CHECK_THAT(said_of("external_script /opt/./s\n"), Catch::Contains("may still be there"));
+    for (const char* lines :
+         {"external_script /opt/./s\n", "external_pre_script /opt/s\n", "run_script /opt/s\nhalt_script /opt/s\n"})
+        CHECK_THAT(said_of(lines), Catch::Contains("may still be there"));
     CHECK_THAT(said_of("service_name two\nservice_cmd /opt/server\n"),
                Catch::Contains("warning") && Catch::Contains("run twice"));
 }
@@ -35,6 +37,8 @@ TEST_CASE("a script does not go together with a variable that its stop may need"
     CHECK(is_refused(""));
     CHECK(is_refused("pev_a 2\n"));
     CHECK_FALSE(is_refused("pev_a 1\npev_b 2\n"));
+    REQUIRE(lab.say(cluster::configure{head + "pev_a 1\n", {}}).accepted);
+    CHECK(is_refused("pev_a 2\n"));
 }
 
 TEST_CASE("a check is not changed in the middle of a move, and a limit below the last start gets a warning") {
@@ -52,6 +56,12 @@ TEST_CASE("a check is not changed in the middle of a move, and a limit below the
     CHECK_THAT(said_of("run_script_timeout 2\n" + service), Catch::Contains("needed 2.1 s"));
     const auto with_check = service + "service_check_cmd /bin/false\n";
     CHECK(said_of(with_check).empty());
+    REQUIRE(lab.say(cluster::package_switching{"a", "", true}).accepted);
+    const std::string goes_back = "node_name n2\nnode_name n1\nfailback_policy automatic\n";
+    CHECK(said_of(goes_back + service).empty());
+    CHECK_THAT(said_of(goes_back + with_check), Catch::Contains("is about to move"));
+    REQUIRE(lab.say(cluster::package_move{"a", "n2"}).accepted);
+    CHECK_THAT(said_of(with_check), Catch::Contains("is about to move"));
     item.phase = cluster::package_phase::halting;
     CHECK_THAT(said_of(with_check), Catch::Contains("is halting"));
 }
@@ -78,4 +88,19 @@ TEST_CASE("nothing is accepted that the return to the former links would lose or
             if (package.name == "a") package.addresses.front().address = "10.77.0.1";
         CHECK_THAT(said(), Catch::Contains("is a heartbeat address until"));
     }
+}
+
+TEST_CASE("a service whose replacement waits for storage may still run its former command") {
+    const auto text = small::configuration_text() + "package_name a\npackage_name b\n";
+    small::cluster_lab lab(text);
+    lab.run("a", small::n1);
+    const auto wanted = cluster::parse_canonical(text + "service_name db\nservice_cmd /opt/db\n").value();
+    CHECK(runtime::against_handing_over(lab.state, wanted).empty());
+    REQUIRE(lab.say(cluster::cluster_event{small::n1,
+                                           "",
+                                           "storage_not_added",
+                                           "alarm",
+                                           {{"package", "a"}, {"part", "filesystem /a"}, {"said", "no"}}})
+                .accepted);
+    CHECK(runtime::against_handing_over(lab.state, wanted).size() == 1);
 }
