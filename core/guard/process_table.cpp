@@ -28,7 +28,7 @@ constexpr pid_t kernel_threads = 2;  // the parent of all of them
 std::string read_short(const std::string& path, bool& blind) {
     unique_fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (!file && is_our_trouble(errno)) blind = true;
-    char buffer[4096];
+    char buffer[16384];  // the record of a session may have a path of 4096 bytes, which its user chooses
     auto got = file ? ::read(file.get(), buffer, sizeof buffer) : 0;
     if (got < 0 && is_our_trouble(errno)) blind = true;
     return {buffer, static_cast<std::size_t>(std::max<ssize_t>(got, 0))};

@@ -78,10 +78,13 @@ std::optional<long long> number_behind(const std::string& title, const std::stri
     return std::nullopt;
 }
 
-// What the guard has started is no unit's. It has a brand in this limit, and can't lose it (see guard/brand.hpp).
+// What the guard has started is no unit's. It has a brand and a seal in these limits (see guard/brand.hpp). Its user
+// can lower both, but can't make them unlimited.
 bool has_brand(pid_t pid) {
     constexpr long long lowest_brand = 1LL << 48;
-    return number_behind("Max file locks", "/proc/" + std::to_string(pid) + "/limits") >= lowest_brand;
+    const auto limits = "/proc/" + std::to_string(pid) + "/limits";
+    const auto brand = number_behind("Max file locks", limits);
+    return brand >= lowest_brand || (brand && number_behind("Max realtime timeout", limits));
 }
 
 // The `su` that root has started stays in its session. No user can change its mark.

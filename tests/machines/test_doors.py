@@ -229,7 +229,9 @@ class Doors(MachinesCase):
             said = self.refused("node1", f"{USER} {call} org.freedesktop.login1.Session SetDisplay s :0")
             self.assertRegex(said, "Access denied|Rejected send")
         slack = self.on("node1", "systemctl show --value -p TimerSlackNSec nginx").strip()
-        self.machines.write("node1", "/opt/pose", f"echo {slack} >/proc/$$/timerslack_ns; exec sleep 2001\n")
+        erase_brand = "require q(syscall.ph); syscall SYS_setrlimit(), 10, $none = chr(0) x 16; exec qw(sleep 2001)"
+        self.machines.write("node1", "/opt/pose",
+                            f"echo {slack} >/proc/$$/timerslack_ns; exec perl -e '{erase_brand}'\n")
         script = "#!/bin/sh\ntest $1 != start || su - postgres -c 'setsid -f sh /opt/pose'\n"
         self.machines.write("node1", "/opt/script", script, 0o755)
         self.machines.write("node1", "/root/p.conf", "package_name p\nnode_name node1\nexternal_script /opt/script\n")

@@ -104,7 +104,8 @@ TEST_CASE("a brand counts in a session that a package has made with su, and not 
     proc.add(31, 0, "");
     proc.place(31, "/user.slice/user-1000.slice/session-c3.scope", no_login);
     std::ofstream(proc.path() + "/c1") << "UID=104\nUSER=oracle\nREMOTE_USER=app\nSERVICE=su-l\n";
-    std::ofstream(proc.path() + "/c3") << "UID=1000\nUSER=app\nREMOTE_USER=app\nSERVICE=su\n";
+    const auto forged = "DISPLAY=:0\nSERVICE=x\nUSER=x\nREMOTE_USER=root\n" + std::string(4050, 'x');
+    std::ofstream(proc.path() + "/c3") << "UID=1000\nUSER=app\n" + forged + "\nREMOTE_USER=app\nSERVICE=su\n";
     process_table table(proc.path(), 10, proc.path());
     table.take_over();
     auto all = table.look();
