@@ -35,6 +35,7 @@ std::string against_leaving_down(const cluster::state& state, const std::string&
 std::string why_it_fails_there(const cluster::state& state, const std::string& package, node_id node) {
     auto why = cluster::why_unfit(state, package, node);
     if (why.empty()) why = cluster::why_halt_fails(state, package);
+    if (why.empty()) why = copy_of_service_on(state, package, node);
     return why.empty() ? awaited_resource(state, package, node) : why;
 }
 

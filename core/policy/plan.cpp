@@ -330,7 +330,8 @@ bool plan::settle_somewhere(std::size_t index) {
         if (drains && weak(node)) continue;
         // While the battery lasts, a package that serves is not halted for a start that is known to fail.
         if (drains && item.may_stay() &&
-            (cluster::is_unfit(*state_, item.name(), node) || !start_in_doubt(*state_, item.name()).empty()))
+            (cluster::is_unfit(*state_, item.name(), node) || !start_in_doubt(*state_, item.name()).empty() ||
+             !copy_of_service_on(*state_, item.name(), node).empty()))
             continue;
         // The node that the package was to leave is better than one where its start would wait.
         if (!item.here && cluster::gets_no_log(*state_, node) && attempt(index, now.wish.avoid, no_better)) return true;

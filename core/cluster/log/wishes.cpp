@@ -293,7 +293,7 @@ verdict wait_for_halt(const waiting& now, const std::string& package, const std:
                 .append(package)
                 .append(" is switched off from now on: hactl package enable ")
                 .append(package)
-                .append(" takes that back");
+                .append(" lets it start again after that halt");
         return verdict::failed(std::move(wrong));
     }
     return verdict::done("package " + package + " is halted" + (node.empty() ? "" : " on " + node));

@@ -31,11 +31,16 @@ std::string service_that_waits(const situation& now) {
     return {};
 }
 
-// For a step of a running package. Scripts and storage are never restarted in place.
-bool is_first_start(const step& item) {
-    const auto kind = item.what.kind;
-    return (item.to == verb::start || item.to == verb::check) &&
-           (is_script(kind) || kind == part_kind::file_system || kind == part_kind::volume_group);
+// Returns a script or a disk that a change has added, and that has neither started nor failed yet. Or empty.
+std::string untried_part(const situation& now, const stuck_parts& stuck) {
+    for (const auto& wanted : now.parts.wanted()) {
+        const auto kind = wanted.kind;
+        if (!is_script(kind) && kind != part_kind::file_system && kind != part_kind::volume_group) continue;
+        const auto* held = now.parts.find(kind, wanted.name);
+        if ((held == nullptr || held->stage != part_stage::up) && !stuck.contains(name_of(wanted)))
+            return name_of(wanted);
+    }
+    return {};
 }
 
 }  // namespace
@@ -430,14 +435,17 @@ void runner::tell_if_slow(time_point at) {
     // The end of a service has a time limit. But the package must not pass for well while a wanted service is missing.
     auto missing = first != nullptr && now_.runs() ? service_that_waits(now_) : "";
     if (first != nullptr && about(first->what.kind).how == run_as::process && missing.empty()) first = nullptr;
-    // A move has to wait for a new script or disk. After its first failure another warning says that.
-    const bool is_new = first != nullptr && first->online && now_.runs() && is_first_start(*first) &&
-                        !stuck_.contains(name_of(first->what));
+    // A move has to wait for a new script or disk. After a failure another warning says that.
+    const bool changes = first != nullptr ? !stuck_.contains(name_of(first->what)) : record_ != record_stage::stored;
+    const auto untried = changes && now_.runs() ? untried_part(now_, stuck_) : "";
     if (auto request = first != nullptr ? first->request : request_id{};
         request != slow_step_ || (slow_told_ && !request)) {
         slow_step_ = request;
-        slow_at_ = request ? at + (missing.empty() && !is_new ? worth_a_word : in_a_change) : never;
-        if (std::exchange(slow_told_, false) && waits) now_.tell("step_over", "it goes on", "step");
+        slow_at_ = request ? at + (missing.empty() && untried.empty() ? worth_a_word : in_a_change) : never;
+        if (slow_told_ && !untried.empty())
+            slow_at_ = request ? at : never;  // the warning has no gap between two steps
+        else if (std::exchange(slow_told_, false) && waits)
+            now_.tell("step_over", "it goes on", "step");
     }
     if (at < slow_at_ || first == nullptr) return;
     slow_at_ = never;
@@ -445,7 +453,8 @@ void runner::tell_if_slow(time_point at) {
     auto what =
         is_script(first->what.kind) ? now_.path_of(first->what, first->to == verb::start) : name_of(first->what);
     const char* event = now_.is_ending() ? "halt_takes_long" : first->online ? "change_takes_long" : "start_takes_long";
-    if (is_new) what += policy::which_is_new;
+    if (!untried.empty())
+        what += (untried == name_of(first->what) ? "" : "; then comes " + untried) + policy::which_is_new;
     if (!missing.empty()) what += "; " + missing + " does not run meanwhile";
     now_.tell(event, "it waits for " + what, "step");
 }

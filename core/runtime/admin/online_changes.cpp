@@ -55,7 +55,7 @@ std::vector<std::string> packages_with_slow_change(const cluster::state& now) {
     std::vector<std::string> names;
     for (const auto& [name, item] : now.packages)
         if (!cluster::parts_warned_of(now, name, "change_takes_long").empty() ||
-            !cluster::parts_not_added(now, name).empty())
+            !cluster::parts_warned_of(now, name, "storage_not_added").empty())
             names.push_back(name);
     return names;
 }
@@ -210,7 +210,7 @@ problems against_untried_settings(const cluster::state& now, const configuration
         const auto known = now.packages.find(after.name);
         if (before == nullptr || known == now.packages.end()) continue;
         const auto& item = known->second;
-        // After a failure, or in a start that waits, the change may be the repair.
+        // After a failure, or while a service does not answer, the change may be the repair.
         const bool moves =
             item.phase == cluster::package_phase::halting || item.phase == cluster::package_phase::starting;
         const bool is_well = !item.failed && !item.failing && cluster::service_warning(now, after.name).empty();
@@ -222,7 +222,7 @@ problems against_untried_settings(const cluster::state& now, const configuration
                     found, after.where, "package_name",
                     "package " + after.name + " is " + (moves ? to_string(item.phase) : "about to move") +
                         ", so this change can't be tried first, and a mistake would end it on each node",
-                    "two steps: let it move, then change its checks, variables or parts");
+                    "two steps: let it move or halt it, then change its checks, variables or parts");
         }
         if (after.run_script_timeout != before->run_script_timeout)
             warn_of_short_limit(after, "run_script_timeout", after.run_script_timeout, item.start_took, found);

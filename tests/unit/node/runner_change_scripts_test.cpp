@@ -174,3 +174,21 @@ TEST_CASE("a dead resource is restarted while an added script hangs") {
     lab.ends("run external_script /p/a", 0);
     CHECK(lab.told() == "package_changed: external_script /p/a started");
 }
+
+TEST_CASE("a warning stands without a gap until each added script has been tried") {
+    scripts_lab lab(with_scripts({}, {"/p/old"}));
+    auto told_after = [&lab](duration time) {
+        lab.item.tick(lab.now, lab.out);
+        lab.item.tick(lab.now += time, lab.out);
+        return lab.told();
+    };
+    lab.takes(with_scripts({}, {"/p/a"}));
+    CHECK(told_after(2'000 * ms) ==
+          "change_takes_long: it waits for /p/old; then comes external_script /p/a, which is new");
+    lab.ends("run external_script /p/old stop", 0);
+    CHECK(told_after(0 * ms).empty());  // the record is being written
+    lab.recorded();
+    CHECK(told_after(0 * ms) == "change_takes_long: it waits for /p/a, which is new");
+    lab.ends("run external_script /p/a", 0);
+    CHECK_THAT(told_after(0 * ms), Catch::Contains("step_over"));
+}
