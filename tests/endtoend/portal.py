@@ -87,7 +87,7 @@ def cable_alone(lab, prober):
     lab.split()
     lab.wait_nodes({n: "running" for n in lab.names})
     # node3 may have lost its vote meanwhile. Without it, the loss of node1 would be a tie.
-    lab.wait("node3 votes", lambda: all(lab.status(n)["quorum"]["voters"] == 3 for n in lab.names))
+    lab.wait_all_vote()
     touched = [e["text"] for e in lab.history()
                if e["kind"] in ("node_lost", "fence_requested") and e["node"] in ("node1", "node2")]
     for text in touched:

@@ -14,6 +14,8 @@ class SerialCable(MainstayCase):
     def make(self):
         extra = ("heartbeat_name cable\n  heartbeat_plugin heartbeat-serial\n  heartbeat_param device /dev/ttyS0\n"
                  "  heartbeat_param baud 9600\n  heartbeat_node node1\n  heartbeat_node node2\n")
+        if "is_elected" in self.id():
+            extra += "daemon_restart_time 6s\n"  # as plugins.md advises: that election can outlast a lease of 3 s
         lab = Cluster(links=("eth0",), packages={"web": lambda lab: echo_package(shared=lab.shared)}, extra=extra)
         return lab
 
@@ -65,6 +67,7 @@ class SerialCable(MainstayCase):
                 self.lab.hactl("node3", "node", verb, node)
         self.lab.hactl("node3", "package", "move", "web", "node1")
         self.prober.wait_answer("node1")
+        self.lab.wait_all_vote()
         self.lab.wait_cable_free("node1", "node2")
         self.assertEqual(self.lab.leader(), "node3")
         before = self.prober.answered_by()

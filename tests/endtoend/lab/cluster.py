@@ -159,6 +159,13 @@ class Cluster(Lab):
             return any(each["name"] == "cable" and 0 < (each["rtt_us"] or 0) < 700_000 for each in links)
         self.wait("the cable carries heartbeats, and little else", lambda: is_quick(one) and is_quick(other))
 
+    def wait_all_vote(self):
+        """The status shows a set of voters before it is committed. The history shows it afterwards."""
+        def knows_it(node):
+            sets = [each["text"] for each in self.history(node) if each["kind"] == "voters_changed"]
+            return bool(sets) and sets[-1].endswith((", ".join(self.names), f"{len(self.names)} voters"))
+        self.wait("all nodes vote", lambda: all(map(knows_it, self.names)))
+
     def leader(self):
         """The node that all agree on as leader, None as long as they do not."""
         seen = {s["leader"] for s in (self.status(n) for n in self.names if self.power(n) == "on") if s}
