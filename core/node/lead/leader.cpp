@@ -7,6 +7,7 @@
 #include "base/text.hpp"
 #include "cluster/staying.hpp"
 #include "node/lead/members.hpp"
+#include "node/packages/lease.hpp"
 #include "node/peers/audience.hpp"
 #include "node/peers/hearing.hpp"
 #include "node/peers/own_links.hpp"
@@ -76,6 +77,15 @@ std::set<std::string> looked_too_early(const view& now) {
         if (asked == history.rend() || asked->when < *known->until) names.insert(name);
     }
     return names;
+}
+
+// The peer's clock has gone on while this machine was paused, so beats that were held back look newer than they are.
+// Soon after a pause only an answer to a later beat of ours counts.
+bool has_lived_after(const view& now, const peer& known, time_point when) {
+    constexpr duration held_back_max{60'000'000};
+    if (when < now.lease.dates().woke_up_at() + held_back_max)
+        return known.last.echo_for(now.self.id, now.self.boot) > when;
+    return known.clock.lived_until() > when;
 }
 
 }  // namespace
@@ -247,7 +257,7 @@ policy::view leader::look(const view& now, time_point& look_again) const {
         auto dead_since = now.raft.elected_at();
         if (confirmed != now.replicated.fence_confirmed().end()) dead_since = std::max(dead_since, confirmed->second);
         seen.heard_dead[id] = known != nullptr && known->boot.machine == item.boot.machine && !silent &&
-                              known->heard_direct > dead_since + 2 * limit && known->clock.lived_until() > dead_since;
+                              known->heard_direct > dead_since + 2 * limit && has_lived_after(now, *known, dead_since);
     }
     return seen;
 }

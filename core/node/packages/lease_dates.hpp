@@ -29,6 +29,7 @@ public:
         since_ = now;
     }
 
+    [[nodiscard]] time_point woke_up_at() const { return since_; }  // min = this machine was never paused
     [[nodiscard]] time_point end() const { return end_; }
     [[nodiscard]] bool valid(time_point now) const { return now < end_; }
     // Starting needs more than running: an acknowledgement younger than T, and everything applied
