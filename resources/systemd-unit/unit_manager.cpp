@@ -482,6 +482,16 @@ bool unit_manager::runs_as_root(const std::string& unit) {
     return user.empty() || user == "root" || user == "0";
 }
 
+bool unit_manager::has_limit(const std::string& unit, const char* name) {
+    return over_upgrades([&] {
+        std::uint64_t limit = 0;
+        check(sd_bus_get_property_trivial(bus_.get(), service, path_of(unit).c_str(),
+                                          "org.freedesktop.systemd1.Service", name, nullptr, 't', &limit),
+              unit);
+        return limit != UINT64_MAX;
+    });
+}
+
 std::string unit_manager::pam_name(const std::string& unit) {
     return over_upgrades([&] { return property(path_of(unit), "org.freedesktop.systemd1.Service", "PAMName"); });
 }

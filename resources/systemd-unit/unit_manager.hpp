@@ -57,6 +57,7 @@ public:
     [[nodiscard]] std::vector<std::string> active_units(const std::string& pattern);
     [[nodiscard]] std::string real_name(const std::string& unit);  // of an alias; else `unit`
     [[nodiscard]] bool runs_as_root(const std::string& unit);
+    [[nodiscard]] bool has_limit(const std::string& unit, const char* name);  // false for "infinity"
     [[nodiscard]] std::string pam_name(const std::string& unit);
     [[nodiscard]] std::vector<pid_t> processes(const std::string& unit);
     [[nodiscard]] bool is_populated(const std::string& unit);      // also by processes that processes() misses

@@ -79,12 +79,14 @@ std::optional<long long> number_behind(const std::string& title, const std::stri
 }
 
 // What the guard has started is no unit's. It has a brand and a seal in these limits (see guard/brand.hpp). Its user
-// can lower both, but can't make them unlimited.
-bool has_brand(pid_t pid) {
+// can lower both, but can't make them unlimited. If the unit itself has such a limit, only a whole brand counts.
+bool has_brand(pid_t pid, unit_manager& systemd, const std::string& unit) {
     constexpr long long lowest_brand = 1LL << 48;
     const auto limits = "/proc/" + std::to_string(pid) + "/limits";
     const auto brand = number_behind("Max file locks", limits);
-    return brand >= lowest_brand || (brand && number_behind("Max realtime timeout", limits));
+    if (brand >= lowest_brand) return true;
+    return brand && number_behind("Max realtime timeout", limits) && !systemd.has_limit(unit, "LimitLOCKSSoft") &&
+           !systemd.has_limit(unit, "LimitRTTIMESoft");
 }
 
 // The `su` that root has started stays in its session. No user can change its mark.
@@ -126,8 +128,8 @@ std::vector<std::string> sessions_of(unit_manager& systemd, const std::string& u
     if (mark == 0) return scopes;
     auto add_if_marked = [&](const std::string& scope, const std::string& session) {
         auto pids = systemd.processes(scope);
-        auto marked = std::find_if(pids.begin(), pids.end(), [mark](pid_t pid) {
-            return number_in(pid, "timerslack_ns") == mark && !has_brand(pid);
+        auto marked = std::find_if(pids.begin(), pids.end(), [&](pid_t pid) {
+            return number_in(pid, "timerslack_ns") == mark && !has_brand(pid, systemd, unit);
         });
         if (marked != pids.end() && !is_led_by_other_unit(session, pids, mark) &&
             is_opened_by_service(session, *marked, session.empty() ? "" : systemd.pam_name(unit)))

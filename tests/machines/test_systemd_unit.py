@@ -439,7 +439,8 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "systemd-run -u forge forge")
         self.until("node1", "pgrep -fa '^tail -f'", "tail")
         self.on("node1", "hactl package move web node2; systemctl stop forge; pkill -x tail || true")
-        self.add_unit("scope", {"scope.service": "[Service]\nExecStart=/usr/bin/systemd-run --scope serve 4003\n"})
+        self.add_unit("scope", {"scope.service": "[Service]\nExecStart=/usr/bin/systemd-run --scope serve 4003\n"
+                                                 "LimitLOCKS=100\nLimitRTTIME=1s\n"})  # these look like a brand
         self.until("node1", "cat /proc/$(pgrep -fx 'sleep 4003')/cgroup", "/run-")
         self.on("node1", "hactl package halt two; hactl package halt scope")
         self.refused("node1", "pgrep -x sleep")
