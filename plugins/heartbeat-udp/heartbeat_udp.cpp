@@ -176,7 +176,11 @@ private:
         bool known = socket_ && udp::look_again(socket_.get(), carrier_);
         if (!known && !carrier_.name.empty()) next_check_ = std::min(next_check_, checked_ + check_in_doubt_us);
         if (now >= next_check_ && !finding_.valid()) {
-            finding_ = std::async(std::launch::async, udp::find_interface, peers_[own_].address);
+            finding_ = std::async(std::launch::async, [own = peers_[own_].address] {
+                auto found = udp::find_interface(own);
+                if (found) udp::keep_neighbours(found->name, own.ss_family);
+                return found;
+            });
             checked_ = now;
             next_check_ = now + check_period_us;
         }

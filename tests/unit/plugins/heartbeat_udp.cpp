@@ -98,8 +98,12 @@ TEST_CASE("heartbeat-udp: knows local faults and mends itself") {
         CHECK(link->link_state().text == "interface ring0 is set down");
         test::shell("ip link set ring0 up");
         CHECK(healthy());
+        test::shell("ip neigh replace 10.99.0.2 lladdr 02:00:00:00:00:02 dev ring0 nud reachable");
         two.shell("ip link set ring0 down");
         CHECK(fault("interface ring0 has no carrier"));
+        // The peer is not forgotten, so the first beat after the carrier is back needs no answer to ARP.
+        test::shell(
+            "test ! -w /proc/sys/net/ipv4/conf/ring0/arp_evict_nocarrier || ip neigh | grep -q 02:00:00:00:00:02");
         two.shell("ip link set ring0 up");
         CHECK(healthy());
         test::shell("ip link set ring0 mode dormant; ip link set ring0 state dormant");
