@@ -27,6 +27,23 @@ std::uint32_t baud_of(const plugin_instance& link) {
     return serial_baud_default;
 }
 
+duration frame_of(const cluster_config& cluster, const plugin_instance& link) {
+    if (link.plugin != "heartbeat-serial") return duration{0};
+    const std::int64_t bits = std::int64_t{serial_beat_bytes(cluster.nodes.size())} * 10;
+    const std::int64_t baud = baud_of(link);
+    return duration{(bits * 1'000'000 + baud - 1) / baud};
+}
+
+// An election may have nothing but a serial line. Beats take half of it, and a message is longer than a beat.
+duration serial_round_trip(const cluster_config& cluster) {
+    constexpr int frames_each_way = 5;
+    duration slowest{0};
+    for (const auto& link : cluster.heartbeats)
+        if (auto frame = frame_of(cluster, link); frames_per_timeout * frame <= cluster.member_timeout)
+            slowest = std::max(slowest, frame);
+    return std::chrono::ceil<std::chrono::milliseconds>(2 * frames_each_way * slowest);
+}
+
 }  // namespace
 
 std::vector<std::vector<const stonith_device*>> fence_levels(const cluster_config& cluster, const std::string& node) {
@@ -78,6 +95,11 @@ tie_times tie_times_of(const cluster_config& cluster) {
     return out;
 }
 
+// Three are split in halves only when one is missing already, and of two that are left no lease ends.
+bool lease_covers_tie_break(const cluster_config& cluster) {
+    return cluster.nodes.size() != 3 || cluster.tie_break != cluster_config::tie::automatic;
+}
+
 timings timings_of(const cluster_config& cluster) {
     timings out;
     out.member_timeout = cluster.member_timeout;
@@ -91,13 +113,12 @@ timings timings_of(const cluster_config& cluster) {
     out.tie_break_delay = tie.delay;
     out.tie_break_timeout = tie.timeout;
     out.rank_step = std::max(out.heartbeat_interval / 2, rank_step_min);
+    out.round_trip = std::max(out.round_trip, serial_round_trip(cluster));
     out.election = out.member_timeout + out.voters * out.rank_step + election_round_trips * out.round_trip +
                    election_syncs * out.sync;
     out.daemon_restart_time = cluster.daemon_restart_time;
     out.lease = std::max({3 * out.member_timeout, out.election, out.daemon_restart_time});
-    // Three are split in halves only when one is missing already, and of two that are left no lease ends.
-    bool three = cluster.nodes.size() == 3 && cluster.tie_break == cluster_config::tie::automatic;
-    if (!three) out.lease += out.tie_break_timeout;
+    if (lease_covers_tie_break(cluster)) out.lease += out.tie_break_timeout;
     bool halts = cluster.on_quorum_loss == cluster_config::quorum_loss::halt;
     out.halt_timeout = halts ? cluster.lease_halt_timeout : duration{0};
     return out;
@@ -150,11 +171,7 @@ std::string explain(const timings& t) {
 link_timing timing_of(const cluster_config& cluster, const plugin_instance& link) {
     link_timing out;
     auto times = timings_of(cluster);
-    if (link.plugin == "heartbeat-serial") {
-        const std::int64_t bits = std::int64_t{serial_beat_bytes(cluster.nodes.size())} * 10;
-        std::int64_t baud = baud_of(link);
-        out.frame = duration{(bits * 1'000'000 + baud - 1) / baud};
-    }
+    out.frame = frame_of(cluster, link);
     out.beat_period = std::max(times.heartbeat_interval, 2 * out.frame);
     out.member_timeout_min = frames_per_timeout * out.frame;
     out.counts = times.member_timeout >= out.member_timeout_min;

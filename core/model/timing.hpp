@@ -33,6 +33,7 @@ struct timings {
 };
 
 [[nodiscard]] timings timings_of(const cluster_config& cluster);
+[[nodiscard]] bool lease_covers_tie_break(const cluster_config& cluster);
 
 // Resolves `tie_break automatic`: proof if all nodes can be switched off and their number is even, or three.
 [[nodiscard]] cluster_config::tie tie_break_of(const cluster_config& cluster);

@@ -174,8 +174,7 @@ std::string examiner::why_no_quorum(const std::set<node_id>& left) const {
 
 // The lease of three nodes has no time for a tie-break, and only that of the two voters has no end.
 std::string examiner::why_a_lease_ends(const std::set<node_id>& left) const {
-    const auto& cluster = state_.config.cluster;
-    if (cluster.nodes.size() != 3 || cluster.tie_break != cluster_config::tie::automatic || now_.voters.size() != 2 ||
+    if (lease_covers_tie_break(state_.config.cluster) || now_.voters.size() != 2 ||
         std::includes(left.begin(), left.end(), now_.voters.begin(), now_.voters.end()))
         return {};
     for (const auto& [name, item] : state_.packages)

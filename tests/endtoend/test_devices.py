@@ -14,8 +14,6 @@ class SerialCable(MainstayCase):
     def make(self):
         extra = ("heartbeat_name cable\n  heartbeat_plugin heartbeat-serial\n  heartbeat_param device /dev/ttyS0\n"
                  "  heartbeat_param baud 9600\n  heartbeat_node node1\n  heartbeat_node node2\n")
-        if "is_elected" in self.id():
-            extra += "daemon_restart_time 6s\n"  # as plugins.md advises: that election can outlast a lease of 3 s
         lab = Cluster(links=("eth0",), packages={"web": lambda lab: echo_package(shared=lab.shared)}, extra=extra)
         return lab
 

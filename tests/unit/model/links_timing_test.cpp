@@ -88,6 +88,19 @@ TEST_CASE("a slow serial line only vetoes fencing, and says from which T it coun
     CHECK(timing_of(cluster, cluster.heartbeats.front()).frame == duration{0});
 }
 
+TEST_CASE("the lease outlasts an election over a serial line that counts") {
+    auto lease_at = [](const std::string& baud) {
+        auto cluster = cluster_from(three_nodes +
+                                    "heartbeat_name cable\nheartbeat_plugin heartbeat-serial\nheartbeat_param baud " +
+                                    baud + '\n');
+        cluster.member_timeout = duration{1'000'000};
+        return timings_of(cluster).lease;
+    };
+    CHECK(lease_at("9600") > duration{5'000'000});
+    CHECK(lease_at("115200") == duration{3'000'000});
+    CHECK(lease_at("1200") == duration{3'000'000});
+}
+
 TEST_CASE("a heartbeat of many nodes has to fit the datagrams of each link") {
     auto said = [](int nodes) {
         std::string text = "cluster_name demo\nfencing none\n";
