@@ -6,6 +6,7 @@
 #include "base/unit_name.hpp"
 #include "cluster/unfit_node.hpp"
 #include "node/requests.hpp"
+#include "policy/start_in_doubt.hpp"
 
 namespace mainstay::node {
 
@@ -141,7 +142,10 @@ void conditions::report_of_package(turn& now, const std::string& package, const 
     if (stands && std::string_view(event) == cluster::stray_event) {
         const bool is_server = said.starts_with("resource ");
         const bool is_disk = !is_server && said.find(stray_mount) != std::string::npos;
-        is_outdated = is_disk != cluster::tells_of_stray_disk(alarm->second.text) ||
+        // A start takes a stray unit over, but it would run beside the copy of a service.
+        auto is_copy = [](const std::string& text) { return text.find(policy::stray_service) != std::string::npos; };
+        is_outdated = is_copy(said) != is_copy(alarm->second.text) ||
+                      is_disk != cluster::tells_of_stray_disk(alarm->second.text) ||
                       (is_server && alarm->second.text.ends_with(cluster::stray_blocks_start));
     }
     if ((said.empty() != stands && !is_outdated) || now.ask.is_open(subject)) return;
