@@ -13,6 +13,7 @@
 #include "node/peers/stall_watch.hpp"
 #include "node/peers/transport.hpp"
 #include "policy/next_nodes.hpp"
+#include "policy/start_in_doubt.hpp"
 
 namespace mainstay::node {
 
@@ -107,6 +108,8 @@ void requests::close_up_to(std::uint64_t serial) {
 }
 
 void requests::applied(turn& now, const applied_entry& done) {
+    constexpr duration way_to_log{1'000'000};
+    if (done.outcome.begins_a_trial) trial_told_by_ = now.at + policy::slow_in_a_change + way_to_log;
     if (done.record) operations_.applied(now.state, *done.record, now.out);
     const auto& command = done.command;
     if (!command || command->origin != now.self.id || command->origin_boot < now.self.boot) return;
@@ -208,6 +211,13 @@ void requests::write_events(turn& now) {
     }
 }
 
+// A move just after a change would take a part along whose trial nobody has heard of yet.
+bool requests::is_too_early(const view& now, const admin_call& item) const {
+    return awaits_nodes(now, item) ||
+           (now.at < trial_told_by_ && std::holds_alternative<cluster::package_move>(
+                                           cluster::asked_of(std::get<cluster::command_body>(item.body))));
+}
+
 void requests::take(turn& now, const admin_call& item, const std::string& waits_for) {
     constexpr duration report_time{5'000'000};
     if (says_nothing_new(now, item)) return;
@@ -215,7 +225,7 @@ void requests::take(turn& now, const admin_call& item, const std::string& waits_
         held_.push_back({item, "", now.at, now.at + now.times.member_timeout});
         return;
     }
-    if (!awaits_nodes(now, item)) return hand_in(now, item, waits_for);
+    if (!is_too_early(now, item)) return hand_in(now, item, waits_for);
     held_.push_back({item, "", now.at, now.at + std::min(report_time, item.patience / 2)});
 }
 
@@ -260,7 +270,7 @@ bool requests::held_for_leaving(const view& now, const admin_call& item, const c
 void requests::release_held(turn& now, const std::function<std::string()>& waits_for) {
     for (auto& item : std::exchange(held_, {})) {
         bool waits =
-            item.leaving.empty() ? awaits_nodes(now, item.call) : cluster::leaves_just_now(now.state, item.leaving);
+            item.leaving.empty() ? is_too_early(now, item.call) : cluster::leaves_just_now(now.state, item.leaving);
         const auto unheard = item.leaving.empty() ? unheard_before_fence(now, item.call, item.since) : node_id{};
         if ((waits || (unheard && !now.is_silent(unheard))) && now.at < item.until) {
             held_.push_back(std::move(item));

@@ -14,7 +14,7 @@ namespace mainstay::node {
 // A command that would be refused now, but not in a moment. It is not submitted yet.
 struct held_call {
     admin_call call;
-    std::string leaving;  // a change waits until this node has left; empty: a start or a fence waits for other nodes
+    std::string leaving;  // a change waits until this node has left; empty: the command waits for news of other nodes
     time_point since;
     time_point until;
     MAINSTAY_FIELDS(call, leaving, since, until)
@@ -51,11 +51,12 @@ public:
     void release_held(turn& now, const std::function<std::string()>& waits_for);
 
     MAINSTAY_FIELDS(submissions_, submit_again_, submitted_to_, waits_since_, open_, operations_, held_, posted_,
-                    given_up_)
+                    given_up_, trial_told_by_)
 
 private:
     void close_up_to(std::uint64_t serial);
     void hand_in(turn& now, const admin_call& item, const std::string& waits_for);
+    [[nodiscard]] bool is_too_early(const view& now, const admin_call& item) const;
     bool held_for_leaving(const view& now, const admin_call& item, const cluster::configure& change);
 
     submissions submissions_;
@@ -66,7 +67,8 @@ private:
     operations operations_;
     std::vector<held_call> held_;
     posted_events posted_;
-    std::uint64_t given_up_ = 0;  // the serial of the last `command_given_up`
+    std::uint64_t given_up_ = 0;                    // the serial of the last `command_given_up`
+    time_point trial_told_by_ = time_point::min();  // by then the log shows whether the last change is in doubt
 };
 
 }  // namespace mainstay::node

@@ -13,6 +13,7 @@
 #include "policy/forecaster.hpp"
 #include "policy/next_nodes.hpp"
 #include "policy/own_monitor.hpp"
+#include "policy/start_in_doubt.hpp"
 
 namespace mainstay::policy {
 
@@ -144,6 +145,7 @@ forecaster::forecaster(const cluster::state& now, const outset& from)
         before_[name] = item.active() && !is_lost(item) ? item.owner : node_id{};
         gaps_[name].serving = serves(item);
         gaps_[name].interrupted = item.phase == cluster::package_phase::halting;  // its outage counts from now
+        if (is_adding_a_part(state_, name)) doubtful_[name] = "is still starting a part that was added";
         if (auto part = cluster::failed_to_add(state_, name); !part.empty())
             doubtful_[name] = "did not take " + part + " when it was added";
         for (const auto& resource : state_.find_package(name)->generic_resources)

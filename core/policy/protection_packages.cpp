@@ -101,6 +101,8 @@ std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
         if (auto part = cluster::failed_to_add(state_, name); !part.empty())
             return std::string(name).append(" did not take ").append(part) +=
                    " when it was added, and may not start elsewhere";
+        if (is_adding_a_part(state_, name))
+            return name + " has a new part that has never started, and may not start elsewhere";
         if (cluster::has_unproven_check(state_, name))
             return name + " has a check that has never passed, and may fail at its next start";
         if (!cluster::parts_warned_of(state_, name, "service_busy").empty())

@@ -19,6 +19,9 @@ namespace mainstay::policy {
 // Says which generic resource a start of this running package on that node would wait for in vain; or empty.
 [[nodiscard]] std::string awaited_resource(const cluster::state& state, const std::string& package, node_id node);
 
+// A node warns after this time if a part that a change has added is not there yet.
+inline constexpr duration slow_in_a_change{1'500'000};
+
 // In the warning change_takes_long, behind a part that has never started yet.
 inline constexpr const char* which_is_new = ", which is new";
 [[nodiscard]] bool is_adding_a_part(const cluster::state& state, const std::string& package);

@@ -10,6 +10,7 @@
 #include "cluster/log/fold.hpp"
 #include "model/node_changes.hpp"
 #include "model/syntax/change_summary.hpp"
+#include "model/syntax/changes.hpp"
 
 namespace mainstay::cluster {
 namespace {
@@ -280,6 +281,14 @@ void take_nodes(fold& at, const configure& body) {
     });
 }
 
+bool begins_a_trial(const state& now, const configuration& former) {
+    return std::any_of(now.packages.begin(), now.packages.end(), [&](const auto& entry) {
+        const auto* from = find_package(former, package_of(entry.first));
+        const auto* to = now.find_package(entry.first);
+        return entry.second.active() && from != nullptr && to != nullptr && needs_a_trial(*from, *to);
+    });
+}
+
 }  // namespace
 
 void take_configuration(fold& at, const configure& body, configuration parsed) {
@@ -292,6 +301,7 @@ void take_configuration(fold& at, const configure& body, configuration parsed) {
     at.state.remember_times();
     forget_services(at, former);
     note_leaving_parts(at.state, former, at.index);
+    at.outcome.begins_a_trial = begins_a_trial(at.state, former);
     forget_devices(at);
     forget_what_it_did(at.state, former);
     for (const auto& item : swapped) at.raise(wrong_device_alarm(item.device, item.node), item.text);

@@ -137,6 +137,22 @@ std::string_view counts_from(const std::string& keyword) {
     }
 }
 
+untried_commands untried_after(const service_config& from, const service_config& to, bool other_variables) {
+    const bool all = other_variables || to.user != from.user || to.probes.timeout < from.probes.timeout;
+    return {.check = all || to.probes.check_command != from.probes.check_command,
+            .ready = !to.probes.ready_command.empty() && (all || to.probes.ready_command != from.probes.ready_command)};
+}
+
+bool needs_a_trial(const package_config& from, const package_config& to) {
+    for (const auto& was : from.services)
+        for (const auto& wanted : to.services) {
+            if (wanted.name != was.name) continue;
+            const auto untried = untried_after(was, wanted, from.variables != to.variables);
+            if (untried.ready || (untried.check && !wanted.probes.check_command.empty())) return true;
+        }
+    return !parts_only_in(to, from).empty();
+}
+
 package_config without_added_storage(package_config to, const package_config& from) {
     drop_added(to.volume_groups, from.volume_groups);
     drop_added(to.filesystems, from.filesystems);

@@ -19,6 +19,17 @@ namespace mainstay {
 // True if both services have the same process. A service with another command is another service.
 [[nodiscard]] bool same_process(const service_config& one, const service_config& other);
 
+// The commands of a running service that may fail after a change of its package, although they passed before.
+struct untried_commands {
+    bool check = false;
+    bool ready = false;
+};
+[[nodiscard]] untried_commands untried_after(const service_config& from, const service_config& to,
+                                             bool other_variables);
+
+// True for a change that a running package tries without harm, while a mistake in it would fail a start.
+[[nodiscard]] bool needs_a_trial(const package_config& from, const package_config& to);
+
 // Returns `to` without the volume groups and file systems that `from` lacks. If `to` lacks some of `from`, it is
 // returned as it is.
 [[nodiscard]] package_config without_added_storage(package_config to, const package_config& from);

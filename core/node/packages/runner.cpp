@@ -320,15 +320,12 @@ void runner::take_config(package_config config, string_pairs environment, effect
     const bool goes_on = now_.phase == runner_phase::running || now_.phase == runner_phase::starting;
     for (const auto& held : now_.parts) {
         if (held.how() != run_as::process || !goes_on) continue;
-        const auto& was = settings_of(now_, held).probes;
         for (const auto& wanted : config.services) {
             if (wanted.name != held.what.name) continue;
-            const auto& probes = wanted.probes;
-            bool other = config.variables != now_.config.variables || wanted.user != settings_of(now_, held).user ||
-                         probes.timeout < was.timeout;
-            if (other || probes.check_command != was.check_command) services_.doubt_check(wanted.name, out);
-            if (!probes.ready_command.empty() && (other || probes.ready_command != was.ready_command))
-                services_.doubt_ready_command(wanted.name, out);
+            const auto untried =
+                untried_after(settings_of(now_, held), wanted, config.variables != now_.config.variables);
+            if (untried.check) services_.doubt_check(wanted.name, out);
+            if (untried.ready) services_.doubt_ready_command(wanted.name, out);
         }
     }
     bool other_parts = parts_of(config) != parts_of(now_.config);
@@ -429,7 +426,6 @@ time_point runner::deadline() const {
 // A step that hangs looks like any other. After a while the status says what it waits for.
 void runner::tell_if_slow(time_point at) {
     constexpr duration worth_a_word{30'000'000};
-    constexpr duration in_a_change{1'500'000};
     bool waits = now_.phase != runner_phase::over;
     const auto* first = waits && !under_way_.empty() ? &under_way_.front() : nullptr;
     // The end of a service has a time limit. But the package must not pass for well while a wanted service is missing.
@@ -441,7 +437,8 @@ void runner::tell_if_slow(time_point at) {
     if (auto request = first != nullptr ? first->request : request_id{};
         request != slow_step_ || (slow_told_ && !request)) {
         slow_step_ = request;
-        slow_at_ = request ? at + (missing.empty() && untried.empty() ? worth_a_word : in_a_change) : never;
+        slow_at_ =
+            request ? at + (missing.empty() && untried.empty() ? worth_a_word : policy::slow_in_a_change) : never;
         if (slow_told_ && !untried.empty())
             slow_at_ = request ? at : never;  // the warning has no gap between two steps
         else if (std::exchange(slow_told_, false) && waits)

@@ -12,6 +12,7 @@
 #include "model/node_changes.hpp"
 #include "model/parts.hpp"
 #include "model/rules/check.hpp"
+#include "model/syntax/changes.hpp"
 #include "model/syntax/print.hpp"
 #include "policy/next_nodes.hpp"
 
@@ -102,19 +103,6 @@ void refuse_ending_script(const cluster::state& now, const package_config& packa
                 is_script(row.kind) ? cluster::still_there(now, package.name, std::string(row.label) + path) : "";
             !text.empty())
             return checking::add_error(found, package.where, "package_name", std::move(text));
-}
-
-// True for a change that a running package tries without harm, while a mistake in it would fail a start.
-bool needs_a_trial(const package_config& before, const package_config& after) {
-    for (const auto& was : before.services)
-        for (const auto& wanted : after.services) {
-            if (wanted.name != was.name) continue;
-            const bool is_other = before.variables != after.variables || wanted.probes.timeout < was.probes.timeout;
-            for (auto command : {&service_probes::check_command, &service_probes::ready_command})
-                if (!(wanted.probes.*command).empty() && (is_other || wanted.probes.*command != was.probes.*command))
-                    return true;
-        }
-    return !parts_only_in(after, before).empty();
 }
 
 void warn_of_short_limit(const package_config& package, const char* keyword, std::optional<duration> limit,
