@@ -3,6 +3,7 @@ add_executable(test_policy
   explain_test.cpp
   fence_test.cpp
   forecast_test.cpp
+  next_nodes_test.cpp
   placement_test.cpp
   planner_test.cpp
   power_test.cpp

@@ -8,59 +8,10 @@
 #include "policy/decide.hpp"
 #include "policy/next_nodes.hpp"
 #include "policy/start_in_doubt.hpp"
-#include "policy_lab.hpp"
+#include "protection_lab.hpp"
 
 using namespace mainstay;
 using namespace mainstay::small;
-
-namespace {
-
-std::string text(const std::string& stonith, const std::string& extra = "", const std::string& more = "") {
-    auto out = "cluster_name lab\n" + extra + "\n";
-    for (int i = 1; i <= 3; ++i) {
-        auto number = std::to_string(i);
-        out += "node_name n" + number + "\n";
-        out += "  network_interface eth0\n    heartbeat_ip 10.77.0." + number + "/24\n";
-        out += "  network_interface eth1\n    heartbeat_ip 10.78.0." + number + "/24\n";
-        if (i > 1) out += "  power_source ups\n";
-    }
-    out += stonith + "event_name ups\n  event_plugin ups-nut\n" + more;
-    return out + "package_name web\n  node_name n1\n  node_name n2\n  run_script /bin/true\n  halt_script /bin/true\n";
-}
-
-const std::string strip = "stonith_name strip\n  stonith_plugin stonith-exec\n";
-const std::string two_strips = strip + "stonith_name other\n  stonith_plugin stonith-exec\n";
-
-struct situation {
-    explicit situation(const std::string& configuration) : lab(configuration) {
-        lab.run("web", n1);
-        now.self = n1;
-        now.present = now.voters = {n1, n2, n3};
-        for (const auto* link : {"eth0", "eth1"}) now.heard_on[link] = {n1, n2, n3};
-    }
-    void gone(node_id node) {
-        now.present.erase(node);
-        for (auto& [link, heard] : now.heard_on) heard.erase(node);
-    }
-    void fence_came_to(node_id target, cluster::fence_outcome outcome) {
-        lab.ask_fence(target);
-        cluster::fence_result result;
-        result.id = lab.state.fence_ids;
-        result.outcome = outcome;
-        CHECK(lab.say(result).accepted);
-    }
-    // "n1 ok", "eth0: why", one a line.
-    [[nodiscard]] std::string told() const {
-        std::string out;
-        for (const auto& item : policy::single_faults(lab.state, now))
-            out += item.name + (item.why.empty() ? " ok\n" : ": " + item.why + "\n");
-        return out;
-    }
-    cluster_lab lab;
-    policy::standing now;
-};
-
-}  // namespace
 
 TEST_CASE("all is well: every node and link may fail, a device that nothing stands in for may not") {
     CHECK(situation(text(two_strips)).told() ==
@@ -452,53 +403,6 @@ TEST_CASE("a standby with a stray server is no protection for a package that mou
     CHECK(s.told().starts_with(mounts ? "n1: web would go to n2, where its stray server" : "n1 ok"));
 }
 
-TEST_CASE("a package is not moved away from one that needs it and can't follow") {
-    situation s(text(two_strips) + "package_name app\n  dependency_name d\n  dependency_condition web = UP\n");
-    s.lab.run("app", n1);
-    s.lab.state.packages.at("web").switching = GENERATE(true, false);
-    const cluster::package_move move{.package = "web", .node = GENERATE(as<std::string>{}, "n2", "")};
-    CHECK(policy::against_sending(s.lab.state, move).empty());
-    SECTION("switched off") { s.lab.say(cluster::package_switching{"app", "n2", false}); }
-    SECTION("unfit") { s.lab.state.alarms["app program_missing n2"].text = "nginx is masked"; }
-    CHECK_THAT(policy::against_sending(s.lab.state, move), Catch::StartsWith("package app could not follow web"));
-}
-
-TEST_CASE("what holds for a moved package also holds for one that it takes along") {
-    const std::string needs_web = "  dependency_name d\n  dependency_condition web = UP\n";
-    situation s(text(two_strips) + "package_name app\n" + needs_web + "package_name top\n  priority 1\n" + needs_web);
-    for (const char* name : {"app", "top"}) s.lab.run(name, n1);
-    auto refusal = [&s] { return policy::against_sending(s.lab.state, cluster::package_move{"top", "n2"}); };
-    REQUIRE(refusal().empty());
-    REQUIRE_FALSE(policy::is_likely_to_fail_on(s.lab.state, "top", n2));
-    SECTION("the move itself starts the moved one") {
-        s.lab.state.packages.at("top").switching = false;
-        CHECK(refusal().empty());
-    }
-    SECTION("another user of it has its switching off") {
-        s.lab.state.packages.at("app").switching = false;
-        CHECK_THAT(refusal(), Catch::StartsWith("package app needs web"));
-    }
-    SECTION("another user of it can't follow") {
-        s.lab.say(cluster::package_switching{"app", "n2", false});
-        CHECK_THAT(refusal(), Catch::StartsWith("package app could not follow web"));
-    }
-    SECTION("its start is in doubt") {
-        s.lab.state.alarms["part web/service x"].text = "package web on n1: service not started: exit 1";
-        CHECK_THAT(refusal(), Catch::StartsWith("package web did not take"));
-        CHECK(policy::is_likely_to_fail_on(s.lab.state, "top", n2));
-    }
-}
-
-TEST_CASE("a halted cluster is not started beside a stray server") {
-    situation s(text(two_strips));
-    REQUIRE(s.lab.say(cluster::cluster_admin{.run = false}).accepted);
-    REQUIRE(s.lab.report("web", cluster::report::halted).accepted);
-    const cluster::cluster_admin run{.run = true};
-    CHECK(policy::against_sending(s.lab.state, run).empty());
-    s.lab.state.alarms["web stray_part n2"].text = "resource r (systemd-unit nginx) is running";
-    CHECK_THAT(policy::against_sending(s.lab.state, run), Catch::StartsWith("a start would make a second copy"));
-}
-
 TEST_CASE("a package that a failback is going to halt is not blamed on the loss of a node") {
     const std::string packages =
         "package_name app\n  dependency_name d\n  dependency_condition db = UP\n"
@@ -547,33 +451,6 @@ TEST_CASE("a package whose changed check has never passed is not protected") {
     CHECK(policy::against_sending(s.lab.state, move).starts_with("package web has not passed"));  // it may hang
     s.lab.state.alarms.begin()->second.text += std::string(cluster::and_has_failed) + ": exit 7";
     CHECK(policy::against_sending(s.lab.state, move).starts_with("package web fails a check"));
-}
-
-TEST_CASE("neither a failback nor the move of another package halts one that could not start again") {
-    situation s(text(two_strips) +
-                "package_name db\n  node_name n2\n  node_name n1\n  failback_policy automatic\n  priority 1\n  "
-                "external_script /x\n"
-                "package_name app\n  node_name n1\n  node_name n2\n  external_script /x\n  dependency_name d\n  "
-                "dependency_condition db = UP\n");
-    s.lab.run("db", n1);
-    s.lab.run("app", n1);
-    REQUIRE(policy::plan(s.lab.state).find("db")->where == n2);
-    const std::string name = GENERATE("db", "app");
-    s.lab.state.alarms["part " + name + "/service s"].text = "package " + name + " on n1: service not started: exit 1";
-    CHECK(policy::plan(s.lab.state).find("db")->where == n1);
-    CHECK(policy::against_sending(s.lab.state, cluster::package_move{.package = "db", .node = "n2"})
-              .starts_with("package " + name));
-}
-
-TEST_CASE("a package is not moved while its node lacks a script that the halt would call") {
-    situation s(text(two_strips) + "  external_script /p/ext\n");
-    const cluster::package_move move{.package = "web", .node = "n2"};
-    auto& alarm = s.lab.state.alarms["web program_missing n1"].text;
-    alarm = "node n1 could not run package web: /p/server is missing on n1";
-    CHECK(policy::against_sending(s.lab.state, move).empty());
-    alarm = "node n1 could not run package web: /p/ext is missing on n1";
-    CHECK(policy::against_sending(s.lab.state, move).ends_with("the package would run nowhere"));
-    CHECK(policy::is_likely_to_fail_on(s.lab.state, "web", n2));  // so no failback goes there either
 }
 
 TEST_CASE("a package that has got a generic resource which nobody sets is not protected") {
@@ -766,42 +643,11 @@ TEST_CASE("an address conflict counts only while the node that has seen it is up
     CHECK_FALSE(cluster::is_unfit(s.lab.state, "web", n2));
 }
 
-TEST_CASE("a halt does not release a failback that would leave another package down") {
-    const std::string needs_db = "  dependency_name d\n  dependency_condition db = UP\n";
-    situation s(text(two_strips) +
-                "package_name db\n  node_name n2\n  node_name n1\n  failback_policy automatic\n  priority 2\n"
-                "package_name top\n  priority 1\n" +
-                needs_db + "package_name app\n" + needs_db);
-    for (const char* name : {"db", "top", "app"}) s.lab.run(name, n1);
-    const cluster::package_halt_asked halt{"top"};
-    CHECK(policy::against_sending(s.lab.state, halt).empty());
-    CHECK(policy::side_effects(s.lab.state, halt).size() == 2);
-    s.lab.say(cluster::package_switching{"app", "n2", false});
-    CHECK_THAT(policy::against_sending(s.lab.state, halt), Catch::StartsWith("package db would go to n2 at once"));
-    CHECK_THAT(policy::against_sending(s.lab.state, cluster::package_halt_asked_on{"top", "n1"}),
-               Catch::EndsWith("hactl package pin db n1"));
-    CHECK(policy::against_sending(s.lab.state, cluster::package_halt_asked{"app"}).empty());
-}
-
-TEST_CASE("an enable tells of the package that has to make room") {
-    const std::string heavy = "  node_name n2\n  weight_name load\n  weight_value 5\n";
-    auto all = text(two_strips) + "package_name batch\n" + heavy + "package_name db\n  priority 1\n" + heavy;
-    all.insert(all.find("node_name n3\n"), "  capacity_name load\n  capacity_value 5\n");
-    situation s(all);
-    s.lab.say(cluster::package_switching{"db", "", false});
-    s.lab.run("batch", n2);
-    const auto lines = policy::side_effects(s.lab.state, cluster::package_switching{"db", "", true});
-    REQUIRE(lines.size() == 1);
-    CHECK_THAT(lines.front(), Catch::StartsWith("package batch is halted"));
-}
-
-TEST_CASE("a package is not moved if one that needs it from another node would not start again") {
-    situation s(text(two_strips) +
-                "package_name app\n  node_name n3\n  dependency_name d\n  dependency_condition web = UP\n"
-                "  dependency_location any_node\n");
-    s.lab.run("app", n3);
-    const cluster::package_move move{"web", "n2"};
-    CHECK(policy::against_sending(s.lab.state, move).empty());
-    s.lab.state.alarms["app program_missing n3"].text = "nginx is masked";
-    CHECK_THAT(policy::against_sending(s.lab.state, move), Catch::Contains("would not start again"));
+TEST_CASE("a package whose new script has not ended yet is not protected") {
+    situation s(text(two_strips));
+    auto& warning = s.lab.state.alarms["part web/step"].text;
+    warning = "package web on n1: change takes long: it waits for /p/a";
+    CHECK(s.told().starts_with("n1 ok"));
+    warning += policy::which_is_new;
+    CHECK(s.told().starts_with("n1: web has a new part that has never started"));
 }
