@@ -145,6 +145,7 @@ class Service(MachinesCase):
 
     def test_a_restart_of_the_network_switches_no_node_off(self):
         self.form_as_the_readme_says(networks=2)
+        self.until("node1", "cat /proc/sys/net/ipv4/conf/eth0/arp_evict_nocarrier || echo 0", "0\n")  # Linux 5.16
         self.on("node1", "ip address flush dev eth0; ip link set eth0 down; sleep 0.3")
         self.on("node1", "ip link set eth0 up; ip address add 10.77.0.1/24 dev eth0")
         self.until("node2", "hactl history | grep -q 'put back' || hactl explain web | grep -q 'generation 2' "
