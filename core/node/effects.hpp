@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -30,7 +31,8 @@ public:
 
     template <class Output>
     void add(Output item) {
-        if (out_.empty()) out_.reserve(4);  // a turn's usual few
+        if (std::is_same_v<Output, run_process> && resets_) return;  // a reset takes a moment, and nothing starts in it
+        if (out_.empty()) out_.reserve(4);                           // a turn's usual few
         out_.emplace_back(std::move(item));
     }
     [[nodiscard]] request_id new_request() { return request_id{next_++}; }
