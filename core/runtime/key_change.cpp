@@ -29,8 +29,13 @@ std::string with_commas(const std::vector<std::string>& names) {
 // That file names the key that was in use when key.next was stored.
 std::string predecessor_file(const std::string& next_file) { return next_file + ".after"; }
 
+// That file names the key in key.next, if the cluster uses that key and the key file could not be replaced.
+std::string use_file(const std::string& next_file) { return next_file + ".used"; }
+
 void remove_next(const std::string& next_file) {
-    if (::unlink(next_file.c_str()) == 0 || errno == ENOENT) ::unlink(predecessor_file(next_file).c_str());
+    if (::unlink(next_file.c_str()) != 0 && errno != ENOENT) return;
+    ::unlink(predecessor_file(next_file).c_str());
+    ::unlink(use_file(next_file).c_str());
 }
 
 // A node can miss the end of a change, and get a later key by hand. Its key.next must not be accepted then.
@@ -50,6 +55,14 @@ duration age_of(const std::string& file) {
 
 }  // namespace
 
+bool is_key_file_retired(const std::string& key_file) {
+    const auto next_file = key_file + ".next";
+    const auto key = secret::read_key_file(key_file);
+    const auto next = secret::read_key_file(next_file);
+    return key && next && !is_outdated(next_file, key_file, *key) &&
+           read_text(use_file(next_file)).text == secret::name_of(*next);
+}
+
 result<cluster_keys> read_cluster_keys(const std::string& config_dir) {
     auto key = secret::read_key_file(config_dir + "/key");
     if (!key) return tl::make_unexpected(key.error());
@@ -62,13 +75,15 @@ result<cluster_keys> read_cluster_keys(const std::string& config_dir) {
     }
     auto read = secret::read_key_file(next);
     if (!read) return tl::make_unexpected(read.error());
+    if (is_key_file_retired(config_dir + "/key")) return cluster_keys{*read, {}};
     out.next = *read;
     out.next_age = age_of(next);
     return out;
 }
 
 std::string unfinished_key_change(const std::string& config_dir) {
-    if (age_of(config_dir + "/key.next") < std::chrono::seconds(30)) return {};
+    if (age_of(config_dir + "/key.next") < std::chrono::seconds(30) || is_key_file_retired(config_dir + "/key"))
+        return {};
     return "a change of the cluster's key was not finished on this node, so the former key may still count. When all "
            "nodes are up, run hactl cluster key new again";
 }
@@ -101,8 +116,10 @@ void key_change::heard(const key_news& item) {
         if (store_key_in_use()) remove_next(next_file());
     } else if (auto kept = keep(); !kept) {
         if (auto key = secret::read_key_file(next_file())) in_use_ = secret::name_of(*key);
-        log_("error", "others use the cluster's new key, and so does this node until it restarts: " +
-                          kept.error().message + "; copy " + file_ + " from another node");
+        const auto noted = write_private_file(use_file(next_file()), in_use_);
+        log_("error", std::string("others use the cluster's new key, and so does this node") +
+                          (noted ? "" : " until it restarts") + ": " + kept.error().message + "; copy " + file_ +
+                          " from another node");
     }
 }
 

@@ -14,6 +14,9 @@ namespace mainstay::runtime {
 // meant to follow another key.
 [[nodiscard]] result<cluster_keys> read_cluster_keys(const std::string& config_dir);
 
+// True if the file still has the former key, because it could not be replaced. Then only `key.next` counts.
+[[nodiscard]] bool is_key_file_retired(const std::string& key_file);
+
 // Returns a warning if `key.next` is older than any change that is still under way. Else empty.
 [[nodiscard]] std::string unfinished_key_change(const std::string& config_dir);
 

@@ -9,6 +9,7 @@
 #include <memory>
 #include <utility>
 
+#include "runtime/key_change.hpp"
 #include "runtime/plugin/loader.hpp"
 #include "runtime/store.hpp"
 #include "runtime/stray_services.hpp"
@@ -39,7 +40,12 @@ std::string against_key_file(const std::string& file, const std::string& key_in_
     auto key = secret::read_key_file(file);
     if (!key) return "the service of this node could not start again: " + key.error().message;
     if (secret::name_of(*key) == key_in_use) return {};
-    // service-steps looks for these words before an upgrade.
+    // service-steps looks for the first words of these two before an upgrade.
+    if (is_key_file_retired(file))
+        return fmt::format(
+            "{0} is not the key that this daemon uses, because it could not be replaced. Remove the cause, then: mv "
+            "{0}.next {0}",
+            file);
     return file +
            " is not the key that this daemon uses, and the next daemon takes it. If the cluster has the former key, "
            "copy that back from another node";

@@ -153,7 +153,7 @@ class NewKey(Services):
 
     def said(self, node, text):
         with open(self.lab.path(node, "/var/log/mainstay/mainstayd.log"), errors="replace") as log:
-            return text in log.read()
+            return log.read().count(text)
 
     def two_at_once(self, other):
         """All nodes have the same key in the end. On a busy machine the first change is over before the second."""
@@ -209,6 +209,13 @@ class NewKey(Services):
         self.lab.run("node2", "mount", "--bind", file, file)
         self.lab.hactl("node1", "cluster", "key", "new")
         self.lab.wait("node2 warns", lambda: "is not the key that this daemon uses" in str(self.lab.status("node2")))
+        # Its next daemon must not begin with the former key, or it would let in who has only that.
+        follows = self.said("node2", "others use the cluster's new key")
+        joined = len(self.kinds("node3", kind="node_joined"))
+        self.lab.kill("node2", "mainstayd")
+        self.lab.wait("its next daemon is in", lambda: len(self.kinds("node3", kind="node_joined")) > joined)
+        self.lab.wait_nodes({n: "running" for n in self.lab.names})
+        self.assertEqual(self.said("node2", "others use the cluster's new key"), follows)
         self.lab.run("node2", "umount", "-l", file)
         self.lab.run("node2", "mv", file + ".next", file)
         self.lab.wait("all have the same key", lambda: len(set(self.keys().values())) == 1)
