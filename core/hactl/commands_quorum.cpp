@@ -118,6 +118,36 @@ bool may_cut_packages(const context& c, const std::string& node, const json& pla
     return c.around.ask("Switch " + node + " off? [y/N] ", false).starts_with('y');
 }
 
+// A forecast that can't be made holds nothing up: the command itself then says what is wrong.
+json plan_of_fence(const context& c, const std::string& node) {
+    return c.given.force ? json() : ask_daemon(c, "node.fence", {{"node", node}, {"plan", true}}).value_or(json());
+}
+
+std::string against_fence(const std::string& node, const json& plan) {
+    if (auto stopped = text_of(plan, "stopped"); !stopped.empty())
+        return "the cluster would stop without " + node + " (" + stopped +
+               "). Bring the other nodes back first. To switch it off all the same: --force";
+    const auto why = text_of(plan, "relays");
+    return why.empty() ? why : why + ". Repair the network first. To switch it off all the same: --force";
+}
+
+// Somebody may fence another node at the same moment, so the fence counts only while its plan holds. But a cluster that
+// changes all the time must not keep it off: the last try has no such condition.
+reply<json> fence_as_planned(const context& c, const std::string& node, const json& asked) {
+    constexpr int last_try = 4;
+    for (int tries = 1;; ++tries) {
+        const auto plan = plan_of_fence(c, node);
+        auto wrong = against_fence(node, plan);
+        if (wrong.empty() && tries == 1 && !may_cut_packages(c, node, plan)) wrong = "nothing was changed";
+        if (!wrong.empty()) return tl::make_unexpected(call_error{exit_code::refused, wrong, {}});
+        auto params = asked;
+        const auto id = tries < last_try && c.given.plan_id.empty() ? text_of(plan, "plan_id") : "";
+        if (!id.empty()) params["plan_id"] = id;
+        auto fenced = perform(c, "node.fence", std::move(params));
+        if (fenced || id.empty() || fenced.error().message.find(id) == std::string::npos) return fenced;
+    }
+}
+
 }  // namespace
 
 exit_code proof(context& c) {
@@ -146,18 +176,13 @@ exit_code timing(context& c) {
 exit_code node_fence(context& c) {
     using namespace std::chrono_literals;
     const auto& node = c.given.words.at(0);
-    // A forecast that can't be made holds nothing up: the command itself then says what is wrong.
-    auto plan = c.given.force ? json() : ask_daemon(c, "node.fence", {{"node", node}, {"plan", true}}).value_or(json());
-    if (auto stopped = text_of(plan, "stopped"); !stopped.empty())
-        return refuse(c, "the cluster would stop without " + node + " (" + stopped +
-                             "). Bring the other nodes back first. To switch it off all the same: --force");
-    if (auto why = text_of(plan, "relays"); !why.empty())
-        return refuse(c, why + ". Repair the network first. To switch it off all the same: --force");
     json asked{{"node", node}};
     if (!c.given.device.empty()) asked["device"] = c.given.device;
-    if (c.given.plan) return act(c, "node.fence", asked);
-    if (!may_cut_packages(c, node, plan)) return refuse(c, "nothing was changed");
-    auto fenced = perform(c, "node.fence", asked);
+    if (c.given.plan) {
+        const auto wrong = against_fence(node, plan_of_fence(c, node));
+        return wrong.empty() ? act(c, "node.fence", asked) : refuse(c, wrong);
+    }
+    auto fenced = fence_as_planned(c, node, asked);
     // The leader calls a proof broken when it still hears the node after twice the member_timeout.
     auto known = fenced ? begin_change(c) : tl::make_unexpected(fenced.error());
     auto watched = known ? 2 * known->before.cluster.member_timeout + 2s : 0us;

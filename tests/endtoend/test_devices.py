@@ -2,10 +2,20 @@
 import os
 import unittest
 
-from cluster import PROGRAMS, Cluster, cluster_text, echo_package
+from cluster import PROGRAMS, Cluster, cluster_text, echo_package, program
 from lab import LabError, wait
 from mainstay_case import MainstayCase
 from portal import STRIP
+
+
+class TwoFencesAtOnce(MainstayCase):
+    options = {"extra": "tie_break none\nfence_action off"}
+
+    def test_the_second_does_not_end_the_quorum(self):
+        self.lab.wait_all_vote()
+        both = '"$0" node fence node2 & "$0" node fence node3; wait'
+        self.assertIn("the cluster would stop", self.lab.run("node1", "sh", "-c", both, program("hactl")).stderr)
+        self.assertEqual(self.kinds("node1").count("node_fenced"), 1)
 
 
 class SerialCable(MainstayCase):
