@@ -19,6 +19,9 @@ void node_clock::take_times(const timings& newer, log_index applied) {
     auto former = std::exchange(times, newer);
     if (times.lease != former.lease || times.member_timeout != former.member_timeout) times_since = at.now;
     if (times.member_timeout < former.member_timeout) {
+        // A node may miss two changes in a row, until the alarm log_stalled forbids the second.
+        const bool is_second = at.now < paced_since + 4 * former.member_timeout;
+        former_gap = std::max(2 * former.heartbeat_interval, is_second ? former_gap : duration{0});
         paced_since = at.now + 2 * former.heartbeat_interval;
         paced_from = applied;
     }

@@ -15,10 +15,11 @@ struct node_clock {
     time_point judge_after = time_point::min();  // until then this node declares nobody lost and fences nobody
     timings times;                               // follows from the state, so it is not saved
     time_point times_since;                      // the lease and member_timeout have been the same since then
-    // After member_timeout was lowered: all beats come at the new pace from `paced_since` on, and already now from the
-    // nodes that have committed the entry `paced_from`.
+    // After member_timeout was lowered: beats come at the new pace from the nodes that have committed the entry
+    // `paced_from`. As a rule all have it at `paced_since`.
     time_point paced_since = time_point::min();
     log_index paced_from;
+    duration former_gap{0};  // a node that has missed that entry may be silent for so long
     // After the heartbeat interval was raised: a node that has missed the entry `slowed_from` still expects beats at
     // the former interval. 0 = all have that entry.
     duration former_interval{0};
@@ -35,8 +36,8 @@ struct node_clock {
     [[nodiscard]] wall_time wall_clock_of(node_id other) const;
     [[nodiscard]] consensus::timing of_raft() const;
 
-    MAINSTAY_FIELDS(at, started_at, judge_after, times_since, paced_since, paced_from, former_interval, slowed_from,
-                    ahead)
+    MAINSTAY_FIELDS(at, started_at, judge_after, times_since, paced_since, paced_from, former_gap, former_interval,
+                    slowed_from, ahead)
 };
 
 // After this time a silent node is surely written down as lost, even if it was the leader. A new leader waits before it

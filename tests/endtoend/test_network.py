@@ -81,6 +81,25 @@ class OwnLinksDown(NetworkCase):
         self.check_safety()
 
 
+class MissedTimeout(NetworkCase):
+    options = {"member_timeout": "20s", "extra": "daemon_restart_time 10s"}
+
+    def test_a_node_that_misses_a_lower_timeout_is_judged_by_its_former_pace(self):
+        self.lab.wait_all_vote()
+        leader = self.leader()
+        slow = [n for n in self.lab.names if n != leader][-1]
+        # The fault begins with `validate`, which is the last step of the check. Else the change would be refused.
+        self.lab.write(slow, "/var/drop", "#!/bin/sh\nnft 'add table ip t; add chain ip t i { type filter hook input "
+                       "priority 0; }; add rule ip t i udp dport 405 ip length gt 300 drop'\n", 0o755)
+        self.lab.write(leader, "/etc/mainstay/packages/drop.conf",
+                       f"package_name drop\nnode_name {slow}\nexternal_script /var/drop\n")
+        self.lab.write(leader, "/etc/mainstay/cluster.conf", self.lab.text.replace("timeout 20s", "timeout 1s"))
+        self.lab.hactl(leader, "cluster", "apply", *self.lab.files(leader))
+        self.prober.wait_served(5000)
+        self.assertNotIn("node_lost", self.kinds(leader))
+        self.assertRegex(self.lab.hactl(slow, "timing").stdout, "member timeout +20s")
+
+
 class PoorLinks(NetworkCase):
     def test_a_large_change_over_slow_links(self):
         """All pieces at once would overflow the short queue each time, and make the beats late in the deep one."""

@@ -34,6 +34,14 @@ void note_watchdogs(turn& now) {
     }
 }
 
+// After the timeout was lowered, no node is declared lost because it still beats at the former pace.
+time_point former_pace_ends(const view& now, node_id id, boot_id boot) {
+    const auto* peer = now.heard.find(id);
+    if (peer == nullptr || peer->boot != boot) return now.clock.paced_since;
+    if (peer->last.commit >= now.clock.paced_from) return time_point::min();
+    return std::max(now.clock.paced_since, peer->heard + now.clock.former_gap);
+}
+
 // Raises the level when all nodes can read a newer one (D2). It waits until no entry is on its way, so that no life
 // with older software is overlooked.
 void raise_feature_level(turn& now) {
@@ -210,10 +218,7 @@ policy::view leader::look(const view& now, time_point& look_again) const {
     auto limit = now.times.member_timeout;
     auto together = std::max(together_since(now), now.clock.started_at) + limit;
     for (const auto& [id, item] : now.state.nodes) {
-        // After the timeout was lowered, no node is declared lost because it still beats at the former pace.
-        const auto* peer = now.heard.find(id);
-        bool paced = peer != nullptr && peer->boot == item.boot && peer->last.commit >= now.clock.paced_from;
-        auto judge_after = paced ? now.clock.judge_after : std::max(now.clock.judge_after, now.clock.paced_since);
+        auto judge_after = std::max(now.clock.judge_after, former_pace_ends(now, id, item.boot));
         bool unseen = item.status == cluster::node_status::unseen;
         if (unseen && founders_come(now)) seen.founders_come_until = now.self.founded_at + limit;
         if (id == now.self.id) {
