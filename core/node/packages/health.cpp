@@ -69,6 +69,9 @@ repair health::seen_repair(const situation& now) const {
     auto most = repair::none;
     for (const auto& held : now.parts) {
         if (held.restarting) return repair::under_way;
+        if (held.what.kind == part_kind::address)
+            if (auto known = seen_.find(name_of(held.what)); known != seen_.end() && known->second.gone)
+                most = repair::likely;
         auto found = held.what.kind == part_kind::resource ? seen_.find(held.what.name) : seen_.end();
         if (found == seen_.end()) continue;
         const auto& seen = found->second;
@@ -83,10 +86,12 @@ void health::look_at_addresses_soon(time_point at) {
     look_at_addresses_ = std::min(look_at_addresses_, at + look_soon_after);
 }
 
+// An address that is gone has its looks already, a second apart. More looks would use up its tries too fast.
 void health::look_at_addresses(situation& now, effects& out) {
     look_at_addresses_ = never;
     for (const auto& held : now.parts)
-        if ((held.what.kind == part_kind::address || held.what.kind == part_kind::script_address) && may_look(held))
+        if ((held.what.kind == part_kind::address || held.what.kind == part_kind::script_address) && may_look(held) &&
+            !seen_[name_of(held.what)].gone)
             looks_[now.call(held, "status", out)] = name_of(held.what);
 }
 

@@ -29,6 +29,7 @@ public:
     void look_soon() { look_soon_ = true; }
     void look_now(time_point at);
     void look_at_addresses_soon(time_point at);
+    void look_at_addresses_now(time_point at) { look_at_addresses_ = at; }
     // The plugin of this resource has seen it end.
     void resource_ended(situation& now, const std::string& name, time_point at);
     // An address could not be put back. False if that has happened too often.

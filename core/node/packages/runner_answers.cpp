@@ -64,6 +64,9 @@ void append_failure(std::string& all, const std::string& more) { all += (all.emp
 bool runner::process_ended(const process_exited& exit, time_point at, effects& out) {
     const auto* done = under_way(exit.request);
     note_repair(at);
+    // A check may fail because an address was taken away. That has to be known before the next one counts.
+    if (now_.runs() && services_.is_check(exit.request) && (exit.code != 0 || exit.timed_out))
+        health_.look_at_addresses_now(at);
     if (services_.process_ended(now_, exit, at, out)) {
         if (done != nullptr) step_ended(exit.request, {}, out);
         judge_services(out);

@@ -554,6 +554,12 @@ bool services::are_unsettled(time_point at) const {
     });
 }
 
+bool services::is_check(request_id process) const {
+    return std::any_of(all_.begin(), all_.end(), [process](const auto& each) {
+        return each.second.watch.command() == process && !each.second.watch.runs_ready_command();
+    });
+}
+
 bool services::is_on_trial(const std::string& name) const {
     auto found = all_.find(name);
     return found != all_.end() && found->second.on_trial;

@@ -50,6 +50,7 @@ public:
     void doubt_all(const situation& now, effects& out);
     // The service is added to a package that runs well without it. Its end fails nothing until it has stayed up once.
     void put_on_trial(const std::string& name) { all_[name].on_trial = true; }
+    [[nodiscard]] bool is_check(request_id process) const;
     [[nodiscard]] bool is_on_trial(const std::string& name) const;
     [[nodiscard]] bool has_failed_trial(const std::string& name) const;
     // SG 4.5: a service that ended during a script of the start has failed when that script is over.

@@ -472,3 +472,21 @@ TEST_CASE("a syntax error in a check ends no server") {
     lab.ends("run check:s", 2, false, "/ask: 7: arithmetic expression: expecting primary");
     CHECK_THAT(lab.told(), Contains("failed check 1"));
 }
+
+TEST_CASE("a check that fails while an address is away does not count") {
+    auto config = db_package();
+    config.addresses = web_package().addresses;
+    config.services.front().probes.ready_command.clear();
+    config.services.front().probes.tries = 2;
+    answers_lab lab(config);
+    lab.run();
+    lab.pass(0);
+    lab.check(1);
+    REQUIRE(lab.pass(0) == words{"status address"});
+    const bool is_away = GENERATE(true, false);
+    lab.answer("status address", is_away ? call_outcome::not_running : call_outcome::ok);
+    lab.pass(10);
+    lab.ends("run check:s", 1);
+    lab.pass(0);
+    CHECK((lab.told().find("does not count") != std::string::npos) == is_away);
+}
