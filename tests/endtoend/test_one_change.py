@@ -216,7 +216,7 @@ class OneChange(MainstayCase):
                               "/var/two.conf", check=False)
         self.lab.run("node1", "rm", "-r", "/run/systemd/system")
         self.assertIn("one.service has PartOf=two.service", done.stdout + done.stderr)
-        self.assertIn("two.service has Conflicts=one.service", done.stdout + done.stderr)
+        self.assertIn("error: resource_param: two.service has Conflicts=one.service", done.stdout + done.stderr)
         self.assertIn("two.service has RefuseManualStop=yes on node1", done.stdout + done.stderr)
 
     def report(self):

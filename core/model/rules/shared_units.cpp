@@ -47,8 +47,8 @@ bool never_meet(const configuration& config, const named_program& one, const nam
                one.nodes.end();
 }
 
-// `tie` is a line of the unit of `item`, or of a part, that names the unit of `owner`. Nothing runs twice by it, so it
-// is a warning.
+// `tie` is a line of the unit of `item`, or of a part, that names the unit of `owner`. No plan knows of it, so a
+// failover may end a healthy package. It is only a warning if both packages have had these units before.
 void judge_tie(const configuration& config, const named_program& item, const std::string& tie,
                const named_program& owner, problems& found) {
     bool by_halt = !tie.starts_with("Conflicts=");
@@ -57,13 +57,13 @@ void judge_tie(const configuration& config, const named_program& item, const std
     if (tie.starts_with("PropagatesStopTo=")) std::swap(cause, victim);
     if (item.package == owner.package || never_meet(config, item, owner)) return;
     if (by_halt && findings::always_runs_beside(config, victim, cause)) return;
-    checking::add_warning(
-        found, item.where, item.keyword,
+    findings::report(
+        found, item, item.new_on == item.nodes || owner.new_on == owner.nodes,
         fmt::format("{0} has {1} (itself, or in a unit that it needs), so {2} of package {3} on the same node "
-                    "fails package {4}: give {4} a dependency with "
+                    "fails package {4}{6}: give {4} a dependency with "
                     "dependency_condition {3} = {5}, or take that line out of the unit",
                     item.path.substr(unit_prefix.size()), tie, by_halt ? "a halt" : "a start", cause, victim,
-                    by_halt ? "UP" : "DOWN"));
+                    by_halt ? "UP" : "DOWN", by_halt ? "" : ", and the other way round"));
 }
 
 void judge_alias(const named_program& item, const unit_names& names, problems& found) {
