@@ -62,7 +62,7 @@ std::vector<std::string> moves_of(const cluster::state& now, const policy::outse
         if (stays) continue;
         auto to = item.after ? "goes from " + now.node_name(item.before) + " to " + now.node_name(item.after)
                              : "is halted on " + now.node_name(item.before);
-        out.push_back("package " + item.name + " " + (item.after == item.before ? "is interrupted" : to) + ": " +
+        out.push_back("package " + item.name + " " + (item.after == item.before ? "may be interrupted" : to) + ": " +
                       item.reason);
     }
     return out;
