@@ -169,6 +169,8 @@ exit_code node_halt(context& c) {
     }
     auto risk = down.empty() ? "" : "This leaves " + down + " down. ";
     risk += doubts_in(plan);
+    if (auto why = text_of(plan, "relays"); !why.empty())
+        risk += why + ". If you then stop its service, one of them may be fenced. ";
     const auto& steps = member(plan, "entries");
     const bool fails = std::any_of(steps.begin(), steps.end(),
                                    [](const json& step) { return text_of(step, "kind") == "package_failed"; });

@@ -11,7 +11,8 @@ std::string examiner::why_apart(const std::set<node_id>& left) const {
     auto links = counting(effective_links(state_.config.cluster));
     for (node_id node : left) {
         auto part = reached_from(node, links, left);
-        if (part == left || why_not_with(part).empty()) return {};
+        // One part may go on after a split. But it would fence a healthy node, which is a second loss.
+        if (part == left || (now_.apart.empty() && why_not_with(part).empty())) return {};
     }
     return "the others would not hear each other";
 }

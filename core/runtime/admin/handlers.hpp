@@ -35,6 +35,7 @@ void package_start(admin_request& r);
 void package_halt(admin_request& r);
 void package_maintenance(admin_request& r);
 void node_run(admin_request& r);
+void node_halt(admin_request& r);
 void node_detach(admin_request& r);
 void node_fence(admin_request& r);
 void cluster_certify(admin_request& r);

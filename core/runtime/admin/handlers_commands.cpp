@@ -21,6 +21,13 @@ std::string relay_text(const admin_request& r, node_id node) {
     return needs_as_relay(r.state(), standing_of(r.core(), r.backend().links(), boot_now()), node);
 }
 
+json relays_in_plan(const admin_request& r) {
+    auto more = json::object();
+    if (auto why = r.is_true("plan") ? relay_text(r, r.state().find_node(r.text("node"))) : ""; !why.empty())
+        more["relays"] = why;
+    return more;
+}
+
 }  // namespace
 
 bool look_up_package(admin_request& r) {
@@ -103,6 +110,12 @@ void node_run(admin_request& r) {
     submit(r, cluster::node_admin{name, true});
 }
 
+void node_halt(admin_request& r) {
+    const cluster::command_body asked{cluster::node_admin{r.text("node"), false}};
+    const auto more = relays_in_plan(r);
+    more.empty() ? submit(r, asked) : plan(r, asked, more);
+}
+
 // Its daemon may end at any time afterwards.
 void node_detach(admin_request& r) {
     auto name = r.text("node");
@@ -128,10 +141,7 @@ void node_fence(admin_request& r) {
         if (!found) return r.error(refused, "node " + node + " has no fencing device " + name + others);
         r.act_as(cluster::actor_with_device(r.actor(), name));
     }
-    auto more = json::object();
-    if (auto why = r.is_true("plan") ? relay_text(r, r.state().find_node(node)) : ""; !why.empty())
-        more["relays"] = why;
-    ask_node(r, cluster::command_body{cluster::fence_node{node}}, more, json());
+    ask_node(r, cluster::command_body{cluster::fence_node{node}}, relays_in_plan(r), json());
 }
 
 // Without `confirm` it only shows what the administrator has to see first (R5).

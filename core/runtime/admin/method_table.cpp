@@ -57,8 +57,7 @@ const std::vector<admin_method> table{
 
     {"node.run", changes, full_admin, {text("node").required()},
      handlers::node_run},
-    {"node.halt", changes, full_admin, {text("node").required()},
-     [](request& r) { submit(r, cluster::node_admin{r.text("node"), false}); }},
+    {"node.halt", changes, full_admin, {text("node").required()}, handlers::node_halt},
     {"node.detach", changes, root, {text("node").required(), text("reason")}, handlers::node_detach},
     {"node.attach", changes, root, {text("node").required()},
      [](request& r) { submit(r, cluster::node_attach{r.text("node")}); }},

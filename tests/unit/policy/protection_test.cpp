@@ -140,6 +140,10 @@ TEST_CASE("two nodes that do not hear each other depend on the third, whichever 
     situation s(text(two_strips));
     s.now.apart = {{n1, n3}};
     SECTION("the third") { s.now.self = n2; }
+    SECTION("the third has no vote, so the two would break a tie") {
+        s.now.voters.erase(n2);
+        s.now.tie = cluster_config::tie::proof;
+    }
     SECTION("one of the two") {
         for (auto& [link, heard] : s.now.heard_on) heard.erase(n3);
     }
