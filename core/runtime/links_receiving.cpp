@@ -49,6 +49,7 @@ bool links::worker::read(link& from, time_point now) {
     for (int i = 0; i < datagrams_per_turn; ++i) {
         auto data = from.transport.receive(now, buffer);
         if (data.empty()) return i > 0;
+        end_former_sessions(boot_now());  // the daemon may have been stopped since `now`
         if (is_greeting(data)) {
             greeted(from, data, now);
             continue;
@@ -109,10 +110,14 @@ void links::worker::greeted(link& from, std::string_view datagram, time_point no
 
 void links::worker::about_keys(time_point now) {
     talk.tick(now);
+    end_former_sessions(now);
+}
+
+void links::worker::end_former_sessions(time_point now) {
     // What comes in short form counts for the last session that was named.
     if (sealing.goes_over(now))
         for (auto& item : list) item->sent = 0;
-    if (sealing.forgets(now)) tell.log("info", "who has only the former key is not heard any more");
+    if (sealing.forgets(now)) tell.log("info", "forgets the sessions of the former key");
 }
 
 void links::worker::take(link& from, const seals::opened& item, time_point now) {

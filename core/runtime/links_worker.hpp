@@ -69,6 +69,7 @@ struct links::link {
     duration beat_period{0};
     duration shortest_period{0};  // the core may want beats faster than the configuration says
     bool slow = false;            // short forms
+    bool is_new = true;           // no former configuration has it
     unsigned sent = 0;
     std::size_t in_turn = 0;  // the end that was greeted last, of those outside the audience
     time_point next_beat = time_point::min();
@@ -148,6 +149,7 @@ struct links::worker {
     void greet_next(link& on, const bytes* hello);
     void greet_outsider(link& on, const std::string& peer);
     void about_keys(time_point now);
+    void end_former_sessions(time_point now);
     void greeted(link& from, std::string_view datagram, time_point now);
     void take(link& from, const seals::opened& item, time_point now);
     void control(link& from, const seals::opened& item, time_point now);
@@ -158,6 +160,7 @@ struct links::worker {
                                           time_point peer_record::*what = &peer_record::heard);
     [[nodiscard]] time_point peer_record::*sign_of_life(const std::string& peer, time_point now) const;
     [[nodiscard]] bool is_dead(link& item, time_point now) const;
+    [[nodiscard]] bool comes_only_by_new_links(const std::string& peer, time_point now) const;
     void tell_faults(time_point at);
     [[nodiscard]] std::vector<link_status> status(time_point now) const;
 };

@@ -89,7 +89,7 @@ class SerialCable(MainstayCase):
 
     def test_a_new_key_needs_the_network_and_then_counts_on_the_cable(self):
         self.lab.hactl("node2", "cluster", "key", "new")
-        self.lab.wait("the former sessions have ended", lambda: "is not heard any more" in self.lab.run(
+        self.lab.wait("the former sessions have ended", lambda: "forgets the sessions" in self.lab.run(
             "node1", "cat", "/var/log/mainstay/mainstayd.log").stdout)
         self.lab.wait_cable_free("node1", "node2")
         self.lab.split(["node1"], ["node2", "node3"])

@@ -139,7 +139,7 @@ class NewKeyOfTen(MainstayCase):
 
     def test_the_last_node_changes_the_key(self):
         self.lab.hactl("node10", "cluster", "key", "new")
-        self.lab.wait("the former sessions have ended", lambda: "is not heard any more" in self.lab.run(
+        self.lab.wait("the former sessions have ended", lambda: "forgets the sessions" in self.lab.run(
             "node9", "cat", "/var/log/mainstay/mainstayd.log").stdout)
         self.lab.hactl("node9", "cluster", "key", "new")
         self.lab.hactl("node8", "package", "move", "web", "node2")
@@ -236,7 +236,7 @@ class NewKey(Services):
         self.lab.wait("so is the offer, by the nodes that took it", lambda: self.kinds("node1", kind="key_offered"))
         idle = next(n for n in self.lab.names if n not in (serves[0], "node1"))
         self.lab.wait("only the new key counts", lambda: all(
-            self.said(n, "who has only the former key is not heard any more") for n in self.lab.names))
+            self.said(n, "forgets the sessions of the former key") for n in self.lab.names))
         self.lab.wait_nodes({n: "running" for n in self.lab.names})
 
         self.two_at_once(idle)
