@@ -22,6 +22,7 @@
 #include "model/node_changes.hpp"
 #include "model/value.hpp"
 #include "runtime/clock.hpp"
+#include "runtime/key_change.hpp"
 
 namespace mainstay::hactl {
 
@@ -74,7 +75,7 @@ private:
         return !secret.empty() && secret.size() == guest_secret_.size() &&
                sodium_memcmp(secret.data(), guest_secret_.data(), secret.size()) == 0;
     }
-    [[nodiscard]] std::string key_text() const { return runtime::read_text(c_.around.config_dir + "/key").text; }
+    [[nodiscard]] std::string key_text() const { return runtime::present_key_text(c_.around.config_dir); }
     // The texts quote what came over the network.
     void note(const std::string& text) const {
         constexpr std::size_t line_max = 1000;

@@ -12,6 +12,7 @@
 #include "hactl/setting_up.hpp"
 #include "model/node_changes.hpp"
 #include "model/value.hpp"
+#include "runtime/key_change.hpp"
 #include "runtime/own_files.hpp"
 
 namespace mainstay::hactl {
@@ -83,7 +84,7 @@ constexpr const char* key_has_changed =
 
 // The asker can make the checks take many seconds. So this is asked again before each step that has an effect.
 bool has_other_key(const context& c, const std::string& key) {
-    return runtime::read_text(c.around.config_dir + "/key").text != key;
+    return runtime::present_key_text(c.around.config_dir) != key;
 }
 
 json welcome(const context& c, const token_use& use, const configuration& config, const std::string& name,

@@ -63,6 +63,11 @@ bool is_key_file_retired(const std::string& key_file) {
            read_text(use_file(next_file)).text == secret::name_of(*next);
 }
 
+std::string present_key_text(const std::string& config_dir) {
+    const auto file = config_dir + "/key";
+    return read_text(is_key_file_retired(file) ? file + ".next" : file).text;
+}
+
 result<cluster_keys> read_cluster_keys(const std::string& config_dir) {
     auto key = secret::read_key_file(config_dir + "/key");
     if (!key) return tl::make_unexpected(key.error());

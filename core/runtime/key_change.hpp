@@ -17,6 +17,9 @@ namespace mainstay::runtime {
 // True if the file still has the former key, because it could not be replaced. Then only `key.next` counts.
 [[nodiscard]] bool is_key_file_retired(const std::string& key_file);
 
+// The text of the key file that counts.
+[[nodiscard]] std::string present_key_text(const std::string& config_dir);
+
 // Returns a warning if `key.next` is older than any change that is still under way. Else empty.
 [[nodiscard]] std::string unfinished_key_change(const std::string& config_dir);
 

@@ -8,6 +8,7 @@
 
 #include "model/syntax/parse.hpp"
 #include "runtime/key_change.hpp"
+#include "runtime/own_files.hpp"
 #include "runtime/program_files.hpp"
 #include "secret/key.hpp"
 #include "temp_dir.hpp"
@@ -79,4 +80,14 @@ TEST_CASE("a next key that was left behind counts no more when the key is replac
     REQUIRE(secret::write_key_file(dir.path + "/key", {3}));
     CHECK_FALSE(runtime::read_cluster_keys(dir.path).value().next);
     CHECK(::access((dir.path + "/key.next").c_str(), F_OK) != 0);
+}
+
+TEST_CASE("a key file that could not be replaced counts neither for a daemon nor for an invitation") {
+    temp_dir dir;
+    REQUIRE(secret::write_key_file(dir.path + "/key", {1}));
+    REQUIRE(secret::write_key_file(dir.path + "/key.next", {2}));
+    const auto before = runtime::present_key_text(dir.path);
+    REQUIRE(runtime::write_private_file(dir.path + "/key.next.used", secret::name_of({2})));
+    CHECK(runtime::present_key_text(dir.path) != before);
+    CHECK(runtime::read_cluster_keys(dir.path).value().key == secret::key{2});
 }
