@@ -79,10 +79,11 @@ std::vector<link_in_use> links_in_use(const std::vector<cluster_config>& configu
             });
             if (like != out.end()) {
                 join(*like, ends);
+                like->is_new = false;
                 continue;
             }
             link.name = free_former_name(out, link.name);
-            out.push_back({std::move(link), std::move(ends), current});
+            out.push_back({std::move(link), std::move(ends), current, current});
         }
         current = false;
     }

@@ -20,6 +20,7 @@ struct link_in_use {
     plugin_instance config;  // its name is unique among the links in use
     std::vector<link_end> ends;
     bool current = true;
+    bool is_new = true;  // only the first configuration has it
 };
 
 // Returns the links that `own` is on, those of the first configuration first. A former link may need the same socket or

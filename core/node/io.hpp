@@ -223,7 +223,8 @@ struct links_seen {
     std::vector<std::string> unlisted;  // nodes that have the cluster's key, and are in no configuration here
     std::set<std::string> quiet;        // links over which nothing has come lately
     std::set<std::string> missed;       // nodes that some link has not brought lately
-    MAINSTAY_FIELDS(unlisted, dead, links, since, reached, quiet, missed)
+    bool needs_new_ones = false;  // while links are being replaced: the former ones don't bring some node any more
+    MAINSTAY_FIELDS(unlisted, dead, links, since, reached, quiet, missed, needs_new_ones)
 };
 
 // Asks node `to` about programs of packages, at most survey_paths_max paths (survey.hpp). The answer comes as

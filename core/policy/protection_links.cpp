@@ -8,6 +8,7 @@ namespace mainstay::policy {
 
 // Two nodes that hear each other only through a third one are separated when it fails.
 std::string examiner::why_apart(const std::set<node_id>& left) const {
+    if (state_.former_links && now_.apart.empty()) return {};  // the former links may still do all the work
     auto links = counting(effective_links(state_.config.cluster));
     for (node_id node : left) {
         auto part = reached_from(node, links, left);

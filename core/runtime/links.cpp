@@ -284,6 +284,7 @@ void links::worker::configure(const wanted_links& wanted) {
         }
         if (!next || !*next) continue;
         auto& added = *list.emplace_back(std::move(*next));
+        added.is_new = item.is_new;
         added.current.clear();
         for (const auto& end : item.ends) added.current.push_back(item.current && end.current);
     }

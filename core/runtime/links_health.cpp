@@ -40,6 +40,14 @@ bool links::worker::is_dead(link& item, time_point now) const {
     return item.dead;
 }
 
+bool links::worker::comes_only_by_new_links(const std::string& peer, time_point now) const {
+    auto comes_by = [&](bool is_new) {
+        return std::any_of(list.begin(), list.end(),
+                           [&](const auto& on) { return on->is_new == is_new && has_brought(*on, peer, now); });
+    };
+    return comes_by(true) && !comes_by(false);
+}
+
 // Faults of our own links are reported at once, or this node would think that the others are dead (D5).
 void links::worker::tell_faults(time_point at) {
     node::links_seen now;
@@ -55,6 +63,8 @@ void links::worker::tell_faults(time_point at) {
             if (peer != name && is_in_audience(*item, peer) && !is_heard(peer)) now.missed.insert(peer);
     }
     now.since = since;
+    now.needs_new_ones = std::any_of(reached.begin(), reached.end(),
+                                     [&](const auto& peer) { return comes_only_by_new_links(peer, at); });
     now.reached.assign(reached.begin(), reached.end());
     for (auto& item : list)
         if (is_dead(*item, at)) now.dead.push_back(item->config.name);
@@ -62,7 +72,8 @@ void links::worker::tell_faults(time_point at) {
     std::erase_if(unlisted, [&](const auto& item) { return at - item.second > lately; });
     for (const auto& [node, when] : unlisted) now.unlisted.push_back(node);
     if (now.links == told.links && now.since == told.since && now.reached == told.reached && now.dead == told.dead &&
-        now.unlisted == told.unlisted && now.quiet == told.quiet && now.missed == told.missed)
+        now.unlisted == told.unlisted && now.quiet == told.quiet && now.missed == told.missed &&
+        now.needs_new_ones == told.needs_new_ones)
         return;
     told = now;
     tell.seen(std::move(now));

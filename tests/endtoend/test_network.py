@@ -100,6 +100,28 @@ class MissedTimeout(NetworkCase):
         self.assertRegex(self.lab.hactl(slow, "timing").stdout, "member timeout +20s")
 
 
+class FormerLinksDie(NetworkCase):
+    options = {"extra": "heartbeat_port 405"}
+
+    def test_a_change_is_not_taken_back_to_links_that_are_dead(self):
+        def drop(node, port):
+            self.lab.run(node, "nft", f"add table ip t{port}; add chain ip t{port} i {{ type filter hook input "
+                                      f"priority 0; }}; add rule ip t{port} i udp dport {port} drop")
+
+        self.lab.wait_all_vote()
+        before = self.prober.answered_by()
+        drop("node3", 407)
+        self.lab.write("node1", "/etc/mainstay/cluster.conf", self.lab.text.replace("port 405", "port 407"))
+        self.lab.hactl("node1", "cluster", "apply", *self.lab.files("node1"))
+        for node in ("node1", "node2"):
+            drop(node, 405)
+        self.prober.wait_served(7000)  # that takes longer than the 10 s of the leader's patience
+        self.assertNotIn("links_taken_back", self.kinds("node1"))
+        self.lab.run("node3", "nft", "delete table ip t407")
+        self.lab.wait("the change ends", lambda: "former ones are closed" in self.lab.hactl("node1", "history").stdout)
+        self.assertEqual(self.prober.answered_by(), before)
+
+
 class PoorLinks(NetworkCase):
     def test_a_large_change_over_slow_links(self):
         """All pieces at once would overflow the short queue each time, and make the beats late in the deep one."""

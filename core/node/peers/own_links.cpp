@@ -18,6 +18,7 @@ bool own_links::seen(turn& now, const links_seen& item) {
     unlisted_ = item.unlisted;
     quiet_links_ = item.quiet;
     missed_ = item.missed;
+    needs_new_ones_ = item.needs_new_ones;
     tell_cut_off(now, was);
     return !cut_off() && !former.empty() && (former != links_ || dead_before != dead_links_);
 }
@@ -85,7 +86,8 @@ void own_links::keep_file_links(const view& now) {
 void own_links::follow(turn& now) {
     if (!now.state.formed()) return;
     keep_file_links(now);
-    if (!now.state.former_links) links_changed_ = never;
+    // After a change was taken back, the name of a dead new link belongs to a former one again.
+    if (!now.state.former_links && std::exchange(links_changed_, never) != never) dead_links_.clear();
     if (now.state.former_links && (links_changed_ == never || links_told_.since != now.state.former_links->since))
         links_changed_ = now.at;
     auto asked = by_file_ ? by_file_since_ : log_index{};

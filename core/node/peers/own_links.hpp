@@ -15,8 +15,9 @@ public:
     bool seen(turn& now, const links_seen& item);
     void configuration_is_new() { links_news_ = true; }
     [[nodiscard]] std::size_t count() const { return links_.size(); }
-    // When the entry that replaces links was applied here; never = none is under way.
-    [[nodiscard]] time_point changed_at() const { return links_changed_; }
+    // When the entry that replaces links was applied here; never = no change is under way that could be taken back
+    // without losing a node.
+    [[nodiscard]] time_point changed_at() const { return needs_new_ones_ ? never : links_changed_; }
     // D5: all heartbeat links are down for a reason on this machine. Then this node declares nobody lost and fences
     // nobody.
     [[nodiscard]] bool cut_off() const;
@@ -35,7 +36,7 @@ public:
     void tell_dead(turn& now);
 
     MAINSTAY_FIELDS(links_, dead_links_, unlisted_, links_told_, links_changed_, links_news_, by_file_, by_file_since_,
-                    reached_since_, reached_, quiet_links_, missed_)
+                    reached_since_, reached_, quiet_links_, missed_, needs_new_ones_)
 
 private:
     void tell_cut_off(turn& now, bool was);
@@ -45,6 +46,7 @@ private:
     std::set<std::string> dead_links_;          // nothing comes over them from nodes that other links reach
     std::set<std::string> quiet_links_;         // see links_seen
     std::set<std::string> missed_;
+    bool needs_new_ones_ = false;
     std::vector<std::string> unlisted_;  // nodes that have the key and are in no configuration here
     links_wanted links_told_;            // to the edge
     time_point links_changed_ = never;
