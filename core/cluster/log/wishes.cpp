@@ -174,6 +174,8 @@ verdict wait_for_run_on(const waiting& now, const std::string& name, const std::
 std::string active_on(const state& current, const std::string& name, const package_state& item) {
     auto text = std::string(to_string(item.phase)) + " on " + current.node_name(item.owner);
     auto owner = current.nodes.find(item.owner);
+    if (current.is_detached(item.owner))
+        return "package " + name + " was " + text + ", which is detached and does not watch it";
     if (owner == current.nodes.end() || owner->second.status == node_status::up)
         return "package " + name + " is " + text + lack_in_maintenance(current, name);
     return "package " + name + " was " + text + ", which is not heard now: hactl explain " + package_of(name);
