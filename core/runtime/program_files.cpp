@@ -37,6 +37,16 @@ namespace mainstay::runtime {
 
 namespace {
 
+// False for a mount point, because the package may take that mount over.
+bool has_own_files(const std::string& directory) {
+    struct stat own {};
+    struct stat above {};
+    std::error_code unreadable;
+    return ::stat(directory.c_str(), &own) == 0 && ::stat((directory + "/..").c_str(), &above) == 0 &&
+           own.st_dev == above.st_dev &&
+           std::filesystem::directory_iterator(directory, unreadable) != std::filesystem::directory_iterator();
+}
+
 program_seen unreadable(int error) {
     bool gone = error == ENOENT || error == ENOTDIR;
     return {gone ? program_seen::kind::missing : program_seen::kind::unreadable, gone ? 0 : error, false, {}};
@@ -197,6 +207,8 @@ program_seen look_at_program(const std::string& path) {
         return {program_seen::kind::good, 0, false, own_directory_at(path.substr(place_prefix.size()))};
     if (path.starts_with(mounted_prefix))
         return as_answer({.doubt = mount_point_of(path.substr(mounted_prefix.size()))});
+    if (path.starts_with(filled_prefix))
+        return as_answer({.doubt = has_own_files(path.substr(filled_prefix.size())) ? "yes" : ""});
     if (path == machine_question) return look_at_machine();
     if (path.starts_with(named_prefix)) return look_at_named(path.substr(named_prefix.size()));
     if (path.starts_with(unit_prefix)) return look_at_unit(path.substr(unit_prefix.size()));

@@ -42,6 +42,10 @@ class Changes(MachinesCase):
             self.package("change", PACKAGE)
             self.until("node1", "hactl history", "service back halted")
             self.until("node1", "hactl status", "has not passed its check since")
+        with self.subTest("the files below a new mount"):
+            self.machines.write("node1", "/root/mount", "fs_name tmpfs\nfs_directory /var/www\nfs_type tmpfs\n")
+            said = self.refused("node1", "cat web.conf mount >b.conf; hactl package change b.conf")
+            self.assertIn("/var/www is not empty on node1", said)
         with self.subTest("an address that Linux takes for the first of its subnet"):
             self.on("node1", "hactl package halt web")
             self.assertEqual(self.on("node1", "cat /proc/sys/net/ipv4/conf/eth0/promote_secondaries"), "1\n")

@@ -122,6 +122,16 @@ void judge_disk(const named_program& item, const program_looks& looks, problems&
     }
 }
 
+void judge_hidden_files(const named_program& item, const program_looks& looks, problems& found) {
+    for (const auto& node : item.nodes)
+        if (const auto* seen = seen_on(looks, node, item);
+            seen != nullptr && seen->what == program_seen::kind::good && !seen->digest.empty())
+            report(found, item, true,
+                   item.path.substr(filled_prefix.size()) + " is not empty on " + node +
+                       ", and the mount would hide its files from the running package: halt the package for this "
+                       "change, or empty the directory");
+}
+
 void judge_subnet(const named_program& item, const program_looks& looks, problems& found) {
     for (const auto& node : item.nodes)
         if (const auto* seen = seen_on(looks, node, item); seen != nullptr && seen->what == program_seen::kind::no_file)
@@ -253,6 +263,7 @@ void judge(const named_program& program, const program_looks& looks, problems& f
     if (is_about_root_commands(program.path)) return judge_root_commands(program, looks, found);
     if (program.path.starts_with(place_prefix)) return judge_place(program, looks, found);
     if (program.path.starts_with(mounted_prefix)) return judge_disk(program, looks, found);
+    if (program.path.starts_with(filled_prefix)) return judge_hidden_files(program, looks, found);
     if (program.path.starts_with(subnet_prefix)) return judge_subnet(program, looks, found);
     if (program.path.starts_with(user_prefix)) return judge_user(program, looks, found);
     if (program.keyword == heartbeat_address) return judge_address(program, looks, found);

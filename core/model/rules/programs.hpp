@@ -67,6 +67,8 @@ inline constexpr std::string_view subnet_prefix = "subnet:";
 inline constexpr std::string_view place_prefix = "place:";
 // For an fs_name. `digest` is the directory on which that device is mounted, or disk_in_fstab.
 inline constexpr std::string_view mounted_prefix = "mounted:";
+// With a directory behind it. `digest` is not empty if a mount there would hide files.
+inline constexpr std::string_view filled_prefix = "filled:";
 inline constexpr std::string_view disk_in_fstab = "the place that /etc/fstab names";
 [[nodiscard]] std::string fstab_text(const std::string& disk, const std::string& node);
 // Three questions. The prefix alone: does the node know service_user? With NAME: does it have that user? With

@@ -60,10 +60,15 @@ std::vector<std::string> moves_of(const cluster::state& now, const policy::outse
     for (const auto& item : found->packages) {
         bool stays = !item.interrupted && (item.before == item.after || !item.before);
         if (stays) continue;
-        auto to = item.after ? "goes from " + now.node_name(item.before) + " to " + now.node_name(item.after)
-                             : "is halted on " + now.node_name(item.before);
-        out.push_back("package " + item.name + " " + (item.after == item.before ? "may be interrupted" : to) + ": " +
-                      item.reason);
+        // The command does not wait for any of this, so no line may sound like a result.
+        const auto head = "package " + item.name;
+        if (item.after == item.before)
+            out.push_back(head + " may be interrupted");
+        else if (item.after)
+            out.push_back(fmt::format("{} is going to move from {} to {}: hactl status shows how that ends", head,
+                                      now.node_name(item.before), now.node_name(item.after)));
+        else
+            out.push_back(head + " is going to be halted on " + now.node_name(item.before) + ": " + item.reason);
     }
     return out;
 }
@@ -333,12 +338,14 @@ void parse_candidate(const shared_candidate& c, const result<plugin_list>& insta
             out.checked.found.push_back(std::move(item));
         }
         add_problems(out.checked, files, against_alike_names(now->config, out.checked.config));
+        add_problems(out.checked, files, about_new_commands(now->config, out.checked.config));
         add_problems(out.checked, files, against_unit_starts(now->config, out.checked.config));
         add_problems(out.checked, files, about_strays_left_behind(*now, out.checked.config));
         if (out.checked.ok()) add_problems(out.checked, files, against_untried_settings(*now, out.checked.config));
         note_active_nodes(*now, out.programs);
         require_added_services(*now, out.programs);
         for (auto& item : scripts_to_stop(*now, out.checked.config)) out.programs.push_back(std::move(item));
+        for (auto& item : added_mount_points(*now, out.checked.config)) out.programs.push_back(std::move(item));
         for (auto& item : added_subnets(*now, out.checked.config)) out.programs.push_back(std::move(item));
         return out;
     };

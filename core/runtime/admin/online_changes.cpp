@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/limits.hpp"
 #include "cluster/leaving_parts.hpp"
 #include "cluster/service_warnings.hpp"
 #include "model/links_in_use.hpp"
@@ -12,6 +13,7 @@
 #include "model/node_changes.hpp"
 #include "model/parts.hpp"
 #include "model/rules/check.hpp"
+#include "model/rules/service_copies.hpp"
 #include "model/syntax/changes.hpp"
 #include "model/syntax/print.hpp"
 #include "policy/next_nodes.hpp"
@@ -122,6 +124,22 @@ std::set<ip_address> heartbeat_addresses_in(const cluster_config& cluster) {
     return all;
 }
 
+// The configuration has to be valid with the former links too.
+void refuse_without_way_back(const cluster_config& former, configuration wanted, problems& found) {
+    const auto where = wanted.cluster.where;
+    for (const auto& node : former.nodes)
+        if (!former.heartbeats.empty() && node_named(wanted.cluster, node.name) == nullptr)
+            checking::add_error(found, where, "",
+                                node.name + " can't be removed while the heartbeat links of the others change",
+                                "two steps: remove the node, then change the links");
+    wanted.cluster = with_links_of(former, std::move(wanted.cluster));
+    if (print_configuration(wanted).size() > limits::file_bytes)
+        checking::add_error(found, where, "",
+                            "with the former heartbeat links this configuration would be too large, so their change "
+                            "could not be taken back",
+                            "two steps: change the links, then add the rest");
+}
+
 }  // namespace
 
 void require_added_services(const cluster::state& now, std::vector<named_program>& programs) {
@@ -230,7 +248,9 @@ problems against_change_beside_links(const cluster::state& now, const configurat
             checking::add_error(found, node.where, "node_name",
                                 node.name + " can't be added while the heartbeat links of the others change",
                                 "two steps: change the links, then add the node");
-    const auto in_use = heartbeat_addresses_in(now.link_configurations().back());
+    const auto former = now.link_configurations().back();
+    refuse_without_way_back(former, wanted, found);
+    const auto in_use = heartbeat_addresses_in(former);
     for (const auto& package : wanted.packages)
         for (const auto& item : package.addresses)
             if (auto address = parse_address(item.address); address && in_use.contains(*address))
@@ -275,6 +295,51 @@ std::vector<named_program> scripts_to_stop(const cluster::state& now, const conf
                                .goes = true});
     }
     return out;
+}
+
+std::vector<named_program> added_mount_points(const cluster::state& now, const configuration& wanted) {
+    std::vector<named_program> out;
+    for (const auto& [name, running] : now.packages) {
+        const auto* before = now.find_package(name);
+        const auto* after = find_package(wanted, cluster::package_of(name));
+        if (!running.active() || before == nullptr || after == nullptr) continue;
+        for (const auto& item : after->filesystems) {
+            auto is_it = [&item](const auto& known) { return known.directory == item.directory; };
+            if (std::none_of(before->filesystems.begin(), before->filesystems.end(), is_it))
+                out.push_back({std::string(filled_prefix) + item.directory,
+                               after->name,
+                               "fs_directory",
+                               checking::position(item.lines, "fs_directory", item.where),
+                               {now.node_name(running.owner)}});
+        }
+    }
+    return out;
+}
+
+problems about_new_commands(const configuration& in_force, const configuration& wanted) {
+    std::set<std::pair<std::string, std::string>> known;
+    std::map<std::string, const package_config*> runs;  // by command
+    for (const auto& package : in_force.packages)
+        for (const auto& service : package.services) known.emplace(package.name, service.command);
+    for (const auto& package : wanted.packages)
+        for (const auto& service : package.services)
+            if (known.contains({package.name, service.command})) runs.emplace(service.command, &package);
+    problems found;
+    for (const auto& package : wanted.packages)
+        for (const auto& service : package.services) {
+            if (known.contains({package.name, service.command})) continue;
+            const auto where = checking::position(service.lines, "service_cmd", service.where);
+            if (service.command.ends_with(" &"))
+                checking::add_error(found, where, "service_cmd",
+                                    "with & the command ends at once, and that is a failure of the service",
+                                    "a command that stays in the foreground");
+            const auto other = runs.find(service.command);
+            if (other != runs.end() && other->second->variables == package.variables &&
+                !line_to_recognise(package, service).empty())
+                checking::add_warning(found, where, "service_cmd",
+                                      "package " + other->second->name + " has the same command, so it will run twice");
+        }
+    return found;
 }
 
 std::vector<named_program> added_subnets(const cluster::state& now, const configuration& wanted) {

@@ -83,6 +83,10 @@ TEST_CASE("nothing is accepted that the return to the former links would lose or
         interface.network_switch = "left";
         CHECK_THAT(said(), Catch::Contains("would be lost"));
     }
+    SECTION("the former links have to fit in again") {
+        wanted.packages.front().variables.emplace("x", std::string(limits::file_bytes, 'x'));
+        CHECK_THAT(said(), Catch::Contains("could not be taken back"));
+    }
     SECTION("the former address") {
         for (auto& package : wanted.packages)
             if (package.name == "a") package.addresses.front().address = "10.77.0.1";
@@ -103,4 +107,18 @@ TEST_CASE("a service whose replacement waits for storage may still run its forme
                                            {{"package", "a"}, {"part", "filesystem /a"}, {"said", "no"}}})
                 .accepted);
     CHECK(runtime::against_handing_over(lab.state, wanted).size() == 1);
+}
+
+TEST_CASE("a new command must stay in the foreground, and gets a warning if another package has it") {
+    const auto head = small::configuration_text() + "package_name a\nservice_name one\nservice_cmd /opt/job\n";
+    auto said_of = [&](const std::string& command) {
+        const auto wanted =
+            cluster::parse_canonical(head + "package_name b\nservice_name two\nservice_cmd " + command + '\n').value();
+        CHECK(runtime::about_new_commands(wanted, wanted).empty());
+        const auto found = runtime::about_new_commands(cluster::parse_canonical(head).value(), wanted);
+        return found.empty() ? "" : to_text(found.front());
+    };
+    CHECK(said_of("/opt/job 2").empty());
+    CHECK_THAT(said_of("/opt/job 2 &"), Catch::Contains("error: service_cmd: with &"));
+    CHECK_THAT(said_of("/opt/job"), Catch::Contains("warning: service_cmd: package a has the same command"));
 }
