@@ -180,7 +180,8 @@ void judge_writers_of_data(const named_program& item, const program_looks& looks
     for (const auto& [who, nodes] : writers)
         checking::add_warning(
             found, item.where, item.keyword,
-            who + (is_port ? " may use " : " may change ") + item.path + " on " + listed(nodes) + remedy);
+            (who + (is_port ? " may use " : " may change ")).append(item.path).append(" on ").append(listed(nodes)) +=
+            remedy);
 }
 
 // Root appends to a log and shortens it, which would ruin a file of the system.
