@@ -16,7 +16,7 @@ struct node_clock {
     timings times;                               // follows from the state, so it is not saved
     time_point times_since;                      // the lease and member_timeout have been the same since then
     // After member_timeout was lowered: beats come at the new pace from the nodes that have committed the entry
-    // `paced_from`. As a rule all have it at `paced_since`.
+    // `paced_from`. The last beat that such a node has planned by the former pace arrives before `paced_since`.
     time_point paced_since = time_point::min();
     log_index paced_from;
     duration former_gap{0};  // a node that has missed that entry may be silent for so long
