@@ -69,6 +69,7 @@ constexpr std::array kinds{
     event_kind{"feature_level", severity::info, "all nodes run a newer version, so its new features can be used"},
     event_kind{"scripts_validated", severity::info,
                "a node has called scripts of packages with `validate`, because another one checks a configuration"},
+    event_kind{"key_change_begun", severity::info, "an administrator has asked for a new key"},
     event_kind{"key_changed", severity::info, "the nodes seal their messages with a new key"},
     event_kind{"key_offered", severity::info,
                "a node has taken a new key from another one; `key_changed` follows if all take it"},

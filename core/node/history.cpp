@@ -19,7 +19,8 @@ constexpr std::size_t oldest_records = 500;
 
 trace_kind trace_in(const happened& item) {
     const auto& name = item.event;
-    for (const char* each : {"key_changed", "key_offered", "key_given", "configuration_applied", "certified_down"})
+    for (const char* each :
+         {"key_change_begun", "key_changed", "key_offered", "key_given", "configuration_applied", "certified_down"})
         if (name == each) return trace_kind::trust;
     if (name == "scripts_validated") return trace_kind::validation;
     // Any user with a role can be refused again and again, and a monitor may set its resource every second.

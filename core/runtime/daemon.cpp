@@ -164,7 +164,11 @@ public:
         return "the store in " + options_.state_dir +
                " was removed or emptied, and no new daemon could go on here: reboot this machine";
     }
-    [[nodiscard]] std::string key_warning() const override { return unfinished_key_change(options_.config_dir); }
+    [[nodiscard]] std::string key_warning() const override {
+        auto unfinished = unfinished_key_change(options_.config_dir);
+        return unfinished.empty() ? outdated_key(node_->history(), key_in_use(), wall_now()) : unfinished;
+    }
+    [[nodiscard]] std::string key_in_use() const override { return key_change_->key_in_use(); }
     [[nodiscard]] std::string initial_problem() const override { return initial_problem_; }
     void ask(node::admin_body body, const std::string& actor, duration patience, progress_handler progress,
              done_handler done) override {

@@ -93,6 +93,16 @@ std::string unfinished_key_change(const std::string& config_dir) {
            "nodes are up, run hactl cluster key new again";
 }
 
+std::string outdated_key(const std::deque<node::happened>& history, const std::string& key, wall_time now) {
+    constexpr std::int64_t under_way_us = 30'000'000;
+    for (const auto& item : history)
+        if (item.event == "key_change_begun" && item.details == node::string_pairs{{"key", key}} &&
+            now.us - item.when.us > under_way_us)
+            return "this node still uses the key " + key + ", which " + item.actor +
+                   " wanted to replace. When all nodes are up, run hactl cluster key new again";
+    return {};
+}
+
 void key_change::begin(const std::vector<std::string>& nodes, handlers tell) {
     if (asker_) return tell.changed(fail("the key is being changed already"));
     if (auto stored = store_key_in_use(); !stored) return tell.changed(tl::make_unexpected(stored.error()));

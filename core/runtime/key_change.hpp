@@ -1,6 +1,7 @@
 // Changes the cluster's key while the cluster runs. It writes this node's key files, and answers the request.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <optional>
 #include <string>
@@ -22,6 +23,11 @@ namespace mainstay::runtime {
 
 // Returns a warning if `key.next` is older than any change that is still under way. Else empty.
 [[nodiscard]] std::string unfinished_key_change(const std::string& config_dir);
+
+// Returns a warning if the history says that this key was to be replaced. The change has failed then, or somebody has
+// put the former key back. Else empty.
+[[nodiscard]] std::string outdated_key(const std::deque<node::happened>& history, const std::string& key,
+                                       wall_time now);
 
 class key_change {
 public:

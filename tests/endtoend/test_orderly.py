@@ -24,14 +24,17 @@ class Services(MainstayCase):
 
     def form_of_two(self):
         """Of three machines; the third one stays off."""
+        self.form_of(["node1", "node2"])
+
+    def form_of(self, nodes):
         self.lab = self.make()
         self.addCleanup(self.finish)
         self.lab.up(power=False)
-        for node in ("node1", "node2"):
+        for node in nodes:
             self.lab.power_on(node)
-        self.lab.wait("the daemons answer", lambda: all(self.lab.status(n) for n in ("node1", "node2")))
+        self.lab.wait("the daemons answer", lambda: all(self.lab.status(n) for n in nodes))
         self.lab.apply("node1")
-        self.lab.wait_nodes({"node1": "running", "node2": "running"})
+        self.lab.wait_nodes({node: "running" for node in nodes})
 
     def stop(self, node):
         self.lab.wait_ended(f"the guard of {node}", self.tell_to_end(node))
@@ -259,6 +262,52 @@ class NewKey(Services):
         self.assertEqual(self.prober.answered_by(), serves)
         self.assertEqual(self.kinds("node1", kind="node_fenced"), [])
         self.check_safety()
+
+
+class NewKeyWhileBehind(Services):
+    """node4 is added, and a node that gets no large datagrams does not learn of it."""
+    def make(self):
+        return Cluster(nodes=4, text=cluster_text(3), packages={"batch": BATCH})
+
+    def setUp(self):
+        self.form_of(["node1", "node2", "node3"])
+
+    def keys(self):
+        return {open(self.lab.path(n, "/etc/mainstay/key")).read() for n in self.lab.names}
+
+    def test_no_member_is_left_with_the_former_key(self):
+        self.lab.wait("all vote", lambda: self.lab.status("node1")["quorum"]["voters"] == 3)
+        behind = "node3" if self.leader() == "node2" else "node2"
+        former = self.keys()
+        self.lab.run(behind, "nft", "add table ip t; add chain ip t i { type filter hook input priority 0; }; "
+                                    "add rule ip t i udp length > 300 drop")
+        for node in ("node1", "node4"):
+            self.lab.write(node, "/etc/mainstay/cluster.conf", cluster_text(4))
+        self.lab.apply("node1")
+        self.lab.power_on("node4")
+        self.lab.wait("node4 takes part", lambda: self.lab.node_state("node4", "node1") == "running")
+        told = self.lab.hactl(behind, "cluster", "key", "new", check=False)
+        self.assertEqual(self.keys(), former)
+        self.assertIn("the key is the same as before", told.stderr)
+        self.lab.run(behind, "nft", "delete table ip t")
+        self.lab.wait("the change succeeds",
+                      lambda: self.lab.hactl(behind, "cluster", "key", "new", check=False).returncode == 0)
+        self.lab.wait("all four have the new key", lambda: len(self.keys()) == 1 and self.keys() != former)
+
+        # A node that is added in the middle of a change does not get the new key. The command has to say so.
+        slow = self.lab.path("node2", "/etc/mainstay/key.next")
+        self.lab.wait("the last change is over", lambda: not os.path.exists(slow))
+        os.mkdir(slow)
+        change = self.lab.spawn("node1", program("hactl"), "cluster", "key", "new", stdout=subprocess.PIPE,
+                                stderr=subprocess.STDOUT, text=True)
+        self.lab.wait("node3 has the key", lambda: os.path.exists(self.lab.path("node3", "/etc/mainstay/key.next")))
+        self.lab.write("node1", "/etc/mainstay/cluster.conf", cluster_text(5))
+        self.lab.apply("node1")
+        os.rmdir(slow)
+        said = change.communicate(timeout=90)[0]
+        self.assertEqual(change.returncode, 1, said)
+        # On a busy machine the change may have given up before.
+        self.assertRegex(said, "added or removed meanwhile|the same as before")
 
 
 class OffMeanwhile(Services):

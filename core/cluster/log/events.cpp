@@ -282,6 +282,10 @@ void describe(story& told, const cluster_event& body) {
     if (body.event == "key_given")
         return told.say(body.event, body.severity,
                         "node " + told.node(body.node) + " gives the cluster's key to " + detail_of(body, "to"));
+    if (body.event == "key_change_begun") {
+        told.out.details = body.details;
+        return told.say(body.event, body.severity, "the key " + detail_of(body, "key") + " is to be replaced");
+    }
     if (body.event == "key_changed") {
         auto without = detail_of(body, "without");
         told.out.details = body.details;

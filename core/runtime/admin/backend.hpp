@@ -48,6 +48,7 @@ public:
     [[nodiscard]] virtual std::string restart_trouble() const = 0;
     // Says that a change of the key was broken off; or empty.
     [[nodiscard]] virtual std::string key_warning() const { return {}; }
+    [[nodiscard]] virtual std::string key_in_use() const { return {}; }  // its name
     virtual void ask(node::admin_body body, const std::string& actor, duration patience, progress_handler progress,
                      done_handler done) = 0;
 };

@@ -13,39 +13,58 @@ namespace {
 // A change is answered when it is in the history, and when the other nodes use the key.
 struct key_answer {
     std::shared_ptr<admin_request> request;
+    std::map<std::string, node_id> members;  // when the change began
     std::string key;
     std::string text;
-    std::string behind;  // nodes that were not seen to use the key
+    std::string doubts;  // why the former key may still count
     int steps_left = 2;
 
-    void step_done() {
+    void step_done(const std::string& doubt) {
+        if (!doubt.empty()) doubts += (doubts.empty() ? ". But " : ". Also, ") + doubt;
         if (--steps_left > 0) return;
-        if (behind.empty())
+        if (doubts.empty())
             return request->answer({{"text", text + ". Sessions of the former key end within 20 s"}, {"key", key}});
-        request->error(failed, text + ". But " + behind +
-                                   " was not seen to use it in 15 s, and may still accept the former key: look at the "
-                                   "heartbeat links, and compare /etc/mainstay/key there with this node's");
+        request->error(failed, text + doubts +
+                                   ". Compare /etc/mainstay/key on all nodes, and copy this node's to those that "
+                                   "have another one. Then run this command again");
     }
 };
 
-void key_changed(const std::shared_ptr<key_answer>& answer, const std::string& key,
-                 const std::vector<std::string>& without) {
-    auto& r = *answer->request;
-    std::string left_out;
-    for (const auto& name : without) left_out += (left_out.empty() ? "" : ", ") + name;
-    auto text = "the cluster has a new key, " + key;
-    if (!left_out.empty())
-        text += "; " + left_out +
-                " has not got it, and is not heard from now on: copy /etc/mainstay/key there "
-                "before its service starts again";
-    cluster::cluster_event event{r.state().find_node(r.core().name()), "", "key_changed", "info", {{"key", key}}};
-    if (!left_out.empty()) event.details.emplace_back("without", left_out);
-    answer->key = key;
-    answer->text = text;
-    // The key has changed even if no leader takes the event.
+// When the outcome is `done`, this node has applied the event, and so all entries before it.
+void write_down(admin_request& r, const char* event, node::string_pairs details, duration patience,
+                admin_backend::done_handler then) {
     r.backend().ask(
-        cluster::command_body{std::move(event)}, r.actor(), r.patience(), [](const auto&) {},
-        [answer](const node::admin_done&) { answer->step_done(); });
+        cluster::command_body{cluster::cluster_event{r.core().self(), "", event, "info", std::move(details)}},
+        r.actor(), patience, [](const auto&) {}, std::move(then));
+}
+
+std::string doubt_of_members(const key_answer& answer, const node::admin_done& outcome) {
+    if (outcome.result != node::admin_result::done)
+        return "the history has not confirmed that, so this node may not know of all nodes";
+    if (answer.request->state().ids != answer.members)
+        return "a node was added or removed meanwhile. An added one has the former key, and a removed one may have "
+               "the new key";
+    return {};
+}
+
+void key_changed(const std::shared_ptr<key_answer>& answer, const std::string& key,
+                 const std::vector<std::string>& receivers) {
+    auto& r = *answer->request;
+    std::string left_out;  // also a node that has joined meanwhile
+    for (const auto& node : r.state().config.cluster.nodes)
+        if (node.name != r.core().name() && std::count(receivers.begin(), receivers.end(), node.name) == 0)
+            left_out += (left_out.empty() ? "" : ", ") + node.name;
+    answer->key = key;
+    answer->text = "the cluster has a new key, " + key;
+    node::string_pairs details{{"key", key}};
+    if (!left_out.empty()) {
+        answer->text += "; " + left_out +
+                        " has not got it, and is not heard from now on: copy /etc/mainstay/key there "
+                        "before its service starts again";
+        details.emplace_back("without", left_out);
+    }
+    write_down(r, "key_changed", std::move(details), r.patience(),
+               [answer](const auto& outcome) { answer->step_done(doubt_of_members(*answer, outcome)); });
 }
 
 std::string against_the_way(const node::view& now, const std::string& name) {
@@ -57,25 +76,19 @@ std::string against_the_way(const node::view& now, const std::string& name) {
     return {};
 }
 
-}  // namespace
-
-void cluster_key(admin_request& r) {
-    if (!r.state().formed()) return r.error(not_formed, "this node is in no cluster yet: hactl key new makes its key");
+// The other nodes that are to get the key, as far as this node has read the log.
+result<std::vector<std::string>> receivers_of_key(const admin_request& r) {
     const auto& own = r.core().name();
-    auto without = r.names_in("without");
+    const auto without = r.names_in("without");
+    const auto now = r.core().look(boot_now());
     std::vector<std::string> nodes;
-    for (const auto& name : without) {
-        if (!r.needs_node(name)) return;
-        if (name == own) return r.error(refused, "this node gives the key out: ask another one");
-    }
     for (const auto& node : r.state().config.cluster.nodes) {
         if (node.name == own || std::find(without.begin(), without.end(), node.name) != without.end()) continue;
-        if (!hears(r.core().look(boot_now()), node.name))
-            return r.error(refused, "node " + node.name +
-                                        " is not heard, and would be left with the former key: start " +
-                                        "it first, or leave it out with --without " + node.name);
-        if (auto wrong = against_the_way(r.core().look(boot_now()), node.name); !wrong.empty())
-            return r.error(refused, wrong + ". Repair its network first");
+        if (!hears(now, node.name))
+            return fail("node " + node.name + " is not heard, and would be left with the former key: start " +
+                        "it first, or leave it out with --without " + node.name);
+        if (auto wrong = against_the_way(now, node.name); !wrong.empty())
+            return fail(wrong + ". Repair its network first");
         nodes.push_back(node.name);
     }
     // The nodes that are left out go on with the former key, so they must not be able to win.
@@ -85,23 +98,47 @@ void cluster_key(admin_request& r) {
         return name == own || std::find(nodes.begin(), nodes.end(), name) != nodes.end();
     });
     if (!without.empty() && 2 * static_cast<std::size_t>(with) <= voters.size())
-        return r.error(refused, "the nodes with the new key would have no quorum: switch " + without.front() +
-                                    " off first (hactl node fence " + without.front() + ")");
-    auto answer = std::make_shared<key_answer>(key_answer{r.shared_from_this()});
-    auto changed = [answer, nodes, own](const result<std::string>& key) {
+        return fail("the nodes with the new key would have no quorum: switch " + without.front() +
+                    " off first (hactl node fence " + without.front() + ")");
+    return nodes;
+}
+
+void give_key_out(admin_request& r) {
+    if (!r.needs_node(r.core().name())) return;
+    const auto nodes = receivers_of_key(r);
+    if (!nodes) return r.error(refused, nodes.error().message);
+    auto answer = std::make_shared<key_answer>(key_answer{r.shared_from_this(), r.state().ids});
+    auto changed = [answer, receivers = *nodes](const result<std::string>& key) {
         if (!key) return answer->request->error(failed, key.error().message);
-        // A node that has joined meanwhile is left out too.
-        std::vector<std::string> left_out;
-        for (const auto& node : answer->request->state().config.cluster.nodes)
-            if (node.name != own && std::count(nodes.begin(), nodes.end(), node.name) == 0)
-                left_out.push_back(node.name);
-        key_changed(answer, *key, left_out);
+        key_changed(answer, *key, receivers);
     };
     auto followed = [answer](const std::string& behind) {
-        answer->behind = behind;
-        answer->step_done();
+        answer->step_done(behind.empty() ? ""
+                                         : behind +
+                                               " was not seen to use it in 15 s, and may still accept the former key: "
+                                               "look at the heartbeat links");
     };
-    r.backend().change_key(nodes, {changed, followed});
+    r.backend().change_key(*nodes, {changed, followed});
+}
+
+}  // namespace
+
+// A node whose log is behind would give the key to the members of former days. So an entry goes through the log first.
+void cluster_key(admin_request& r) {
+    constexpr duration to_catch_up{15'000'000};
+    if (!r.state().formed()) return r.error(not_formed, "this node is in no cluster yet: hactl key new makes its key");
+    for (const auto& name : r.names_in("without")) {
+        if (!r.needs_node(name)) return;
+        if (name == r.core().name()) return r.error(refused, "this node gives the key out: ask another one");
+    }
+    if (const auto nodes = receivers_of_key(r); !nodes) return r.error(refused, nodes.error().message);
+    auto go_on = [self = r.shared_from_this()](const node::admin_done& outcome) {
+        if (outcome.result == node::admin_result::done) return give_key_out(*self);
+        self->error(outcome.result == node::admin_result::no_leader ? no_leader : failed,
+                    "the key is the same as before: no leader has confirmed that this node knows of all nodes. See "
+                    "hactl status, then try again");
+    };
+    write_down(r, "key_change_begun", {{"key", r.backend().key_in_use()}}, std::min(r.patience(), to_catch_up), go_on);
 }
 
 void cluster_key_given(admin_request& r) {

@@ -38,8 +38,8 @@ std::vector<std::string> link_hints(const std::vector<link_status>& links, const
             out.push_back(
                 "datagrams come from " + name +
                 " that the key of this node does not fit: copy /etc/mainstay/key from a node where the cluster "
-                "runs to the node that is left out, and restart the service of that one. If hactl cluster key new was "
-                "broken off, run it again after that");
+                "runs to the node that is left out, and restart the service of that one. If hactl cluster key new has "
+                "failed, run it again after that");
         } else if (known && heard == time_point::min()) {
             out.push_back("nothing has come from " + name +
                           " over the heartbeat links as they are now: does mainstay run there, and is " +

@@ -91,3 +91,12 @@ TEST_CASE("a key file that could not be replaced counts neither for a daemon nor
     CHECK(runtime::present_key_text(dir.path) != before);
     CHECK(runtime::read_cluster_keys(dir.path).value().key == secret::key{2});
 }
+
+TEST_CASE("a node warns if it uses a key that was to be replaced") {
+    const std::deque<node::happened> history{
+        {.when = wall_time{0}, .actor = "root@n1", .event = "key_change_begun", .details = {{"key", "0a0a"}}}};
+    CHECK(runtime::outdated_key(history, "0a0a", wall_time{5'000'000}).empty());
+    CHECK(runtime::outdated_key(history, "0b0b", wall_time{60'000'000}).empty());
+    CHECK_THAT(runtime::outdated_key(history, "0a0a", wall_time{60'000'000}),
+               Catch::Contains("which root@n1 wanted to replace"));
+}
