@@ -70,6 +70,30 @@ bool has_hit_wrong_machine(const state& now, const std::string& device) {
     });
 }
 
+// The node that has the lines now which `wanted` gives to `node`, and that gets other ones; or empty.
+std::string former_holder(const state& now, const stonith_device& wanted, const std::string& node) {
+    const auto settings = settings_for(wanted, node);
+    for (auto former : now.config.cluster.stonith) {
+        former.params = wanted.params;
+        if (former.name != wanted.name || settings_for(former, node) == settings) continue;
+        for (const auto& [other, own] : wanted.node_params)
+            if (settings_for(former, other) == settings && settings_for(wanted, other) != settings) return other;
+    }
+    return {};
+}
+
+// The state keeps only the last fence of a node. So nobody may know any more that the present lines were right.
+void warn_of_exchanged_lines(const state& now, const stonith_device& device, problems& found) {
+    if (is_distrusted(now, device.name)) return;  // this change may be the correction
+    for (const auto& [node, own] : device.node_params)
+        if (const auto other = own.empty() ? "" : former_holder(now, device, node); !other.empty())
+            checking::add_warning(
+                found, own.front().where, "stonith_node_param",
+                fmt::format("{0} gets the settings that {1} has now. If those were right, a fence of {0} will switch "
+                            "{1} off. Move the packages away from both, then test it: {2}",
+                            node, other, command_to_test(now, device.name, node)));
+}
+
 }  // namespace
 
 std::string command_to_test(const state& now, const std::string& device, const std::string& node) {
@@ -101,6 +125,8 @@ problems against_swapped_targets(const state& now, const cluster_config& wanted)
     problems found;
     for (auto& item : swapped_targets(now, wanted))
         checking::add_warning(found, item.where, "stonith_node_param", std::move(item.text));
+    if (!found.empty()) return found;
+    for (const auto& device : wanted.stonith) warn_of_exchanged_lines(now, device, found);
     return found;
 }
 

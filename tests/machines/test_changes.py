@@ -46,6 +46,8 @@ class Changes(MachinesCase):
             self.machines.write("node1", "/root/mount", "fs_name tmpfs\nfs_directory /var/www\nfs_type tmpfs\n")
             said = self.refused("node1", "cat web.conf mount >b.conf; hactl package change b.conf")
             self.assertIn("/var/www is not empty on node1", said)
+            said = self.on("node1", "(echo package_name db; cat mount) >c.conf; hactl package add c.conf --plan 2>&1")
+            self.assertIn("A start of package db hides these files", said)
         with self.subTest("an address that Linux takes for the first of its subnet"):
             self.on("node1", "hactl package halt web")
             self.assertEqual(self.on("node1", "cat /proc/sys/net/ipv4/conf/eth0/promote_secondaries"), "1\n")

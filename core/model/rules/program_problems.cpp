@@ -123,13 +123,22 @@ void judge_disk(const named_program& item, const program_looks& looks, problems&
 }
 
 void judge_hidden_files(const named_program& item, const program_looks& looks, problems& found) {
+    std::vector<std::string> at_once;
+    std::vector<std::string> at_start;
     for (const auto& node : item.nodes)
         if (const auto* seen = seen_on(looks, node, item);
             seen != nullptr && seen->what == program_seen::kind::good && !seen->digest.empty())
-            report(found, item, true,
-                   item.path.substr(filled_prefix.size()) + " is not empty on " + node +
-                       ", and the mount would hide its files from the running package: halt the package for this "
-                       "change, or empty the directory");
+            (std::count(item.active_on.begin(), item.active_on.end(), node) > 0 ? at_once : at_start).push_back(node);
+    const auto head = item.path.substr(filled_prefix.size()) + " is not empty on ";
+    if (!at_once.empty())
+        report(found, item, true,
+               head + listed(at_once) +
+                   ", and the mount would hide its files from the running package: halt the package for this change, "
+                   "or empty the directory");
+    else if (!at_start.empty())
+        report(found, item, false,
+               head + listed(at_start) + ". A start of package " + item.package +
+                   " hides these files, so a package that uses them would fail: move them away first");
 }
 
 void judge_subnet(const named_program& item, const program_looks& looks, problems& found) {

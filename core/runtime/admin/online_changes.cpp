@@ -299,20 +299,20 @@ std::vector<named_program> scripts_to_stop(const cluster::state& now, const conf
 
 std::vector<named_program> added_mount_points(const cluster::state& now, const configuration& wanted) {
     std::vector<named_program> out;
-    for (const auto& [name, running] : now.packages) {
-        const auto* before = now.find_package(name);
-        const auto* after = find_package(wanted, cluster::package_of(name));
-        if (!running.active() || before == nullptr || after == nullptr) continue;
-        for (const auto& item : after->filesystems) {
+    for (const auto& after : wanted.packages)
+        for (const auto& item : after.filesystems) {
+            const auto* before = now.find_package(after.name);
             auto is_it = [&item](const auto& known) { return known.directory == item.directory; };
-            if (std::none_of(before->filesystems.begin(), before->filesystems.end(), is_it))
-                out.push_back({std::string(filled_prefix) + item.directory,
-                               after->name,
-                               "fs_directory",
-                               checking::position(item.lines, "fs_directory", item.where),
-                               {now.node_name(running.owner)}});
+            if (before != nullptr && std::any_of(before->filesystems.begin(), before->filesystems.end(), is_it))
+                continue;
+            out.push_back({std::string(filled_prefix) + item.directory, after.name, "fs_directory",
+                           checking::position(item.lines, "fs_directory", item.where)});
+            for (const auto& node : wanted.cluster.nodes)
+                if (after.may_run_on(node.name)) out.back().nodes.push_back(node.name);
+            for (const auto& [name, running] : now.packages)
+                if (running.active() && cluster::package_of(name) == after.name)
+                    out.back().active_on.push_back(now.node_name(running.owner));
         }
-    }
     return out;
 }
 
@@ -329,7 +329,7 @@ problems about_new_commands(const configuration& in_force, const configuration& 
         for (const auto& service : package.services) {
             if (known.contains({package.name, service.command})) continue;
             const auto where = checking::position(service.lines, "service_cmd", service.where);
-            if (service.command.ends_with(" &"))
+            if (service.command.ends_with('&') && !service.command.ends_with("\\&"))
                 checking::add_error(found, where, "service_cmd",
                                     "with & the command ends at once, and that is a failure of the service",
                                     "a command that stays in the foreground");

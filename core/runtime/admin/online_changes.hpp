@@ -32,7 +32,7 @@ void require_added_services(const cluster::state& now, std::vector<named_program
 // The scripts that the change takes out of active packages. Their nodes have to run them once more, with `stop`.
 [[nodiscard]] std::vector<named_program> scripts_to_stop(const cluster::state& now, const configuration& wanted);
 
-// The directories on which running packages would mount something, to be looked at on the nodes that run them.
+// The directories on which packages would begin to mount something. A mount hides the files that are there.
 [[nodiscard]] std::vector<named_program> added_mount_points(const cluster::state& now, const configuration& wanted);
 
 // Refuses a new service_cmd that ends with &. Warns of one that another package has already.

@@ -1,4 +1,5 @@
 // What the cluster knows about its fencing devices, and when it forgets that.
+#include "cluster/configuration.hpp"
 #include "cluster/fence_test.hpp"
 #include "support/small_cluster.hpp"
 
@@ -58,6 +59,16 @@ TEST_CASE_METHOD(device_lab,
                Catch::Matchers::StartsWith("these settings of n3 were seen to switch n1 off"));
     configure(with_outlets("1", "3"));
     CHECK_FALSE(cluster::is_distrusted(state, "strip"));
+}
+
+TEST_CASE_METHOD(device_lab, "outlets that change places get a warning, also if no fence of them is known") {
+    auto warnings = [this](const char* of_n1, const char* of_n3) {
+        return cluster::against_swapped_targets(state, cluster::parse_canonical(with_outlets(of_n1, of_n3))->cluster);
+    };
+    CHECK(warnings("1", "3").empty());
+    CHECK(warnings("7", "8").empty());
+    REQUIRE(warnings("3", "1").size() == 2);
+    CHECK_THAT(to_text(warnings("3", "1").front()), Catch::Contains("a fence of n1 will switch n3 off"));
 }
 
 TEST_CASE_METHOD(device_lab, "a wrong correction of swapped settings raises the alarm again") {

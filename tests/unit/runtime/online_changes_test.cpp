@@ -120,5 +120,6 @@ TEST_CASE("a new command must stay in the foreground, and gets a warning if anot
     };
     CHECK(said_of("/opt/job 2").empty());
     CHECK_THAT(said_of("/opt/job 2 &"), Catch::Contains("error: service_cmd: with &"));
+    CHECK_THAT(said_of("/opt/job&"), Catch::Contains("error: service_cmd: with &"));
     CHECK_THAT(said_of("/opt/job"), Catch::Contains("warning: service_cmd: package a has the same command"));
 }
