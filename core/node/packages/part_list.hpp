@@ -15,8 +15,9 @@ namespace mainstay::node {
 struct recorded_part {
     part what;
     bool confirmed = true;  // false: it was added while the package ran, and its start has not succeeded yet
+    // A change has begun to stop this service or script. So its end is no failure, and it does not count as up.
+    bool leaving = false;
     // Of services:
-    bool leaving = false;  // it is told to end, so its end is no failure
     duration halt_timeout{0};
     // Of services that a script starts. The command is empty until the script has done that.
     std::string command = {};
@@ -45,8 +46,10 @@ struct held_part : recorded_part {
     bool restarting = false;   // a resource that is stopped and started again in place, or an address that is put back
     bool in_call = false;      // an address that a script adds or removes just now
     bool gave_up = false;      // a script whose start has exited with an error; its stop may fail too
+    bool stop_failed = false;  // a script that was put back during its stop, and has not tried its start since
+    bool has_stopped = false;  // its stop has succeeded in a halt; that halt may be repeated
     MAINSTAY_FIELDS(what, confirmed, leaving, halt_timeout, command, restart_max, restarts, stage, wanted, check_first,
-                    restarting, in_call, gave_up)
+                    restarting, in_call, gave_up, stop_failed, has_stopped)
 
     [[nodiscard]] run_as how() const { return about(what.kind).how; }
     [[nodiscard]] while_running changes() const { return about(what.kind).changes; }

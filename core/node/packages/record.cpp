@@ -75,6 +75,7 @@ void sort_in(tables& all, const std::string& package, const recorded_part& item)
     switch (kind) {
         case part_kind::pre_script:
         case part_kind::external_script:
+            if (item.leaving) return all.newer[package].push_back(item);  // the older table can't say that
             return all.scripts[package].scripts->push_back({name, kind == part_kind::pre_script, item.confirmed});
         case part_kind::volume_group:
         case part_kind::file_system:
@@ -114,6 +115,9 @@ std::vector<recorded_part> parts_in(tables& all, const std::string& package) {
         parts.back().restart_max = begun->second.restart_max;
         parts.back().restarts = begun->second.restarts;
     }
+    // A script whose stop has begun is the first to be stopped again.
+    std::stable_partition(parts.begin(), parts.end(),
+                          [](const auto& item) { return !is_script(item.what.kind) || !item.leaving; });
     std::stable_sort(parts.begin(), parts.end(),
                      [](const auto& a, const auto& b) { return starts_before(a.what.kind, b.what.kind); });
     return parts;

@@ -119,6 +119,10 @@ bool runner::put_on_record(const step& next, effects& out) {
             record_ = record_stage::wanted;
             if (now_.has_successor(held.what)) now_.tell("service_replaced", name_of(held.what));
         }
+    } else if (kind.how == run_as::script && next.to == verb::stop) {
+        // It may be put back during its stop. The next daemon must not take it for started then.
+        auto& held = *now_.parts.find(next.what.kind, next.what.name);
+        if (held.confirmed && !std::exchange(held.leaving, true)) record_ = record_stage::wanted;
     } else if (now_.parts.find(next.what.kind, next.what.name) == nullptr) {
         // The guard knows a new service, so it needs no record. Scripts are recorded one at a time, because a restarted
         // daemon stops each recorded script.
@@ -144,10 +148,7 @@ void runner::begin(step next, effects& out) {
     if (held.how() == run_as::process) {
         if (!start) return begin_service_stops(next.what.kind, out);
         if (next.online) services_.doubt_check(next.what.name, out);  // its check has never been seen to pass
-        // If this change has halted a service, the new one may stand in its place, and the package needs it.
-        auto is_halt = [](const std::string& done) { return done.ends_with(" halted"); };
-        if (next.online && std::none_of(changed_.begin(), changed_.end(), is_halt))
-            services_.put_on_trial(next.what.name);
+        if (next.online && !replaced_) services_.put_on_trial(next.what.name);
         services_.start(now_, held, true, out);
     } else if (held.how() == run_as::nothing) {
         if (start) return;  // lacks() ends the wait
@@ -199,6 +200,7 @@ void runner::arrived(effects& out) {
         now_.news.push_back({.report = report::running});
         go_on(out);  // the configuration may have changed meanwhile
     } else if (now_.phase == runner_phase::running) {
+        replaced_.reset();
         std::string text;
         for (const auto& item : std::exchange(changed_, {})) text += (text.empty() ? "" : ", ") + item;
         if (!text.empty()) now_.tell("package_changed", std::move(text));
@@ -403,8 +405,10 @@ void runner::tick(time_point at, effects& out) {
     note_repair(at);
     services_.tick(now_, at, out);
     bool starts = now_.phase == runner_phase::starting;
-    bool waits = (starts || now_.runs()) &&
-                 std::any_of(stuck_.begin(), stuck_.end(), [](const auto& item) { return item.second; });
+    // The pause of a change begins when all its steps have had their turn. Else slow tries could keep the rest waiting.
+    bool rests = now_.runs() && under_way_.empty() && record_ == record_stage::stored;
+    bool waits =
+        (starts || rests) && std::any_of(stuck_.begin(), stuck_.end(), [](const auto& item) { return item.second; });
     if (!waits) try_again_ = never;
     if (waits && try_again_ == never) try_again_ = at + (starts ? start_pause : change_pause);
     if (at >= try_again_) {
@@ -461,8 +465,19 @@ void runner::tell_if_slow(time_point at) {
 // On record, a service that is not confirmed is on trial.
 std::vector<recorded_part> runner::recorded() const {
     auto parts = now_.parts.recorded();
-    for (auto& item : parts)
+    for (auto& item : parts) {
         if (item.what.kind == part_kind::service) item.confirmed = !services_.is_on_trial(item.what.name);
+        // A script that was put back after a failed stop: the next daemon begins with that stop again.
+        if (now_.runs() && is_script(item.what.kind) && item.confirmed)
+            item.leaving = item.leaving || now_.parts.find(item.what.kind, item.what.name)->stage == part_stage::begun;
+    }
+    // From this the next daemon learns that the service which is still to come is no mere addition.
+    auto is_successor = [this](const part& item) {
+        return item.kind == part_kind::service && !now_.parts.has(name_of(item)) && !services_.is_on_trial(item.name);
+    };
+    if (replaced_ && now_.runs() && !now_.parts.has(name_of(replaced_->what)) &&
+        std::any_of(now_.parts.wanted().begin(), now_.parts.wanted().end(), is_successor))
+        parts.push_back(*replaced_);
     return parts;
 }
 

@@ -105,7 +105,8 @@ public:
     void set_config(package_config config);
     MAINSTAY_FIELDS(now_, services_, scripts_, health_, only_, under_way_, orphans_, clearing_, record_, stuck_,
                     try_again_, changed_, start_failure_, halt_failure_, failure_detail_, halt_stopped_, ended_,
-                    resets_node_, needed_, adopted_, awaited_until_, slow_step_, slow_at_, slow_told_, pause_ends_)
+                    resets_node_, needed_, adopted_, awaited_until_, slow_step_, slow_at_, slow_told_, pause_ends_,
+                    replaced_)
 
 private:
     enum class record_stage : std::uint8_t { stored, wanted, on_its_way, count_ };
@@ -136,6 +137,7 @@ private:
 
     // runner_answers.cpp
     void step_ended(request_id request, const outcome& end, effects& out);
+    [[nodiscard]] outcome outcome_of_script(const step& done, const process_exited& exit) const;
     void note_end_of_start(const step& done, const process_exited& exit);
     void checked(held_part& held, const outcome& end, effects& out);
     void started(held_part& held, const outcome& end, effects& out);
@@ -168,6 +170,8 @@ private:
     stuck_parts stuck_;
     time_point try_again_ = never;
     std::vector<std::string> changed_;  // in the change under way, in words
+    // A service that this change has halted. A new one may stand in its place, so the package needs that one.
+    std::optional<recorded_part> replaced_;
 
     std::optional<cluster::report> start_failure_;
     std::optional<cluster::report> halt_failure_;

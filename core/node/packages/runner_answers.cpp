@@ -4,6 +4,7 @@
 #include "base/broken_script.hpp"
 #include "base/mutation.hpp"
 #include "cluster/fail_fast.hpp"
+#include "model/mount_path.hpp"
 #include "node/packages/exit_text.hpp"
 #include "node/packages/runner.hpp"
 
@@ -71,15 +72,8 @@ bool runner::process_ended(const process_exited& exit, time_point at, effects& o
         if (done != nullptr) step_ended(exit.request, {}, out);
         judge_services(out);
     } else if (done != nullptr) {
-        auto verdict = done->to == verb::start ? start_verdict(now_, exit) : halt_verdict(now_, exit);
-        auto how = how_it_ended(exit);
         if (done->to == verb::start) note_end_of_start(*done, exit);
-        step_ended(exit.request,
-                   {.ok = exit.code == 0 && !exit.timed_out,
-                    .verdict = verdict,
-                    .said = called(done->what, done->to == verb::start) + ' ' + how,
-                    .how = how},
-                   out);
+        step_ended(exit.request, outcome_of_script(*done, exit), out);
     } else if (orphans_.erase(exit.request) == 0) {
         return false;
     }
@@ -161,6 +155,22 @@ void runner::step_ended(request_id request, const outcome& end, effects& out) {
     if (end.ok && !is_replaced) services_.doubt_all(now_, out);
 }
 
+runner::outcome runner::outcome_of_script(const step& done, const process_exited& exit) const {
+    const bool start = done.to == verb::start;
+    outcome end{.ok = exit.code == 0 && !exit.timed_out,
+                .verdict = start ? start_verdict(now_, exit) : halt_verdict(now_, exit),
+                .said = called(done.what, start) + ' ' + how_it_ended(exit),
+                .how = how_it_ended(exit)};
+    if (start || done.online || !is_missing_program(exit)) return end;
+    // An earlier try of this halt may have unmounted the script.
+    for (const auto& mount : now_.config.filesystems) {
+        if (!lies_in(plain_path(now_.path_of(done.what, false)), plain_path(mount.directory))) continue;
+        end.ok = now_.parts.find(done.what.kind, done.what.name)->has_stopped;
+        end.said += "; if " + mount.directory + " is unmounted, mount it by hand on this node before the next halt";
+    }
+    return end;
+}
+
 // A script that has failed may have started a unit or a container, which only its stop can end.
 void runner::note_end_of_start(const step& done, const process_exited& exit) {
     auto& held = *now_.parts.find(done.what.kind, done.what.name);
@@ -217,6 +227,7 @@ void runner::seen_after_start(held_part& held, const outcome& end, effects& out)
 void runner::added(held_part& held, const outcome& end, effects& out) {
     auto name = name_of(held.what);
     bool address = held.what.kind == part_kind::address;
+    const bool follows_failed_stop = std::exchange(held.stop_failed, false);
     if (end.ok) {
         // The daemon before this one may have said that it is stuck.
         bool was_stuck = stuck_.erase(name) > 0 || (adopted_ && !held.confirmed && !address);
@@ -228,7 +239,7 @@ void runner::added(held_part& held, const outcome& end, effects& out) {
         return changed_.push_back(name + word_for_added(held.what.kind));
     }
     if (!now_.runs()) return;  // the halt stops it: it may have done half of its work
-    bool is_news = gets_stuck(held.what);
+    bool is_news = gets_stuck(held.what) || follows_failed_stop;
     if (held.how() == run_as::script) {
         if (is_news)
             now_.tell("script_not_started",
@@ -254,7 +265,9 @@ void runner::tell_not_stopped(const held_part& script, const outcome& end) {
 void runner::removed(held_part& held, const outcome& end) {
     auto name = name_of(held.what);
     if (held.how() == run_as::process) {
-        changed_.push_back(name + (services_.is_on_trial(held.what.name) ? " removed" : " halted"));
+        const bool on_trial = services_.is_on_trial(held.what.name);
+        changed_.push_back(name + (on_trial ? " removed" : " halted"));
+        if (!on_trial) replaced_ = {.what = held.what, .leaving = true, .halt_timeout = held.halt_timeout};
         services_.forget(now_, held.what.name);
     } else if (held.how() == run_as::script) {
         if (!end.ok) tell_not_stopped(held, end);
@@ -262,6 +275,8 @@ void runner::removed(held_part& held, const outcome& end) {
         // If it was put back meanwhile, the next node would start it. So it stays on record until a stop succeeds.
         if (!end.ok && held.wanted) {
             held.stage = part_stage::begun;
+            held.leaving = false;
+            held.stop_failed = true;
             return;
         }
     } else if (!end.ok) {
@@ -280,6 +295,7 @@ void runner::removed(held_part& held, const outcome& end) {
 // The next node starts a server because this one says that it has stopped, so the plugin's word is checked.
 void runner::halted(held_part& held, const outcome& end, effects& out) {
     auto was = std::exchange(held.stage, part_stage::idle);
+    held.has_stopped = end.ok;
     bool checks = held.what.kind == part_kind::resource && !mutated(mutation::believe_stop);
     if (was == part_stage::left_over) {
         held.stage = part_stage::cleared;

@@ -60,7 +60,9 @@ bool loses_a_part(const situation& now) {
     });
 }
 
-bool is_replaced(const situation& now, const held_part& held) { return held.leaving && now.has_successor(held.what); }
+bool is_replaced(const situation& now, const held_part& held) {
+    return is_service(held) && held.leaving && now.has_successor(held.what);
+}
 
 service_watch::terms terms_of(const situation& now, const held_part& held) {
     return {.probes = settings_of(now, held).probes,
@@ -182,8 +184,7 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
             out.add(admin_done{admin, admin_result::done, "service " + name + " is halted"});
         return;
     }
-    if (is_replaced(now, held))
-        for (auto& [other, its] : all_) its.excused_until = at + restart_grace;
+    if (is_replaced(now, held)) excuse_all(at);
     if (now.is_ending() || now.phase == runner_phase::over || held.leaving) return;
     // The rest of the log may say that this generation is over, or that the service was taken out.
     own.unjudged = now.behind;
@@ -217,10 +218,10 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
 }
 
 // systemd may restart a worker twice a minute for ever. That must not keep a broken service from failing.
-bool services::may_end_for_free(const situation& now, const service& own, time_point at) {
+bool services::may_end_for_free(const situation& now, const service& own, time_point at) const {
     constexpr std::uint32_t graced_max = 60;
     if (now.awaits_repair()) return true;
-    auto is_going = [&now](const auto& held) { return is_replaced(now, held); };
+    auto is_going = [&](const auto& held) { return is_replaced(now, held) && runs(held.what.name); };
     if (at < own.excused_until || std::any_of(now.parts.begin(), now.parts.end(), is_going)) return true;
     if (own.graced >= graced_max && at < own.started + steady_after) return false;
     // A check that has failed often enough after the restart of its own resource says that the restart has not helped.
@@ -242,6 +243,11 @@ void services::recount(situation& now, held_part& held, time_point at) {
     own.restarts = own.sure_restarts;
     if (by_script(held)) held.restarts = own.restarts;
     now.news.push_back({.service = held.what.name, .restarts = own.restarts});
+}
+
+// The other services may be clients of one that is replaced.
+void services::excuse_all(time_point at) {
+    for (auto& [name, own] : all_) own.excused_until = at + restart_grace;
 }
 
 void services::renew_grace() {
@@ -521,6 +527,8 @@ void services::resume_asking(const situation& now, const cluster::state& known) 
 }
 
 void services::caught_up(situation& now, bool judged, time_point at, effects& out) {
+    for (const auto& held : now.parts)
+        if (is_replaced(now, held)) excuse_all(at);
     for (auto& held : now.parts) {
         if (!is_service(held)) continue;
         auto& own = all_[held.what.name];

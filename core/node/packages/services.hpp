@@ -111,8 +111,9 @@ private:
 
     void ended(situation& now, held_part& held, const process_exited& exit, time_point at, effects& out);
     void restart(situation& now, held_part& held, const std::string& how, time_point at, effects& out);
-    [[nodiscard]] static bool may_end_for_free(const situation& now, const service& own, time_point at);
+    [[nodiscard]] bool may_end_for_free(const situation& now, const service& own, time_point at) const;
     void restart_for_free(situation& now, const held_part& held, const std::string& how, time_point at, effects& out);
+    void excuse_all(time_point at);
     void plan_recount(service& own, time_point at);
     void recount(situation& now, held_part& held, time_point at);
     void judge_last_end(situation& now, const held_part& held, time_point at, effects& out);

@@ -16,6 +16,7 @@ add_executable(test_node
   runner_conditions_test.cpp
   runner_end_test.cpp
   runner_halt_test.cpp
+  runner_interrupted_test.cpp
   runner_partly_test.cpp
   runner_script_test.cpp
   runner_start_test.cpp

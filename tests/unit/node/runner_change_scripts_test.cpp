@@ -49,10 +49,12 @@ TEST_CASE("an added script is on record before it runs, one after the other, pre
 
 TEST_CASE("what is taken out is stopped, the last first; what can't be is told and forgotten") {
     scripts_lab lab(with_scripts({"/p/pre"}, {"/p/a", "/p/b", "/p/c"}));
-    CHECK(lab.takes(with_scripts({}, {"/p/b"})) == words{"run external_script /p/c stop"});
-    CHECK(lab.ends("run external_script /p/c stop", 0) == words{"run external_script /p/a stop"});
-    CHECK(lab.ends("run external_script /p/a stop", 1, false, "busy\n") ==
-          words{"run external_pre_script /p/pre stop"});
+    CHECK(lab.takes(with_scripts({}, {"/p/b"})).empty());
+    CHECK(lab.recorded() == words{"run external_script /p/c stop"});
+    lab.ends("run external_script /p/c stop", 0);
+    CHECK(lab.recorded() == words{"run external_script /p/a stop"});
+    lab.ends("run external_script /p/a stop", 1, false, "busy\n");
+    CHECK(lab.recorded() == words{"run external_pre_script /p/pre stop"});
     CHECK(lab.ends("run external_pre_script /p/pre stop", 0).empty());
     CHECK(lab.told() ==
           "script_not_stopped: external_script /p/a exit 1, said: busy"
@@ -149,7 +151,8 @@ TEST_CASE("a script that is taken out before it ran is not told to stop") {
 
 TEST_CASE("a script that is put back during its failing stop has to stop before the package is halted") {
     scripts_lab lab(with_scripts({}, {"/p/a"}));
-    CHECK(lab.takes(with_scripts({}, {})) == words{"run external_script /p/a stop"});
+    lab.takes(with_scripts({}, {}));
+    CHECK(lab.recorded() == words{"run external_script /p/a stop"});
     lab.takes(with_scripts({}, {"/p/a"}));
     lab.item.halt(lab.out);
     auto story = lab.go_on(lab.ends("run external_script /p/a stop", 1), "run external_script /p/a stop");
@@ -183,6 +186,7 @@ TEST_CASE("a warning stands without a gap until each added script has been tried
         return lab.told();
     };
     lab.takes(with_scripts({}, {"/p/a"}));
+    lab.recorded();
     CHECK(told_after(2'000 * ms) ==
           "change_takes_long: it waits for /p/old; then comes external_script /p/a, which is new");
     lab.ends("run external_script /p/old stop", 0);
@@ -191,4 +195,29 @@ TEST_CASE("a warning stands without a gap until each added script has been tried
     CHECK(told_after(0 * ms) == "change_takes_long: it waits for /p/a, which is new");
     lab.ends("run external_script /p/a", 0);
     CHECK_THAT(told_after(0 * ms), Catch::Contains("step_over"));
+}
+
+TEST_CASE("a halt can be repeated after it has unmounted its script, unless that script had failed") {
+    auto config = with_scripts({"/p/pre"}, {});
+    config.filesystems.emplace_back().directory = "/data";
+    config.halt_script = "/data/halt";
+    scripts_lab lab(config);
+    const int first = GENERATE(0, 1);
+    lab.item.halt(lab.out);
+    lab.go_on(lab.asked(), "run halt_script");
+    lab.go_on(lab.ends("run halt_script", first), "run external_pre_script /p/pre stop");
+    lab.ends("run external_pre_script /p/pre stop", 1);
+    REQUIRE(lab.news().back() == "halt_exit_1");
+    lab.item.halt(lab.out);
+    lab.go_on(lab.asked(), "run halt_script");
+    lab.go_on(lab.ends("run halt_script", 127));
+    CHECK_THAT(lab.told(), Catch::Contains(first == 0 ? "halted: " : "if /data is unmounted, mount it by hand"));
+}
+
+TEST_CASE("a script whose stop hangs is no excuse for a service that fails") {
+    scripts_lab lab(with_scripts({}, {"/p/a"}));
+    lab.takes(with_scripts({}, {"/p/b"}));
+    lab.recorded();
+    lab.ends("run service:feed", 1);
+    CHECK(lab.item.has_failed());
 }
