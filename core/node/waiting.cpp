@@ -66,16 +66,16 @@ std::string waits_in_tie(const view& now, const std::vector<tie_attempt>& attemp
         for (auto item : attempt.wanted.silent) others += (others.empty() ? "" : ", ") + now.state.node_name(item);
         bool arbitrator = attempt.wanted.kind == consensus::tie_break::arbitrator;
         auto failed = attempt.said.empty() ? std::string() : "; the last try failed: " + attempt.said;
-        if (attempt.fence_failed)
+        bool detached = now.state.is_detached(now.self.id) ||
+                        std::any_of(attempt.wanted.silent.begin(), attempt.wanted.silent.end(),
+                                    [&](auto item) { return now.state.is_detached(item); });
+        if (attempt.fence_failed || (detached && !arbitrator))
             failed.append(". If ").append(others).append(" is off for sure: hactl cluster run --certify-down ") +=
                 others;
         auto so_far = seconds(now.at - attempt.since).append(failed);
         if (attempt.fencing) return ("a fencing device to switch off " + others).append(so_far);
         if (!attempt.open.empty()) return "the arbitrator's answer" + seconds(now.at - attempt.since);
-        bool detached = std::any_of(attempt.wanted.silent.begin(), attempt.wanted.silent.end(),
-                                    [&](auto item) { return now.state.is_detached(item); });
-        if (detached || now.state.is_detached(now.self.id))
-            return others.append(" to be heard; nobody is fenced while nodes are detached").append(so_far);
+        if (detached) return others.append(" to be heard; nobody is fenced while nodes are detached").append(so_far);
         if (now.at < attempt.again)
             return std::string("its turn to ")
                 .append(arbitrator ? "ask the arbitrator" : "fence " + others)

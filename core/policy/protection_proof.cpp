@@ -157,10 +157,14 @@ bool examiner::can_switch_off(const std::string& name) const {
 std::string examiner::why_no_quorum(const std::set<node_id>& left) const {
     std::size_t here = 0;
     bool fenceable = false;
+    // A detached node fences no other node, and is not fenced (SG 7.4).
+    const bool may_fence = std::any_of(
+        left.begin(), left.end(), [this](node_id id) { return now_.voters.contains(id) && !state_.is_detached(id); });
     for (node_id voter : now_.voters) {
         here += left.contains(voter) && !now_.without_store.contains(voter) ? 1 : 0;
         auto name = state_.node_name(voter);
-        fenceable = fenceable || (!left.contains(voter) && can_switch_off(name));
+        fenceable =
+            fenceable || (may_fence && !left.contains(voter) && !state_.is_detached(voter) && can_switch_off(name));
     }
     auto all = now_.voters.size();
     if (2 * here > all) return {};

@@ -371,6 +371,16 @@ TEST_CASE("what runs on a detached node is missed by nobody, whether its service
     CHECK(s.told().find("ups: n2 is detached, web would not fail over\n") != std::string::npos);
 }
 
+TEST_CASE("no fence breaks a tie while one of the two voters is detached") {
+    situation s(text(two_strips));
+    s.now.tie = cluster_config::tie::proof;
+    s.gone(n3);
+    s.now.voters = {n1, n2};
+    CHECK_THAT(s.told(), Catch::Contains("n2 ok"));
+    s.lab.state.detached[GENERATE(n1, n2)] = {};
+    CHECK_THAT(s.told(), Catch::Contains("n2: 1 of 2 voters would be left"));
+}
+
 TEST_CASE("an arbitrator that no voter set names yet breaks no tie") {
     situation s(
         text(two_strips, "tie_break arbitrator", "arbitrator_name tie\n  arbitrator_plugin arbitrator-server\n"));
