@@ -137,6 +137,8 @@ void links::worker::take(link& from, const seals::opened& item, time_point now) 
     if (!repeated) {
         if (std::exchange(peer.session, item.session) != item.session) peer.beats = {};  // a restart is no loss
         peer.counter = item.counter;
+        // A new daemon joins at once. Its status must not call the links down over which it has joined.
+        if ((item.kind == frame_kind::beat ? peer.beat : peer.heard) == time_point::min()) next_status = now;
         peer.heard = now;
         if (item.kind == frame_kind::beat) {
             peer.beat = now;
