@@ -19,6 +19,7 @@
 #include "guard/own_path.hpp"
 #include "guard/script_start.hpp"
 #include "guard/writers.hpp"
+#include "model/mount_path.hpp"
 #include "model/rules/root_commands.hpp"
 #include "model/rules/service_copies.hpp"
 #include "model/rules/unit_lacks.hpp"
@@ -45,6 +46,14 @@ bool has_own_files(const std::string& directory) {
     return ::stat(directory.c_str(), &own) == 0 && ::stat((directory + "/..").c_str(), &above) == 0 &&
            own.st_dev == above.st_dev &&
            std::filesystem::directory_iterator(directory, unreadable) != std::filesystem::directory_iterator();
+}
+
+// "yes" if it has files. Else the real path, if a link leads there. Else empty.
+std::string about_mount_point(const std::string& directory) {
+    if (has_own_files(directory)) return "yes";
+    std::error_code none;
+    const auto real = std::filesystem::weakly_canonical(plain_path(directory), none).string();
+    return real == plain_path(directory) ? "" : without_controls(real);
 }
 
 program_seen unreadable(int error) {
@@ -208,7 +217,7 @@ program_seen look_at_program(const std::string& path) {
     if (path.starts_with(mounted_prefix))
         return as_answer({.doubt = mount_point_of(path.substr(mounted_prefix.size()))});
     if (path.starts_with(filled_prefix))
-        return as_answer({.doubt = has_own_files(path.substr(filled_prefix.size())) ? "yes" : ""});
+        return as_answer({.doubt = about_mount_point(path.substr(filled_prefix.size()))});
     if (path == machine_question) return look_at_machine();
     if (path.starts_with(named_prefix)) return look_at_named(path.substr(named_prefix.size()));
     if (path.starts_with(unit_prefix)) return look_at_unit(path.substr(unit_prefix.size()));

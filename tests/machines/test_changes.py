@@ -48,6 +48,9 @@ class Changes(MachinesCase):
             self.assertIn("/var/www is not empty on node1", said)
             said = self.on("node1", "(echo package_name db; cat mount) >c.conf; hactl package add c.conf --plan 2>&1")
             self.assertIn("A start of package db hides these files", said)
+            said = self.on("node1", "mkdir /srv/b; ln -s b /srv/lb; sed -i s,/var/www,/srv/lb, c.conf; "
+                                    "hactl package add c.conf --plan 2>&1")
+            self.assertIn("/srv/lb leads to /srv/b on node1", said)
         with self.subTest("an address that Linux takes for the first of its subnet"):
             self.on("node1", "hactl package halt web")
             self.assertEqual(self.on("node1", "cat /proc/sys/net/ipv4/conf/eth0/promote_secondaries"), "1\n")

@@ -122,13 +122,20 @@ void judge_disk(const named_program& item, const program_looks& looks, problems&
     }
 }
 
-void judge_hidden_files(const named_program& item, const program_looks& looks, problems& found) {
+void judge_new_mount_point(const named_program& item, const program_looks& looks, problems& found) {
     std::vector<std::string> at_once;
     std::vector<std::string> at_start;
-    for (const auto& node : item.nodes)
-        if (const auto* seen = seen_on(looks, node, item);
-            seen != nullptr && seen->what == program_seen::kind::good && !seen->digest.empty())
-            (std::count(item.active_on.begin(), item.active_on.end(), node) > 0 ? at_once : at_start).push_back(node);
+    nodes_by_text linked;
+    for (const auto& node : item.nodes) {
+        const auto* seen = seen_on(looks, node, item);
+        if (seen == nullptr || seen->what != program_seen::kind::good || seen->digest.empty()) continue;
+        const bool is_active = std::count(item.active_on.begin(), item.active_on.end(), node) > 0;
+        (seen->digest.starts_with('/') ? linked[seen->digest] : is_active ? at_once : at_start).push_back(node);
+    }
+    for (const auto& [real, nodes] : linked)
+        report(found, item, false,
+               item.path.substr(filled_prefix.size()) + " leads to " + real + " on " + listed(nodes) +
+                   ". Write that path, or Mainstay can't notice another package with the same mount point");
     const auto head = item.path.substr(filled_prefix.size()) + " is not empty on ";
     if (!at_once.empty())
         report(found, item, true,
@@ -273,7 +280,7 @@ void judge(const named_program& program, const program_looks& looks, problems& f
     if (is_about_root_commands(program.path)) return judge_root_commands(program, looks, found);
     if (program.path.starts_with(place_prefix)) return judge_place(program, looks, found);
     if (program.path.starts_with(mounted_prefix)) return judge_disk(program, looks, found);
-    if (program.path.starts_with(filled_prefix)) return judge_hidden_files(program, looks, found);
+    if (program.path.starts_with(filled_prefix)) return judge_new_mount_point(program, looks, found);
     if (program.path.starts_with(subnet_prefix)) return judge_subnet(program, looks, found);
     if (program.path.starts_with(user_prefix)) return judge_user(program, looks, found);
     if (program.keyword == heartbeat_address) return judge_address(program, looks, found);
