@@ -54,6 +54,7 @@ result<arb::key_ring> read_keys(const std::string& directory) {
             say(key.error().message + "; its cluster has no arbitrator here");
             continue;
         }
+        say("accepts the key in " + entry->path().filename().string());
         ring[arb::id_of(*key)] = *key;
     }
     if (code) return fail(directory + ": " + code.message());
