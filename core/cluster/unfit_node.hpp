@@ -15,6 +15,8 @@ namespace mainstay::cluster {
 
 // The alarm about an address or a disk that a machine has by itself ends so. The alarm about a server does not.
 inline constexpr std::string_view stray_blocks_start = "and the package can't start";
+// In the alarm stray_part, between the name of a service and the pid of its copy.
+inline constexpr const char* stray_service = " (a service, seen as process ";
 
 [[nodiscard]] inline bool tells_of_stray_disk(const std::string& alarm) {
     return alarm.ends_with(stray_blocks_start) && alarm.find(stray_mount) != std::string::npos;

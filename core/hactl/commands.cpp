@@ -161,8 +161,11 @@ exit_code node_halt(context& c) {
         return act(c, "node.halt", std::move(params));
     auto plan = ask_daemon(c, "node.halt", {{"node", params["node"]}, {"plan", true}}).value_or(json::object());
     std::string down;
+    bool one_waits = false;
     for (const auto& package : member(plan, "packages")) {
         auto name = text_of(package, "name");
+        one_waits =
+            one_waits || (text_of(package, "before") == c.given.words.at(0) && member(package, "outage").is_null());
         // The name of an instance that belongs to its node has an @.
         if (!text_of(package, "before").empty() && text_of(package, "after").empty() && name.find('@') == name.npos)
             down += (down.empty() ? "" : ", ") + name;
@@ -172,12 +175,17 @@ exit_code node_halt(context& c) {
     if (auto why = text_of(plan, "relays"); !why.empty())
         risk += why + ". If you then stop its service, one of them may be fenced. ";
     const auto& steps = member(plan, "entries");
-    const bool fails = std::any_of(steps.begin(), steps.end(),
-                                   [](const json& step) { return text_of(step, "kind") == "package_failed"; });
-    // A package that fails to halt keeps its node, so it is not among those above.
-    for (const auto& step : steps)
-        if (text_of(step, "kind") == "package_failed" && text_of(step, "text").find("halt_exit") != std::string::npos)
-            risk += "A halt would fail: " + text_of(step, "text") + ". ";
+    bool fails = false;
+    // A package that fails to halt, or whose start waits, has a node. So it is not among those above.
+    for (const auto& step : steps) {
+        const auto kind = text_of(step, "kind");
+        const auto text = text_of(step, "text");
+        const bool waits = one_waits && kind == "address_not_added";
+        fails = fails || waits || kind == "package_failed";
+        if (waits) risk += "A package would be down: " + text + ". ";
+        if (kind == "package_failed" && text.find("halt_exit") != std::string::npos)
+            risk += "A halt would fail: " + text + ". ";
+    }
     if (fails && !risk.empty() && !may_ask(c))
         return refuse(c, risk + "Nothing was changed; --yes halts the node all the same");
     if (!risk.empty() && !may_ask(c)) c.to.err("warning: " + risk.substr(0, risk.size() - 1) + '\n');

@@ -101,6 +101,8 @@ void forecaster::tell_doubts(const std::string& name, node_id node) {
         warn("package " + name + ' ' + doubt->second + ": this start may fail, here and on each other node");
     if (cluster::has_failed_start(state_, name, node))
         warn("last start of " + there + " has failed: this one may fail too");
+    if (!copy_of_service_on(state_, name, node).empty())
+        warn("start of " + there + " makes a second copy of a service that runs there outside of the cluster");
     if (may_find_mount_point_busy(state_, name, node) && !cluster::is_unfit(state_, name, node))
         warn("stray server of " + there + " may keep a mount point busy: this start may fail");
 }

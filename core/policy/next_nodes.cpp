@@ -146,7 +146,7 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
     if (auto awaited = node && node != owner ? awaited_resource(state, move.package, node) : ""; !awaited.empty())
         return "the start on " + state.node_name(node) + " would wait: " + awaited +
                ". To try it all the same: hactl package halt " + move.package + ", then hactl package start";
-    if (auto copy = copy_of_service_on(state, move.package, node); !copy.empty()) return copy;
+    if (auto copy = copy_of_service_on(state, move.package, node); node != owner && !copy.empty()) return copy;
     auto lack = cluster::why_unfit(state, move.package, node);
     if (node == owner || lack.empty()) return {};
     return lack + ". The node looks again every 5 s. To try it all the same: hactl package halt " + move.package +

@@ -33,7 +33,8 @@ bool may_find_mount_point_busy(const cluster::state& state, const std::string& p
 
 std::string copy_of_service_on(const cluster::state& state, const std::string& package, node_id node) {
     const auto alarm = state.alarms.find(cluster::stray_alarm(package, state.node_name(node)));
-    const bool tells = alarm != state.alarms.end() && alarm->second.text.find(stray_service) != std::string::npos;
+    const bool tells =
+        alarm != state.alarms.end() && alarm->second.text.find(cluster::stray_service) != std::string::npos;
     return tells ? alarm->second.text : "";
 }
 

@@ -26,9 +26,7 @@ inline constexpr duration slow_in_a_change{1'500'000};
 inline constexpr const char* which_is_new = ", which is new";
 [[nodiscard]] bool is_adding_a_part(const cluster::state& state, const std::string& package);
 
-// In the alarm stray_part, between the name of a service and the pid of its copy.
-inline constexpr const char* stray_service = " (a service, seen as process ";
-// The words of that alarm, or empty. A start on that node would not take the copy over, as that of a unit does.
+// The alarm about such a copy, or empty. A start on that node would not take the copy over, as that of a unit does.
 [[nodiscard]] std::string copy_of_service_on(const cluster::state& state, const std::string& package, node_id node);
 
 }  // namespace mainstay::policy

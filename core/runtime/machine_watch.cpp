@@ -196,7 +196,10 @@ void machine_watch::look_for_strays(const std::vector<host_address>& here, const
 // One sight is enough, because the processes of packages are never taken for a copy.
 void machine_watch::look_for_stray_services(const std::set<std::string>& own) {
     if (reads_processes_) return;
-    auto sought = services_to_seek(around_.core().state().config, places_.node, own);
+    // A package may have started beside a copy. So it gets one more look, and further ones while that copy runs.
+    auto alone = std::exchange(own_at_last_look_, own);
+    std::erase_if(alone, [&](const auto& name) { return !own.contains(name) || copies_.contains(name); });
+    auto sought = services_to_seek(around_.core().state().config, places_.node, alone);
     if (sought.empty() && copies_.empty()) return;
     auto found = std::make_shared<std::map<std::string, std::string>>();
     reads_processes_ = process_reader_.run([found, sought = std::move(sought)] { *found = stray_services(sought); },

@@ -87,6 +87,7 @@ private:
     std::map<std::string, std::string> strays_;   // as the last look found them
     std::map<std::string, std::string> missing_;  // programs, by package
     std::map<std::string, std::string> copies_;   // of services, by package
+    std::set<std::string> own_at_last_look_;      // for such copies
     std::vector<std::string> in_fstab_;
     node::strays_seen told_{.complete = false};
     stray_servers servers_;

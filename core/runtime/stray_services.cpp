@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "cluster/unfit_node.hpp"
 #include "guard/brand.hpp"
 #include "guard/timely_reader.hpp"
 #include "model/rules/service_copies.hpp"
-#include "policy/start_in_doubt.hpp"
 
 namespace mainstay::runtime {
 
@@ -91,7 +91,7 @@ std::map<std::string, std::string> stray_services(const std::vector<sought_servi
     for (const auto& item : sought)
         if (auto copy = running.find(item.line); copy != running.end())
             found.emplace(item.package,
-                          "resource " + item.name + policy::stray_service + copy->second + ") is running");
+                          "resource " + item.name + cluster::stray_service + copy->second + ") is running");
     return found;
 }
 

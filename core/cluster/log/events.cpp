@@ -63,7 +63,9 @@ std::string stray_text(const cluster_event& body) {
         return head + (well ? " has locked the unit of package " + body.source
                             : " can't lock the unit of package " + body.source + ", so it could start there: " + said);
     if (well) return head + " has nothing of package " + body.source + " by itself any more";
-    head += " has a part of package " + body.source + " by itself, and the package does not run there: " + said;
+    const bool may_run_too = said.find(stray_service) != std::string::npos;
+    head += " has a part of package " + body.source +
+            (may_run_too ? " by itself: " : " by itself, and the package does not run there: ") + said;
     if (said.starts_with("resource ")) return head + ". Stop it there, and switch off its start at boot";
     return head +
            ". Take it out of the machine's own settings (network, /etc/fstab): two that have it disturb each other, " +

@@ -6,11 +6,13 @@
 #include "base/unit_name.hpp"
 #include "cluster/unfit_node.hpp"
 #include "node/requests.hpp"
-#include "policy/start_in_doubt.hpp"
 
 namespace mainstay::node {
 
 namespace {
+
+// A start takes a stray unit over, but it runs beside the copy of a service.
+bool is_copy(const std::string& stray) { return stray.find(cluster::stray_service) != std::string::npos; }
 
 log_index newest_boot_on(const cluster::state& state, const std::string& source) {
     log_index newest;
@@ -119,8 +121,9 @@ void conditions::report_strays(turn& now, const std::map<std::string, runner>& r
     for (const auto& package : now.state.config.packages) {
         // A start says nothing about what the node has by itself, until the start has succeeded.
         auto here = runners.find(package.name);
-        if (here == runners.end())
-            report_of_package(now, package.name, cluster::stray_event, said(strays_.parts, package.name));
+        const auto stray = said(strays_.parts, package.name);
+        if (here == runners.end() || is_copy(stray))
+            report_of_package(now, package.name, cluster::stray_event, stray);
         else if (here->second.phase() == runner_phase::running)
             report_of_package(now, package.name, cluster::stray_event, "");
         report_of_package(now, package.name, cluster::program_event, said(strays_.missing, package.name));
@@ -142,8 +145,6 @@ void conditions::report_of_package(turn& now, const std::string& package, const 
     if (stands && std::string_view(event) == cluster::stray_event) {
         const bool is_server = said.starts_with("resource ");
         const bool is_disk = !is_server && said.find(stray_mount) != std::string::npos;
-        // A start takes a stray unit over, but it would run beside the copy of a service.
-        auto is_copy = [](const std::string& text) { return text.find(policy::stray_service) != std::string::npos; };
         is_outdated = is_copy(said) != is_copy(alarm->second.text) ||
                       is_disk != cluster::tells_of_stray_disk(alarm->second.text) ||
                       (is_server && alarm->second.text.ends_with(cluster::stray_blocks_start));
