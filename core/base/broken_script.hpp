@@ -23,4 +23,12 @@ namespace mainstay {
     return has_syntax_error(output);
 }
 
+// dash may also go on after these errors. So they are not for a script whose usual answer is 2, as in a fence.
+[[nodiscard]] inline bool may_be_broken_script(std::string_view output) {
+    for (const char* words : {": cannot create /", ": cd: can't cd to ", ": bad variable name", ": is read only",
+                              ": exit: Illegal number", ": return: Illegal number"})
+        if (output.find(words) != std::string_view::npos) return true;
+    return is_broken_script(output);
+}
+
 }  // namespace mainstay

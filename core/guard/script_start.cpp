@@ -65,6 +65,12 @@ std::vector<std::string> with_fitting_shell(std::vector<std::string> argv) {
         std::string shell;
         for (const auto& word : shell_before(program)) shell.append("'").append(word).append("' ");
         if (auto at = place_in(argv[2], program); at != std::string::npos) argv[2].insert(at, shell);
+    } else if (std::error_code none;
+               argv.front().starts_with('/') && std::filesystem::file_size(argv.front(), none) == 0) {
+        // An empty script would succeed, and a halt that did nothing would count as a proof. After exit 126 another
+        // node tries the start. In a halt that code could reset the node.
+        const std::string code = argv.back() == "stop" ? "1" : "126";
+        return {"/bin/sh", "-c", "echo the script is empty >&2; exit " + code};
     } else {
         auto shell = shell_before(argv.front());
         argv.insert(argv.begin(), shell.begin(), shell.end());

@@ -121,6 +121,8 @@ program_seen look_at_file(const std::string& path, bool is_roots) {
     if (::access(path.c_str(), X_OK) != 0)
         return {program_seen::kind::not_executable, 0, false,
                 std::to_string(info.st_dev) + ':' + std::to_string(info.st_ino)};
+    // An empty script would succeed at everything. A full disk or a broken copy leaves such files.
+    if (is_roots && info.st_size == 0) return {program_seen::kind::no_file, ENODATA, false, {}};
     if (!is_roots) return {.what = program_seen::kind::good, .at_boot = starts_at_boot(path)};
     auto fd = guard::open_regular(path);
     if (!fd) return unreadable(errno);

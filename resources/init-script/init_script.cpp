@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cctype>
 #include <chrono>
+#include <fstream>
 #include <sstream>
 #include <string>
 #include <thread>
@@ -86,7 +87,8 @@ public:
     sdk::answer start() {
         if (auto text = script_problem(); !text.empty()) return {sdk::outcome::not_running, text};
         const auto before = run("status", params_.duration("status_timeout"));
-        if (is_broken(before)) return {sdk::outcome::not_running, state_in(before).text};
+        if (is_broken(before) || !missing_daemon(before).empty())
+            return {sdk::outcome::not_running, state_in(before).text};
         if (state_in(before).outcome == sdk::outcome::ok) return {sdk::outcome::ok, script_ + " was already running"};
         const auto limit = params_.duration("start_timeout");
         auto end = run("start", limit == 0ms ? no_limit : limit);
@@ -118,12 +120,29 @@ public:
 
 private:
     static bool is_broken(const kit::command_end& end) {
-        return end.exited_with(2) && mainstay::is_broken_script(end.output);
+        return end.exited_with(2) && mainstay::may_be_broken_script(end.output);
+    }
+
+    // Debian keeps the script when its server is removed. It then exits with 0 and without a word, also for `status`.
+    [[nodiscard]] std::string missing_daemon(const kit::command_end& end) const {
+        if (!end.exited_with(0) || !end.output.empty()) return {};
+        std::ifstream script(script_);
+        std::string program;
+        for (std::string line; std::getline(script, line);) {
+            std::erase(line, '"');
+            if (line.starts_with("DAEMON=")) program = line.substr(line.find('=') + 1);
+            if (line.find(" $DAEMON ") == std::string::npos || !line.ends_with("|| exit 0")) continue;
+            const bool is_path = program.starts_with('/') && program.find_first_of("$`'; \t") == std::string::npos;
+            return is_path && ::access(program.c_str(), X_OK) != 0 ? program : "";
+        }
+        return {};
     }
 
     [[nodiscard]] sdk::answer state_in(const kit::command_end& end) const {
         auto text = script_ + " status: " + end.text();
         if (is_broken(end)) return {sdk::outcome::unknown, text};
+        if (auto program = missing_daemon(end); !program.empty())
+            return {sdk::outcome::unknown, script_ + " does nothing, because " + program + " is missing"};
         // With 126 and 127 the shell says that it could not run something.
         if (params_.text("status_by") == "output" && end.what == kit::command_end::how::exited && end.code < 126)
             return says_running(end.output) ? sdk::answer{sdk::outcome::ok, {}}
@@ -138,6 +157,7 @@ private:
         if (::stat(script_.c_str(), &info) != 0) return script_ + ": " + kit::error_text(errno);
         if (!S_ISREG(info.st_mode)) return script_ + " is not a file";
         if (::access(script_.c_str(), X_OK) != 0) return script_ + " is not executable";
+        if (info.st_size == 0) return script_ + " is empty";
         return mainstay::guard::against_running({script_});
     }
 

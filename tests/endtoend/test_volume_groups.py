@@ -58,7 +58,8 @@ class VolumeGroups(MainstayCase):
                 self.assertIn(f"data.conf:4: error: vg: /sbin/{tool} is missing on node2; install the LVM tools there",
                               said)
         self.assertEqual(self.lab.package("data"), {})
-        self.lab.run("node2", "umount", "/usr/sbin")
+        self.lab.run("node2", "umount", "/usr/sbin", "/var/lib/misc/sbin")
+        self.lab.run("node2", "rmdir", "/var/lib/misc/sbin")
         self.assertNotIn("data.conf", self.hactl("apply", code=0))
         self.check_safety()
 

@@ -1,5 +1,6 @@
 """Ways by which a server has run on two nodes, or was dead and looked well."""
 from case import MachinesCase
+from page import Page
 from unit_campaign import Round, form
 
 FOUND_BY_THE_CAMPAIGN = [
@@ -61,11 +62,29 @@ class SecondCopies(MachinesCase):
         self.on("node1", "systemctl stop own")
         self.until("node1", "hactl history", "has nothing of package app by itself")
         self.on("node1", "hactl package start app; hactl package enable app")
-        self.on("node2", "systemd-run /opt/server 7001")
+        self.on("node2", "systemd-run -u copy /opt/server 7001")
         self.until("node1", "hactl status --check", "seen as process")
         self.assertIn("seen as process", self.refused("node1", "hactl package move app node2"))
+        self.assertIn("makes a second copy", self.refused("node1", "hactl node halt node1"))
         self.machines.cut_power("node1")
         self.runs_on("node2", "app")
+        self.assertNotIn("node2 has nothing of package app", self.on("node2", "hactl history"))
+        self.until("node2", "hactl status", "seen as process")
+        self.on("node2", "systemctl stop copy")
+        self.until("node2", "hactl history", "node2 has nothing of package app")
+
+    def test_an_empty_halt_script_and_an_address_on_a_third_node(self):
+        self.form_as_the_readme_says(3)
+        Page("docs/manual.md", "Adding a machine").run(self.machines)
+        self.until("node3", "hactl status --check", "nodes up: 3")
+        self.on("node3", "ip address add 10.77.0.100/24 dev eth0")
+        self.machines.write("node1", "/opt/job", "#!/bin/sh\n", 0o755)
+        self.machines.write("node1", "/root/job.conf", "package_name job\nnode_name node1\nexternal_script /opt/job\n")
+        self.on("node1", "hactl package add job.conf; : >/opt/job")
+        self.assertIn("the script is empty", self.refused("node1", "hactl package halt job"))
+        self.on("node1", "echo '#!/bin/sh' >/opt/job; hactl package halt job")
+        self.until("node1", "hactl history", "has a part of package web by itself")
+        self.assertIn("A package would be down", self.refused("node1", "hactl node halt node1"))
 
     def test_a_node_that_is_taken_out_of_the_list(self):
         self.form_as_the_readme_says()

@@ -248,7 +248,7 @@ void check_options(const filesystem_config& item, problems& found) {
 void check_unmount(const filesystem_config& item, problems& found) {
     std::istringstream words(item.umount_options);
     for (std::string word; words >> word;) {
-        bool lazy = word == "--lazy" ||
+        bool lazy = (word.size() > 2 && std::string_view("--lazy").starts_with(word)) ||
                     (word.size() > 1 && word[0] == '-' && word[1] != '-' && word.find('l') != std::string::npos);
         if (!lazy) continue;
         add_error(found, position(item.lines, "fs_umount_opt", item.where), "fs_umount_opt",

@@ -25,7 +25,7 @@ std::string wrong_text(const program_seen& seen) {
         case program_seen::kind::missing:
             return "is missing";
         case program_seen::kind::no_file:
-            return "is not a regular file";
+            return seen.error == ENODATA ? "is empty" : "is not a regular file";
         case program_seen::kind::not_executable:
             return "is not executable";
         case program_seen::kind::no_interpreter:

@@ -29,7 +29,7 @@ report halt_verdict(const situation& now, const process_exited& exit) {
     if (is_missing_program(exit) && now.config.node_fail_fast && !now.maintained) return report::failing_fast;
     if (exit.timed_out) return report::halt_timeout;
     // A broken script has halted nothing.
-    if (exit.code == 2 && !is_broken_script(exit.tail)) return report::halt_exit_2;
+    if (exit.code == 2 && !may_be_broken_script(exit.tail)) return report::halt_exit_2;
     return exit.code == 3 ? report::halt_exit_3 : report::halt_exit_1;
 }
 

@@ -78,8 +78,10 @@ TEST_CASE("halt script exit 2 says that the package is down all the same") {
         CHECK(lab.go_on(lab.ends("run halt_script", 2)).back() == "stop address");
         CHECK(lab.news() == words{"halt_exit_2"});
     }
-    SECTION("but not after a syntax error") {
-        lab.go_on(lab.ends("run halt_script", 2, false, "/etc/halt: 4: Syntax error: end of file unexpected\n"));
+    SECTION("but not if the shell has given up") {
+        const std::string said = GENERATE("Syntax error: end of file unexpected", "cd: can't cd to /opt/app",
+                                          "cannot create /var/log/a: Read-only file system");
+        lab.go_on(lab.ends("run halt_script", 2, false, "/etc/halt: 4: " + said + '\n'));
         CHECK(lab.news() == words{"halt_exit_1"});
     }
 }

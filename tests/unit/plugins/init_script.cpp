@@ -58,6 +58,15 @@ exec "$@"
     CHECK(host.call(verb::stop).outcome == outcome::ok);
 }
 
+TEST_CASE("init-script: a script of Debian whose server is not installed does not count as running") {
+    const test::scratch dir;
+    test::host_process host(service(make_script(dir, "DAEMON=/usr/sbin/removed\ntest -x $DAEMON || exit 0\n")));
+    CHECK(host.call(verb::status).outcome == outcome::unknown);
+    const auto started = host.call(verb::start);
+    CHECK(started.outcome == outcome::not_running);
+    CHECK_THAT(started.text, Contains("/usr/sbin/removed is missing"));
+}
+
 TEST_CASE("init-script: status codes are normalised") {
     const test::scratch dir;
     test::host_process host(service(make_script(dir, "exit $(cat $state)")));

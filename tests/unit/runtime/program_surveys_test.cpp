@@ -99,7 +99,7 @@ TEST_CASE("files are seen as they are") {
                                               "\x7f"
                                               "ELF"))
                     .script);
-    CHECK(runtime::look_at_program(file(dir, "empty", "")).what == kind::good);
+    CHECK(runtime::look_at_program(file(dir, "empty", "")).what == kind::no_file);
     CHECK(runtime::look_at_program(file(dir, "plain", "#!/bin/sh\n", 0644)).what == kind::not_executable);
     CHECK(runtime::look_at_program(dir.path).what == kind::no_file);
     CHECK(runtime::look_at_program(dir.path + "/nothing").what == kind::missing);
