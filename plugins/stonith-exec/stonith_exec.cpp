@@ -74,7 +74,7 @@ public:
         const auto* node = setup_.find(name);
         if (node == nullptr) return unknown_node(name);
         if (pattern(*node, "status").empty()) return {sdk::outcome::unknown, "the device has no status command"};
-        return read_back(*node, clock::now() + node->params.duration("timeout"), true);
+        return state_in(run(*node, "status", clock::now() + node->params.duration("timeout")), true);
     }
 
 private:
@@ -87,6 +87,10 @@ private:
         return {{'a', std::string(action)}, {'n', kit::shell_word(node.name)}, {'p', kit::shell_word(plug(node))}};
     }
 
+    static std::string command_line(const sdk::node& node, std::string_view action) {
+        return kit::expand(pattern(node, action), placeholders(node, action)).value_or("");
+    }
+
     static std::string plug(const sdk::node& node) {
         return node.params.has("plug") ? node.params.text("plug") : node.name;
     }
@@ -97,12 +101,11 @@ private:
 
     static kit::command_end run(const sdk::node& node, std::string_view action, clock::time_point deadline) {
         auto left = std::chrono::duration_cast<milliseconds>(deadline - clock::now());
-        return kit::run_command(
-            {.argv = kit::shell_command(kit::expand(pattern(node, action), placeholders(node, action)).value_or("")),
-             .environment = {{"MAINSTAY_NODE", node.name},
-                             {"MAINSTAY_ACTION", std::string(action)},
-                             {"MAINSTAY_PLUG", plug(node)}},
-             .timeout = std::max(left, 1ms)});
+        return kit::run_command({.argv = kit::shell_command(command_line(node, action)),
+                                 .environment = {{"MAINSTAY_NODE", node.name},
+                                                 {"MAINSTAY_ACTION", std::string(action)},
+                                                 {"MAINSTAY_PLUG", plug(node)}},
+                                 .timeout = std::max(left, 1ms)});
     }
 
     // A status often ends with a test. If the device has said nothing, that test lacks a word, and exits with 2.
@@ -111,9 +114,20 @@ private:
         return last.find(": [: ") != std::string::npos || last.find(": test: ") != std::string::npos;
     }
 
+    // A broken script may exit with 2 without a message. Then it also does that for this node, which is on.
+    [[nodiscard]] bool says_off_for_any_node(const sdk::node& node, const kit::command_end& status,
+                                             clock::time_point deadline) const {
+        const auto said = ' ' + kit::last_line(status.output);
+        const auto* own = setup_.find(setup_.own_node);
+        if (said.ends_with(" off") || said.ends_with(" OFF") || own == nullptr) return false;
+        // A command that is the same for both nodes may always ask about the other one.
+        if (command_line(*own, "status") == command_line(node, "status")) return false;
+        // Many machines can't reach their own BMC, so the wait is short. A broken script fails at once.
+        return run(*own, "status", std::min(deadline, clock::now() + 1s)).exited_with(2);
+    }
+
     // A script that fails may exit with 2 as well. `with_words` shows what it has printed.
-    static sdk::answer read_back(const sdk::node& node, clock::time_point deadline, bool with_words = false) {
-        auto end = run(node, "status", deadline);
+    static sdk::answer state_in(const kit::command_end& end, bool with_words = false) {
         if (end.exited_with(0)) return {sdk::outcome::on, "read back: on"};
         if (end.exited_with(2) && !mainstay::is_broken_script(end.output) && !ends_with_wrong_test(end.output))
             return {sdk::outcome::off, with_words ? "status command: " + end.text() : "read back: off"};
@@ -130,7 +144,11 @@ private:
         // also mean that it could not run.
         bool believed = action != "off" || end.exited_with(0);
         for (auto pause = 20ms;; pause = std::min<milliseconds>(pause * 2, 500ms)) {
-            auto seen = read_back(*node, deadline);
+            const auto status = run(*node, "status", deadline);
+            auto seen = state_in(status);
+            if (action == "off" && seen.outcome == wanted && believed && says_off_for_any_node(*node, status, deadline))
+                return {sdk::outcome::unknown, "the status command also exits with 2 for " + setup_.own_node +
+                                                   ", which is on. So it proves nothing: " + status.text()};
             if (seen.outcome == wanted && believed) return seen;
             if (seen.outcome == wanted)
                 return {sdk::outcome::unknown,

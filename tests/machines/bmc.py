@@ -5,7 +5,7 @@ import uuid
 
 USER, PASSWORD = "admin", "secret"
 
-# The program that the README calls /usr/local/sbin/power.
+# A command for stonith-exec. Each machine has it as /usr/local/sbin/power.
 POWER = f"""#!/bin/sh
 # usage: power NODE off|on|status
 said=$(IPMI_PASSWORD={PASSWORD} ipmitool -I lanplus -C 3 -H "10.77.0.1${{1#node}}" -U {USER} -E power "$2") || exit 1

@@ -118,3 +118,14 @@ TEST_CASE("stonith-exec: a typo in the script does not say that a node is off") 
         CHECK(test::host_process(two_nodes({{"command", shell + dir / "typo"}})).call(verb::status, "b").outcome ==
               outcome::unknown);
 }
+
+TEST_CASE("stonith-exec: a status that exits with 2 for the own node too is no proof") {
+    auto off_with = [](const char* status) {
+        return test::host_process(two_nodes({{"command", "true"}, {"status_command", status}})).call(verb::off, "b");
+    };
+    const auto reply = off_with("exec 2>/dev/null; set -e; ls /no/such/%n");
+    CHECK(reply.outcome == outcome::unknown);
+    CHECK_THAT(reply.text, Contains("also exits with 2 for a"));
+    for (const char* good : {"test %n = a || exit 2", "test %n = b || sleep 100; exit 2", "echo %n is off; exit 2"})
+        CHECK(off_with(good).outcome == outcome::off);
+}
