@@ -130,6 +130,7 @@ public:
         still_ended_.clear();
         triggered_.clear();
         auto end = systemd.start(unit_, limit("start_timeout"));
+        if (end == "done" && !wait_for_programs(systemd, unit_)) end = "its program ends at once";
         // The job is done also when a condition of the unit is not met, or a part has failed.
         const auto now = systemd.look_at(unit_);
         const auto parts = look_at_parts(systemd, unit_, now);

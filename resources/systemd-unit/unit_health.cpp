@@ -1,6 +1,9 @@
 #include "unit_health.hpp"
 
 #include <algorithm>
+#include <chrono>
+#include <fstream>
+#include <thread>
 
 #include "unit_family.hpp"
 #include "unit_notes.hpp"
@@ -34,6 +37,12 @@ bool part_has_ended(unit_manager& systemd, const std::string& part, const unit_s
 bool is_active_without_process(unit_manager& systemd, const std::string& unit, const unit_state& now) {
     return now.detail == "exited" && now.load == "loaded" && now.type != "oneshot" && now.type != "forking" &&
            !has_processes(systemd, unit) && !systemd.does_nothing(unit);
+}
+
+// Until it runs the program, the child of systemd has its name in parentheses.
+bool is_before_its_program(unit_manager& systemd, const std::string& unit) {
+    const auto pids = systemd.processes(unit);
+    return pids.size() == 1 && std::ifstream("/proc/" + std::to_string(pids.front()) + "/comm").get() == '(';
 }
 
 }  // namespace
@@ -95,6 +104,29 @@ seen_parts ended_parts(unit_manager& systemd, const seen_parts& parts) {
         if (part_has_ended(systemd, part, now)) ended.emplace_back(part, now);
     std::stable_partition(ended.begin(), ended.end(), [](const auto& each) { return !waits_for_restart(each.second); });
     return ended;
+}
+
+bool wait_for_programs(unit_manager& systemd, const std::string& unit) {
+    using namespace std::chrono_literals;
+    using clock = std::chrono::steady_clock;
+    const auto whole = systemd.look_at(unit);
+    auto watched = look_at_parts(systemd, unit, whole);
+    watched.emplace_back(unit, whole);
+    std::erase_if(watched, [](const auto& each) {
+        return !units::has_word({"simple", "exec", "idle"}, each.second.type);
+    });
+    const auto begin = clock::now();
+    for (auto last_change = begin; !watched.empty() && clock::now() < last_change + 500ms;) {
+        std::this_thread::sleep_for(125ms);
+        for (auto& [name, now] : watched) {
+            const auto before = std::exchange(now, systemd.look_at(name));
+            const bool restarts = waits_for_restart(now) || now.restarts != before.restarts;
+            if (!restarts && !now.active.ends_with("activating") && !is_before_its_program(systemd, name)) continue;
+            last_change = clock::now();
+            if (last_change > begin + 10s) return name != unit || !restarts;
+        }
+    }
+    return true;
 }
 
 std::string doubt_about(unit_manager& systemd, const std::string& unit, const seen_parts& family) {

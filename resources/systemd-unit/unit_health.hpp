@@ -39,6 +39,10 @@ using seen_parts = std::vector<std::pair<std::string, unit_state>>;
 // The parts that systemd will start again come last.
 [[nodiscard]] seen_parts ended_parts(unit_manager& systemd, const seen_parts& parts);
 
+// systemd calls a simple service started before its program runs. This waits until such programs of the unit and its
+// parts have run for a moment, or have ended. False if systemd keeps starting the unit itself again.
+[[nodiscard]] bool wait_for_programs(unit_manager& systemd, const std::string& unit);
+
 // For an active unit: what may be wrong, though it is no sure failure. Empty = nothing.
 [[nodiscard]] std::string doubt_about(unit_manager& systemd, const std::string& unit, const seen_parts& family);
 

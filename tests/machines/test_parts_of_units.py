@@ -113,6 +113,12 @@ class PartsOfUnits(MachinesCase):
         self.assertEqual([unit for unit, state in zip(units, states) if state == "active"],
                          ["client.service", "mail.timer"])
 
+    def test_a_start_waits_for_the_program_of_a_simple_unit(self):
+        self.add("db", "Restart=always\nRestartSec=1\nExecStart=/bin/sh -c 'rm /run/once || exec sleep 4444'\n", False)
+        self.on("node1", "hactl package halt db; touch /run/once; hactl package start db; hactl package halt db")
+        self.on("node1", "echo User=nosuch >>/usr/lib/systemd/system/db.service; systemctl daemon-reload")
+        self.assertIn("did not start", self.refused("node1", "hactl package start db"))
+
     def test_a_slow_start_after_two_crashes_goes_on(self):
         self.add("db", "Restart=always\nRestartSec=0\nExecStart=/bin/sleep 4444\n"
                        "ExecStartPost=/bin/sh -c 'test ! -e /run/slow || sleep 8'\n", as_part=False)
