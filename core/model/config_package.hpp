@@ -149,6 +149,7 @@ struct package_config {
     std::optional<duration> run_script_timeout;  // nullopt = no_timeout
     std::string halt_script;
     std::optional<duration> halt_script_timeout;
+    bool halt_exit_2_is_down = false;
     std::optional<duration> successor_halt_timeout;  // 0 = do not wait for dependents
     std::string script_log_file;
     std::uint32_t log_level = 0;

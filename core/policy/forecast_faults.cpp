@@ -90,8 +90,9 @@ std::string forecaster::end_script(const script_ends& item) {
                              " ends with " + to_string(item.how);
     const auto* config = state_.find_package(item.package);
     if (config == nullptr) return "there is no package " + item.package + " in the configuration";
+    const auto how = item.how == report::halt_exit_2 && !config->halt_exit_2_is_down ? report::halt_exit_1 : item.how;
     for (const auto& name : state_.instances(*config))
-        if (name == item.package || config->name == item.package) script_ends_[{name, start}] = item.how;
+        if (name == item.package || config->name == item.package) script_ends_[{name, start}] = how;
     return {};
 }
 

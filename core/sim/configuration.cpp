@@ -99,7 +99,7 @@ std::string package_text(dice& random, const std::vector<std::string>& names, st
         text += "resource_name r\n resource_plugin init-script\n resource_param script /etc/init.d/x\n";
     if (random.chance(0.5)) {
         text += "run_script /p/run\nhalt_script /p/halt\n";
-        if (random.chance(0.6)) text += "run_script_timeout 10\nhalt_script_timeout 12\n";
+        if (random.chance(0.6)) text += "run_script_timeout 10\nhalt_script_timeout 12\nhalt_exit_2_is_down yes\n";
     }
     static const std::vector<std::string> restarts{"none", "2", "unlimited"};
     text += "service_name " + name + "_s\n service_cmd /p/serve\n service_restart " + random.pick(restarts) + "\n";

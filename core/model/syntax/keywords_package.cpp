@@ -156,6 +156,10 @@ constexpr std::array package_table{
                                                      "the script that is called with `stop`"),
     row<&package_config::halt_script_timeout, script_timeout<one_ms>>(
         section::package, "halt_script_timeout", counts::next_halt, "the time limit for each step of the halt"),
+    row<&package_config::halt_exit_2_is_down, yes_no>(
+        section::package, "halt_exit_2_is_down", counts::next_halt,
+        "believe that the package is down when the `stop` of a script exits with 2")
+        .unless_default(),
     row<&package_config::successor_halt_timeout, script_timeout<0>>(
         section::package, "successor_halt_timeout", counts::next_halt,
         "how long the halt waits for packages that depend on this one"),

@@ -28,8 +28,9 @@ report halt_verdict(const situation& now, const process_exited& exit) {
     // SG 4.8: a halt script that is missing counts as one that hangs.
     if (is_missing_program(exit) && now.config.node_fail_fast && !now.maintained) return report::failing_fast;
     if (exit.timed_out) return report::halt_timeout;
-    // A broken script has halted nothing.
-    if (exit.code == 2 && !may_be_broken_script(exit.tail)) return report::halt_exit_2;
+    // A shell also exits with 2 when it gives up. Then the script has halted nothing.
+    if (exit.code == 2 && now.config.halt_exit_2_is_down && !may_be_broken_script(exit.tail))
+        return report::halt_exit_2;
     return exit.code == 3 ? report::halt_exit_3 : report::halt_exit_1;
 }
 
@@ -176,8 +177,9 @@ void runner::note_end_of_start(const step& done, const process_exited& exit) {
     auto& held = *now_.parts.find(done.what.kind, done.what.name);
     const bool was_killed = exit.timed_out || exit.code < 0;
     held.gave_up = exit.code > 0 && !was_killed && !now_.halt_asked && !(done.online && held.confirmed);
-    // SG 4.9: a run script that exits with 1 or 2 has undone its own work.
-    if (held.gave_up && held.what.kind == part_kind::control_script && exit.code <= 2) held.stage = part_stage::idle;
+    // SG 4.9: a run script that exits with 1 or 2 has undone its own work. A shell that gives up has not.
+    const bool has_undone = exit.code == 1 || (exit.code == 2 && !may_be_broken_script(exit.tail));
+    if (held.gave_up && held.what.kind == part_kind::control_script && has_undone) held.stage = part_stage::idle;
 }
 
 // True the first time: then the cluster is told.

@@ -41,6 +41,7 @@ TEST_CASE("a package of which something does not end has not halted") {
         CHECK(lab.news() == words{"halted"});
     }
     SECTION("after exit 2, which says that it is down all the same") {
+        config.halt_exit_2_is_down = true;
         runner_lab lab(config);
         lab.run();
         lab.undying = {"812 nginx"};

@@ -67,8 +67,31 @@ TEST_CASE("how halting fails is what is reported, after the rest was halted all 
     }
 }
 
-TEST_CASE("halt script exit 2 says that the package is down all the same") {
+TEST_CASE("halt script exit 2 proves nothing, unless the package says so") {
+    auto config = web_package();
+    config.services.clear();
+    runner_lab lab(config);
+    lab.run();
+    lab.item.halt(lab.out);
+    lab.go_on(lab.asked(), "run halt_script");
+    lab.go_on(lab.ends("run halt_script", 2));
+    CHECK(lab.news() == words{"halt_exit_1"});
+}
+
+TEST_CASE("the halt script runs after a run script whose shell has given up") {
     runner_lab lab;
+    lab.item.start(lab.out);
+    lab.go_on(lab.asked(), "run run_script");
+    const auto next = lab.ends("run run_script", 2, false, "/etc/run: 4: cd: can't cd to /opt/app\n");
+    CHECK(next == words{"run halt_script"});
+    lab.go_on(next);
+    CHECK(lab.news() == words{"start_exit_2"});
+}
+
+TEST_CASE("with halt_exit_2_is_down, exit 2 says that the package is down all the same") {
+    auto config = web_package();
+    config.halt_exit_2_is_down = true;
+    runner_lab lab(config);
     lab.run();
     lab.item.halt(lab.out);
     lab.asked();
