@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <optional>
 #include <string>
 #include <thread>
 
@@ -74,7 +75,11 @@ public:
         const auto* node = setup_.find(name);
         if (node == nullptr) return unknown_node(name);
         if (pattern(*node, "status").empty()) return {sdk::outcome::unknown, "the device has no status command"};
-        return state_in(run(*node, "status", clock::now() + node->params.duration("timeout")), true);
+        const auto deadline = clock::now() + node->params.duration("timeout");
+        const auto end = run(*node, "status", deadline);
+        // A doubt that would fail a fence has to show before that.
+        if (auto doubt = end.exited_with(0) ? doubt_about(*node, end, deadline) : std::nullopt) return *doubt;
+        return state_in(end, true);
     }
 
 private:
@@ -114,16 +119,24 @@ private:
         return last.find(": [: ") != std::string::npos || last.find(": test: ") != std::string::npos;
     }
 
+    static bool names_the_state(const kit::command_end& status) {
+        const auto last = kit::last_line(status.output);
+        const auto word = last.substr(last.rfind(' ') + 1);
+        return status.exited_with(0) ? word == "on" || word == "ON" : word == "off" || word == "OFF";
+    }
+
     // A broken script may exit with 2 without a message. Then it also does that for this node, which is on.
-    [[nodiscard]] bool says_off_for_any_node(const sdk::node& node, const kit::command_end& status,
-                                             clock::time_point deadline) const {
-        const auto said = ' ' + kit::last_line(status.output);
+    [[nodiscard]] std::optional<sdk::answer> doubt_about(const sdk::node& node, const kit::command_end& status,
+                                                         clock::time_point deadline) const {
         const auto* own = setup_.find(setup_.own_node);
-        if (said.ends_with(" off") || said.ends_with(" OFF") || own == nullptr) return false;
+        if (names_the_state(status) || own == nullptr) return std::nullopt;
         // A command that is the same for both nodes may always ask about the other one.
-        if (command_line(*own, "status") == command_line(node, "status")) return false;
+        if (command_line(*own, "status") == command_line(node, "status")) return std::nullopt;
         // Many machines can't reach their own BMC, so the wait is short. A broken script fails at once.
-        return run(*own, "status", std::min(deadline, clock::now() + 1s)).exited_with(2);
+        const auto end = run(*own, "status", std::min(deadline, clock::now() + 1s));
+        if (!end.exited_with(2) || names_the_state(end)) return std::nullopt;
+        return sdk::answer{sdk::outcome::unknown, "the status command proves nothing, because it says off for " +
+                                                      own->name + ", which is on: " + end.text()};
     }
 
     // A script that fails may exit with 2 as well. `with_words` shows what it has printed.
@@ -146,10 +159,8 @@ private:
         for (auto pause = 20ms;; pause = std::min<milliseconds>(pause * 2, 500ms)) {
             const auto status = run(*node, "status", deadline);
             auto seen = state_in(status);
-            if (action == "off" && seen.outcome == wanted && believed && says_off_for_any_node(*node, status, deadline))
-                return {sdk::outcome::unknown, "the status command also exits with 2 for " + setup_.own_node +
-                                                   ", which is on. So it proves nothing: " + status.text()};
-            if (seen.outcome == wanted && believed) return seen;
+            if (seen.outcome == wanted && believed)
+                return action == "off" ? doubt_about(*node, status, deadline).value_or(seen) : seen;
             if (seen.outcome == wanted)
                 return {sdk::outcome::unknown,
                         "status says off, which counts only if off exits with 0, also for a machine that is off "

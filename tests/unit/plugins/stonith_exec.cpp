@@ -18,7 +18,7 @@ off) echo 3 > "$0.$2" ;;
 on) echo on > "$0.$2" ;;
 status) case $state in
   on) exit 0 ;;
-  off) exit 2 ;;
+  off) echo off; exit 2 ;;
   1) echo off > "$0.$2"; exit 2 ;;
   *) echo $((state - 1)) > "$0.$2"; exit 0 ;;
   esac ;;
@@ -125,7 +125,9 @@ TEST_CASE("stonith-exec: a status that exits with 2 for the own node too is no p
     };
     const auto reply = off_with("exec 2>/dev/null; set -e; ls /no/such/%n");
     CHECK(reply.outcome == outcome::unknown);
-    CHECK_THAT(reply.text, Contains("also exits with 2 for a"));
+    CHECK_THAT(reply.text, Contains("says off for a, which is on"));
+    CHECK(test::host_process(two_nodes({{"command", "test %n = b || exit 2"}})).call(verb::status, "b").outcome ==
+          outcome::unknown);
     for (const char* good : {"test %n = a || exit 2", "test %n = b || sleep 100; exit 2", "echo %n is off; exit 2"})
         CHECK(off_with(good).outcome == outcome::off);
 }
