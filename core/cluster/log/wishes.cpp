@@ -155,10 +155,24 @@ std::string partly_running(const waiting& now, const std::string& name) {
     return item == nullptr ? std::string() : ", partly: " + listed(item->steps);
 }
 
+// For a multi-node package that runs somewhere: names an instance that was asked for and is not there.
+std::string missing_instance(const waiting& now, const std::string& name, const std::string& node) {
+    for (const auto* item : states_of(now, name, node)) {
+        if (item->phase == package_phase::running || (node.empty() && !now.state.may_host(item->owner))) continue;
+        if (item->failed && (!node.empty() || item->phase_by.reason.starts_with("start_")))
+            return "; it did not start on " + now.state.node_name(item->owner) + ": " + item->phase_by.reason;
+        if (!node.empty()) return "; it does not run on " + node;
+    }
+    return {};
+}
+
 // If the package runs, but not where it was sent, the command has failed.
 verdict wait_for_run_on(const waiting& now, const std::string& name, const std::string& node) {
     auto found = wait_for_run(now, name);
     auto item = now.state.packages.find(name);
+    if (found.is_done() && item == now.state.packages.end())
+        if (auto missing = missing_instance(now, name, node); !missing.empty())
+            return verdict::failed(found.text + missing);
     auto wanted = now.state.find_node(node);
     bool elsewhere = found.is_done() && wanted && item != now.state.packages.end() && item->second.active() &&
                      item->second.owner != wanted;
