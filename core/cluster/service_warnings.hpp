@@ -38,6 +38,9 @@ inline constexpr const char* never_answered = "does not answer yet, and has not 
 // The warning that another machine has an address of the running package; or empty.
 [[nodiscard]] std::string address_conflict(const state& current, const std::string& instance);
 
+// The warning of a resource of the package that its halt would fail; or empty.
+[[nodiscard]] std::string failing_halt_warning(const state& current, const std::string& instance);
+
 // The service of this warning has started, and has not answered since.
 [[nodiscard]] bool says_not_ready(const std::string& warning);
 // The warning says `never_passed` in Mainstay's own words.

@@ -80,8 +80,9 @@ inline constexpr const char* stray_service = " (a service, seen as process ";
     return alarm_of(program_event, node);
 }
 
-// The words of the alarm, if the node that runs the package lacks a script that its halt would call. Else empty.
+// The words of the alarm, if the node that runs the package lacks a script or a unit for its halt. Else empty.
 [[nodiscard]] inline std::string why_halt_fails(const state& current, const std::string& instance) {
+    if (auto warning = failing_halt_warning(current, instance); !warning.empty()) return warning;
     const auto* config = current.find_package(instance);
     auto owner = current.node_name(current.packages.at(instance).owner);
     auto alarm = current.alarms.find(package_of(instance) + ' ' + program_event + ' ' + owner);

@@ -12,6 +12,7 @@
 #include <string>
 #include <utility>
 
+#include "base/halt_words.hpp"
 #include "base/unit_name.hpp"
 #include "unit_family.hpp"
 #include "unit_health.hpp"
@@ -39,6 +40,8 @@ constexpr unit_note started_here("started");
 constexpr unit_note dependents("stopped");
 // A unit that is disabled between the halt and the next start is meant to stay off.
 constexpr unit_note was_enabled("was-enabled");
+// It was stopped with other commands than those of its start. Only somebody who has looked can say that it is down.
+constexpr unit_note was_edited("edited");
 
 // systemd fails a socket that gets 200 connections in 2 s. Any client could so fail the package on one node after the
 // other. With Accept=yes it also keeps the unit of each failed connection, and thousands of those make the halt slow.
@@ -162,6 +165,7 @@ public:
         auto systemd = reach_systemd();
         if (was_running && systemd.is_down_for_good(unit_))
             wait_for_server_outside(systemd, unit_, systemd.look_at(unit_));
+        if (auto text = edited_unit(systemd); !text.empty()) was_edited.add(name_, text);
         for (const auto& unit : own_units())
             if (auto wrong = run_skipped_stop_command(systemd, unit, limit("stop_timeout")); !wrong.empty())
                 return {sdk::outcome::failed, wrong};
@@ -179,6 +183,9 @@ public:
                 mainstay::systemd_unit::forget_family(unit_);
                 stop_empty_wholes(systemd);
                 stand_for(name_);
+                if (std::string text; std::getline(std::ifstream(was_edited.file(name_)), text))
+                    return {sdk::outcome::failed,
+                            text + ". When that has ended, remove " + was_edited.file(name_) + " and halt again"};
                 return {sdk::outcome::ok, {}};
             }
             if (round == rounds) return {sdk::outcome::failed, *back + " did not stop: something starts it again"};
@@ -258,16 +265,23 @@ private:
         return started_here.is_set(name_) || std::filesystem::exists(mainstay::unit_permits + ('/' + name_), none);
     }
 
+    [[nodiscard]] std::string edited_unit(unit_manager& systemd) const {
+        for (const auto& unit : own_units())
+            if (auto text = changed_commands(systemd, unit); !text.empty()) return text;
+        return {};
+    }
+
     // Not only the start makes these notes: a part may be new, or an earlier build may have started the package.
     void follow_stop_commands(unit_manager& systemd, const seen_parts& family) {
         for (const auto& [unit, now] : family)
             if ((now.active == "active" || now.active == "failed") && runs_here())
                 note_stop_command(systemd, unit, now);
-        const auto logged = std::exchange(missing_file_, {});
+        const auto logged = std::exchange(against_halt_, edited_unit(systemd));
+        if (!against_halt_.empty()) against_halt_.append(". Restore them").append(mainstay::or_halt_fails);
         for (const auto& unit : own_units())
-            if (auto text = note_missing_file(systemd, unit); !text.empty()) missing_file_ = std::move(text);
-        if (!missing_file_.empty() && missing_file_ != logged && runs_here())
-            host_.log(sdk::severity::warning, missing_file_);
+            if (auto text = note_missing_file(systemd, unit); !text.empty()) against_halt_ = std::move(text);
+        if (!against_halt_.empty() && against_halt_ != logged && runs_here())
+            host_.log(sdk::severity::warning, against_halt_);
     }
 
     [[nodiscard]] bool is_own(const std::string& unit) const { return mainstay::units::has_word(own_units(), unit); }
@@ -440,7 +454,7 @@ private:
         }
         const auto before = std::exchange(newest_start_, std::max(newest_start_, newest.first));
         auto well = running(before != 0 && before < newest.first ? newest.second + mainstay::unit_was_restarted : "");
-        if (!missing_file_.empty()) doubt = missing_file_;
+        if (!against_halt_.empty()) doubt = against_halt_;
         // A doubt must hide neither a restart, nor that the unit runs on a standby.
         return doubt.empty() || !well.text.empty() || !runs_here() ? well : sdk::answer{sdk::outcome::unknown, doubt};
     }
@@ -481,7 +495,7 @@ private:
     std::string unit_;                    // the same, or the unit behind that alias while it runs
     std::set<std::string> not_restored_;  // units whose drop-ins are not tried again
     std::map<std::string, mainstay::systemd_unit::restart_count> restarts_;  // of the unit and its servers
-    std::string missing_file_;           // why no halt could succeed, at the last status
+    std::string against_halt_;           // why the next halt would fail, at the last status
     std::uint64_t newest_start_ = 0;     // of the unit and its servers, at the last status
     std::set<std::string> still_ended_;  // the parts that were down at each of the last looks
     std::set<std::string> triggered_;    // the services of the sockets, timers and paths that the halt has stopped

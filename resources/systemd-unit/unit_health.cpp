@@ -111,7 +111,7 @@ bool wait_for_programs(unit_manager& systemd, const std::string& unit) {
     using clock = std::chrono::steady_clock;
     const auto whole = systemd.look_at(unit);
     auto watched = look_at_parts(systemd, unit, whole);
-    watched.emplace_back(unit, whole);
+    watched.emplace(watched.begin(), unit, whole);
     std::erase_if(watched, [](const auto& each) {
         return !units::has_word({"simple", "exec", "idle"}, each.second.type);
     });

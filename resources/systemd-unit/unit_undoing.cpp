@@ -1,8 +1,10 @@
 #include "unit_undoing.hpp"
 
 #include <algorithm>
+#include <fstream>
 #include <stdexcept>
 
+#include "base/halt_words.hpp"
 #include "base/unit_name.hpp"
 #include "unit_notes.hpp"
 
@@ -26,6 +28,26 @@ constexpr unit_note has_served("served");
 // These are for a client, such as `docker start -a`. Its server may outlive it.
 constexpr unit_note was_active("was-active");
 constexpr unit_note has_crashed("crashed");
+// Three lines: when the unit became active, and its start and stop commands at that time.
+constexpr unit_note started_with("commands");
+
+std::string commands_in_a_line(unit_manager& systemd, const std::string& unit, const char* list) {
+    std::string line;
+    for (const auto& command : systemd.commands(unit, list))
+        for (std::size_t i = 0; i < command.words.size(); ++i)
+            line += ' ' + (i == 0 ? command.program : command.words[i]) + ' ';
+    std::replace(line.begin(), line.end(), '\n', ' ');
+    return line;
+}
+
+void note_commands(unit_manager& systemd, const std::string& unit, const unit_state& now) {
+    std::uint64_t since = 0;
+    std::ifstream(started_with.file(unit)) >> since;
+    if (now.active != "active" || now.load != "loaded" || since == now.active_since) return;
+    started_with.clear(unit);
+    started_with.add(unit, std::to_string(now.active_since) + '\n' + commands_in_a_line(systemd, unit, "ExecStart") +
+                               '\n' + commands_in_a_line(systemd, unit, "ExecStop"));
+}
 
 bool has_failed(const unit_command& command) { return command.has_failed; }
 
@@ -105,6 +127,7 @@ void note_stop_command(unit_manager& systemd, const std::string& unit, const uni
     if (!unit.ends_with(".service") || (!needs_stop_command(unit) && !ends_only_by_stop_command(systemd, unit, now)))
         return;
     needs_stop.set(unit);
+    note_commands(systemd, unit, now);
     if (now.type == "oneshot") return now.active == "active" ? has_served.set(unit) : void();
     if (now.active == "failed" && may_have_left_server(systemd, unit, now)) has_crashed.set(unit);
     if (now.active == "active") has_crashed.clear(unit);
@@ -126,7 +149,7 @@ void note_begin_of_stop(unit_manager& systemd, const std::string& unit) {
 bool needs_stop_command(const std::string& unit) { return needs_stop.is_set(unit); }
 
 void forget_stop_command(const std::string& unit) {
-    for (const auto& note : {needs_stop, was_away, has_served, was_active, has_crashed}) note.clear(unit);
+    for (const auto& note : {needs_stop, was_away, has_served, was_active, has_crashed, started_with}) note.clear(unit);
 }
 
 std::string note_missing_file(unit_manager& systemd, const std::string& unit) {
@@ -138,7 +161,21 @@ std::string note_missing_file(unit_manager& systemd, const std::string& unit) {
     }
     was_away.set(unit);
     return "systemd can't run the stop command of " + unit +
-           ", because its file is masked, missing or wrong. Restore the file, or no halt succeeds";
+           ", because its file is masked, missing or wrong. Restore the file" + or_halt_fails;
+}
+
+// A change of the stop command alone is most likely its repair.
+std::string changed_commands(unit_manager& systemd, const std::string& unit) {
+    std::ifstream note(started_with.file(unit));
+    std::string line;
+    if (!std::getline(note, line)) return {};
+    if (const auto now = systemd.look_at(unit);
+        now.load != "loaded" || (now.active == "active" && line != std::to_string(now.active_since)))
+        return {};
+    for (const char* list : {"ExecStart", "ExecStop"})
+        if (!std::getline(note, line) || commands_in_a_line(systemd, unit, list).find(line) != std::string::npos)
+            return {};
+    return "the commands of " + unit + " were changed while it ran, so its stop may miss the server";
 }
 
 void forget_if_stopped(unit_manager& systemd, const std::string& unit) {

@@ -29,6 +29,8 @@ void note_begin_of_stop(unit_manager& systemd, const std::string& unit);
 void forget_stop_command(const std::string& unit);
 // For a noted unit: remembers that its file is away, and then returns a text with the remedy.
 [[nodiscard]] std::string note_missing_file(unit_manager& systemd, const std::string& unit);
+// For a noted unit: says that both its start and its stop command were edited since its start. Else empty.
+[[nodiscard]] std::string changed_commands(unit_manager& systemd, const std::string& unit);
 // For a unit that is no part any more: removes the note if systemd has stopped it properly.
 void forget_if_stopped(unit_manager& systemd, const std::string& unit);
 // Runs the command if systemd has stopped the unit while its file was away. Returns why the halt fails, or nothing.

@@ -69,7 +69,8 @@ def check_plugin(name, number, line):
     # So have the rules for the paths, ports and sessions that root may trust, for the names of units, for exit code 2,
     # and the words about disks and addresses that the cluster acts on.
     also += ("guard/writers.hpp", "guard/own_path.hpp", "machine/", "base/unit_name.hpp", "units/",
-             "base/broken_script.hpp", "base/disk_words.hpp", "base/address_words.hpp", "base/su_session.hpp")
+             "base/broken_script.hpp", "base/disk_words.hpp", "base/address_words.hpp", "base/su_session.hpp",
+             "base/halt_words.hpp")
     if hit and "/" in hit.group(1) and not hit.group(1).startswith(("mainstay/", "common/", *also)):
         yield f"{name}:{number}: a plugin includes the SDK, plugins/common and its own folder alone, not {hit.group(1)}"
 

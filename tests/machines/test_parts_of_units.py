@@ -38,6 +38,17 @@ class PartsOfUnits(MachinesCase):
             self.on("node1", f"test -e /run/{name}.up; systemctl unmask {name}; hactl package halt {name}")
             self.on("node1", f"test ! -e /run/{name}.up")
 
+    def test_an_edited_stop_command_is_not_believed_at_once(self):
+        self.add("box", HANDS_OVER, as_part=False)
+        self.on("node1", "sed -i s/N.up/N.new/ /usr/lib/systemd/system/box.service; systemctl daemon-reload")
+        self.until("node1", STATUS, "Restore them, or the next halt fails")
+        self.assertIn("The halt would fail", self.refused("node1", "hactl package move box"))
+        self.assertIn("halt_exit_1", self.on("node1", "hactl package halt box --plan || true"))
+        for _ in range(2):
+            self.assertIn(f"{NOTES}/edited/box.service", self.refused("node1", "hactl package halt box"))
+        self.on("node1", f"rm /run/box.up {NOTES}/edited/box.service")
+        self.on("node1", "hactl package halt box; hactl package start box; hactl package halt box")
+
     def test_a_unit_that_an_earlier_build_has_started_is_masked_in_maintenance(self):
         self.add("stack", HANDS_OVER, as_part=False)
         self.on("node1", f"rm {NOTES}/oneshot/stack.service")

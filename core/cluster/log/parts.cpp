@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "base/address_words.hpp"
+#include "base/halt_words.hpp"
 #include "cluster/log/fold.hpp"
 #include "cluster/service_warnings.hpp"
+#include "model/secrets.hpp"
 
 namespace mainstay::cluster {
 
@@ -143,6 +145,15 @@ std::string address_conflict(const state& current, const std::string& instance) 
     for (const auto& part : parts_warned_of(current, instance, "resource_in_doubt"))
         if (const auto& text = current.alarms.at(part_alarm(instance) + part).text;
             part.starts_with("address ") && text.ends_with(has_address_too))
+            return text;
+    return {};
+}
+
+std::string failing_halt_warning(const state& current, const std::string& instance) {
+    if (current.alarms.empty()) return {};
+    for (const auto& part : parts_warned_of(current, instance, "resource_in_doubt"))
+        if (const auto& text = current.alarms.at(part_alarm(instance) + part).text;
+            text.ends_with(or_halt_fails) && text.find(before_output) == std::string::npos)
             return text;
     return {};
 }

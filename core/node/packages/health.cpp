@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/address_words.hpp"
+#include "base/halt_words.hpp"
 #include "base/mutation.hpp"
 #include "base/unit_name.hpp"
 #include "cluster/service_warnings.hpp"
@@ -150,9 +151,10 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
 bool health::seen_part::is_news(const char* event, const std::string& text, time_point at) {
     constexpr duration quiet_min{15'000'000};
     constexpr duration quiet_max{3'600'000'000};
-    const bool is_same = doubt == event && is_taken == text.ends_with(has_address_too);
     // A program's output is not compared. Passwords are hidden in it, so its user could test guesses.
     auto own_words = text.substr(0, text.find(before_output));
+    const bool is_same = doubt == event && is_taken == text.ends_with(has_address_too) &&
+                         said.ends_with(or_halt_fails) == own_words.ends_with(or_halt_fails);
     if (is_same && (doubt.empty() || own_words == said || at < said_at + quiet)) return false;
     quiet = is_same ? std::clamp(2 * quiet, quiet_min, quiet_max) : quiet_min;
     doubt = event;
