@@ -63,6 +63,8 @@ private:
     [[nodiscard]] cluster::state& state_to_change() const;
     [[nodiscard]] std::string why_packages_stay(const std::set<node_id>& left) const;
     [[nodiscard]] bool has_another_node(const plan& made, const subject& item) const;
+    [[nodiscard]] std::string why_others_stay_down(cluster::state& after, const plan& made,
+                                                   const std::set<node_id>& left) const;
     [[nodiscard]] std::string why_not_there(const plan& made, const subject& item) const;
     [[nodiscard]] bool cut(node_id node, const std::string& subnet) const;
     void cut_subnets(cluster::state& after, const std::set<node_id>& left, std::set<std::string>& moving) const;

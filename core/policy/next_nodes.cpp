@@ -11,6 +11,7 @@
 #include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
+#include "policy/restarts.hpp"
 #include "policy/start_in_doubt.hpp"
 
 namespace mainstay::policy {
@@ -139,7 +140,7 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
     auto node = move.node.empty() ? plan(state).without(owner).find(move.package)->where : state.find_node(move.node);
     if (cluster::awaits_its_fence(state, node)) return "node " + state.node_name(node) + " is about to be fenced";
     if (auto script = cluster::why_halt_fails(state, move.package); node != owner && !script.empty())
-        return script + ". Without that script the halt would fail, and the package would run nowhere";
+        return script + ". The halt would fail, and the package could start nowhere";
     if (node != owner && cluster::gets_no_log(state, node))
         return "node " + state.node_name(node) +
                " does not confirm the log, so the package would not start there: see hactl status";
@@ -230,6 +231,42 @@ std::vector<const subject*> leaving_by_it(const plan& before, const plan& after)
     return all;
 }
 
+// `then` is the state after a command, and `after` its plan.
+std::string against_restarts(const cluster::state& then, const plan& before, const plan& after) {
+    const auto names = restarted_in(after, before);
+    if (names.empty()) return {};
+    auto halted = then;
+    for (const auto& name : names) halted.packages.at(name).phase = cluster::package_phase::down;
+    const plan last(halted);
+    for (const auto& name : names)
+        if (const auto& item = *last.find(name); !item.where)
+            return fmt::format(
+                "package {0} would be halted with a package that it needs, and stay down ({1}). To do it all the "
+                "same: hactl package halt {0} first",
+                name, item.wanted ? last.reason(item) : "its switching is off");
+    return {};
+}
+
+// The log refuses a move that takes the place of another package. But so may a package that follows the moved one.
+std::string against_harming_others(const cluster::state& state, const cluster::package_move& move) {
+    const auto then = state_after(state, move);
+    if (!then) return {};
+    const plan before(state);
+    const plan after(*then);
+    const auto tied = cluster::tied_packages(state, move.package);
+    for (const auto* item : leaving_by_it(before, after)) {
+        const auto tried = after.refused(*item);
+        const bool gives_way = std::any_of(tried.begin(), tried.end(), [item](const refusal& each) {
+            return each.node == item->here &&
+                   (each.what == refusal::kind::excluded || each.what == refusal::kind::no_room);
+        });
+        if (item->name() != move.package && (!item->where || (gives_way && !tied.contains(item->name()))))
+            return fmt::format("package {} would have to leave {} for this move ({}). Move or halt it first",
+                               item->name(), state.node_name(item->here), after.reason(*item));
+    }
+    return against_restarts(*then, before, after);
+}
+
 // In maintenance a package no longer keeps what it needs on its node (SG 7.2).
 std::string against_letting_go(const cluster::state& state, const cluster::package_maintenance& asked) {
     const auto then = asked.on ? state_after(state, asked) : std::nullopt;
@@ -286,7 +323,7 @@ std::string against_moves_that_strand(const cluster::state& state, const cluster
                         ? ". To keep both running: hactl package pin " + cause.name() + ' ' + then.node_name(cause.here)
                         : "");
     }
-    return {};
+    return halted_by(asked).empty() ? against_restarts(then, before, after) : "";
 }
 
 std::set<std::string> packages_to_move(const cluster::state& state, const cluster::configure& change) {
@@ -328,7 +365,8 @@ std::string against_sending(const cluster::state& state, const cluster::command_
     if (const auto* fence = std::get_if<cluster::fence_node>(&asked))
         return cluster::against_swapped_test(state, fence->node);
     const auto* move = std::get_if<cluster::package_move>(&asked);
-    if (auto wrong = move == nullptr ? std::string() : against_moving(state, *move); !wrong.empty()) return wrong;
+    for (auto* against : {against_moving, against_harming_others})
+        if (auto wrong = move == nullptr ? std::string() : against(state, *move); !wrong.empty()) return wrong;
     const auto* start = std::get_if<cluster::package_start_asked>(&asked);
     if (move == nullptr && start == nullptr) return {};
     const auto& name = move != nullptr ? move->package : start->package;

@@ -8,9 +8,41 @@
 #include "model/mount_path.hpp"
 #include "model/parts.hpp"
 #include "policy/examiner.hpp"
+#include "policy/restarts.hpp"
 #include "policy/start_in_doubt.hpp"
 
 namespace mainstay::policy {
+
+namespace {
+
+// The reasons that hold on any node. `item` is the package when it is down.
+std::string why_start_may_fail(const cluster::state& state, const std::string& name,
+                               const cluster::package_state& item) {
+    const auto* config = state.find_package(name);
+    if (auto disk = config == nullptr ? "" : cluster::disk_held_outside(state, *config, item); !disk.empty())
+        return std::string(name).append(" would stay down: ") += disk;
+    if (!cluster::address_conflict(state, name).empty())
+        return "another machine has an address of " + name + ", and its start would wait";
+    if (auto part = cluster::failed_to_add(state, name); !part.empty())
+        return std::string(name).append(" did not take ").append(part) +=
+               " when it was added, and may not start elsewhere";
+    if (is_adding_a_part(state, name))
+        return name + " has a new part that has never started, and may not start elsewhere";
+    if (cluster::has_unproven_check(state, name))
+        return name + " has a check that has never passed, and may fail at its next start";
+    if (!cluster::parts_warned_of(state, name, "service_busy").empty())
+        return name + " does not serve according to its check, and its next start may wait for that";
+    return {};
+}
+
+void put_down(cluster::state& after, const std::string& name, const std::set<node_id>& left) {
+    auto& item = after.packages.at(name);
+    item.phase = cluster::package_phase::down;
+    for (node_id id : left)
+        if (cluster::is_unfit(after, name, id)) item.node_off[id].reason = "it is unfit";
+}
+
+}  // namespace
 
 // Names an active package that no node could serve without this whole subnet.
 std::string examiner::why_unserved(const std::string& text) const {
@@ -69,6 +101,7 @@ cluster::state& examiner::state_to_change() const {
 std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
     auto& after = state_to_change();
     std::set<std::string> moving;
+    bool loses_any = false;
     for (auto& [id, node] : after.nodes)
         if (!left.contains(id)) node.status = cluster::node_status::fenced;
     for (auto& [name, item] : after.packages) {
@@ -77,9 +110,8 @@ std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
             moving.insert(name);
         }
         if (!item.active() || left.contains(item.owner)) continue;
-        item.phase = cluster::package_phase::down;
-        for (node_id id : left)
-            if (cluster::is_unfit(after, name, id)) item.node_off[id].reason = "it is unfit";
+        put_down(after, name, left);
+        loses_any = loses_any || now_.present.contains(item.owner);
         // An instance of a multi-node package belongs to its node. A package that waits already is not this fault's
         // doing.
         if (name.find('@') != std::string::npos || !now_.present.contains(item.owner)) continue;
@@ -94,23 +126,11 @@ std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
         const auto* config = state_.find_package(name);
         if (config != nullptr && cluster::state::has_spent_failovers(*config, item, now_.at))
             return name + " has used up its failover_limit and would stay down";
-        if (auto disk = config == nullptr ? "" : cluster::disk_held_outside(state_, *config, item); !disk.empty())
-            return std::string(name).append(" would stay down: ") += disk;
-        if (!cluster::address_conflict(state_, name).empty())
-            return "another machine has an address of " + name + ", and its start would wait";
-        if (auto part = cluster::failed_to_add(state_, name); !part.empty())
-            return std::string(name).append(" did not take ").append(part) +=
-                   " when it was added, and may not start elsewhere";
-        if (is_adding_a_part(state_, name))
-            return name + " has a new part that has never started, and may not start elsewhere";
-        if (cluster::has_unproven_check(state_, name))
-            return name + " has a check that has never passed, and may fail at its next start";
-        if (!cluster::parts_warned_of(state_, name, "service_busy").empty())
-            return name + " does not serve according to its check, and its next start may wait for that";
+        if (auto why = why_start_may_fail(state_, name, item); !why.empty()) return why;
         moving.insert(name);
     }
     cut_subnets(after, left, moving);
-    if (without_.network_switch.empty() && moving.empty()) return {};
+    if (without_.network_switch.empty() && moving.empty() && !loses_any) return {};
     const plan made(after);
     for (const auto& name : moving) {
         const auto* item = made.find(name);
@@ -120,8 +140,33 @@ std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
     for (const auto& item : made.all())
         // This includes a package whose switching is off: it runs now, and would start nowhere else.
         if (item.may_stay() && !item.where && !moving.contains(item.name()) && node_without_fault(item.name()))
-            return item.name() + " would have to make room, and has nowhere to go";
-    return why_unreachable(made);
+            return item.name() + (moving.empty() && loses_any ? " would be halted too, and stay down"
+                                                              : " would have to make room, and has nowhere to go");
+    if (auto why = why_unreachable(made); !why.empty()) return why;
+    return why_others_stay_down(after, made, left);
+}
+
+// A fault also halts packages on the nodes that are left: they need one that moves, or they make room for it.
+std::string examiner::why_others_stay_down(cluster::state& after, const plan& made,
+                                           const std::set<node_id>& left) const {
+    if (!as_it_is_) as_it_is_.emplace(state_);
+    auto halted = restarted_in(made, *as_it_is_);
+    for (const auto& item : made.all())
+        if (item.may_stay() && item.where != item.here && node_without_fault(item.name()) == item.here)
+            halted.insert(item.name());
+    if (halted.empty()) return {};
+    for (const auto& name : halted) {
+        if (!cluster::why_halt_fails(state_, name).empty()) return name + " would have to halt, and that would fail";
+        put_down(after, name, left);
+        if (auto why = why_start_may_fail(state_, name, after.packages.at(name)); !why.empty()) return why;
+    }
+    const plan last(after);
+    for (const auto& name : halted) {
+        const auto& item = *last.find(name);
+        if (!item.where) return name + " would be halted too, and stay down";
+        if (auto why = why_not_there(last, item); !why.empty()) return why;
+    }
+    return {};
 }
 
 // If its start fails, the package goes on to the next node.

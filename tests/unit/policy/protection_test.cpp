@@ -665,3 +665,13 @@ TEST_CASE("a package whose new script has not ended yet is not protected") {
     warning += policy::which_is_new;
     CHECK(s.told().starts_with("n1: web has a new part that has never started"));
 }
+
+TEST_CASE("a package on another node that needs a lost one has to be able to start again") {
+    situation s(text(two_strips) +
+                "package_name app\n  node_name n3\n  dependency_name web\n"
+                "  dependency_condition web = UP\n  dependency_location any_node\n");
+    s.lab.run("app", n3);
+    CHECK_THAT(s.told(), Catch::StartsWith("n1 ok\n"));
+    REQUIRE(s.lab.say(cluster::package_switching{"app", GENERATE("", "n3"), false}).accepted);
+    CHECK_THAT(s.told(), Catch::StartsWith("n1: app would be halted too, and stay down\nn2 ok\n"));
+}
