@@ -1,6 +1,7 @@
 #include "node/packages/runner.hpp"
 
 #include <algorithm>
+#include <limits>
 
 #include "cluster/service_warnings.hpp"
 #include "model/syntax/changes.hpp"
@@ -421,9 +422,20 @@ void runner::tick(time_point at, effects& out) {
     tell_if_slow(at);
 }
 
+namespace {
+
+// The wait for generic resources is timed like a step, but it has no request.
+constexpr request_id wait_for_resources{std::numeric_limits<decltype(request_id::value)>::max()};
+
+bool awaits_resources(const situation& now) {
+    const auto* awaited = now.parts.find(part_kind::awaited, {});
+    return now.phase == runner_phase::starting && awaited != nullptr && awaited->stage == part_stage::begun;
+}
+
+}  // namespace
+
 time_point runner::deadline() const {
-    const auto* awaited = now_.parts.find(part_kind::awaited, {});
-    bool awaits = now_.phase == runner_phase::starting && awaited != nullptr && awaited->stage == part_stage::begun;
+    const bool awaits = awaits_resources(now_);
     return std::min({services_.deadline(), health_.deadline(), try_again_, slow_at_, awaits ? awaited_until_ : never});
 }
 
@@ -438,7 +450,9 @@ void runner::tell_if_slow(time_point at) {
     // A move has to wait for a new script or disk. After a failure another warning says that.
     const bool changes = first != nullptr ? !stuck_.contains(name_of(first->what)) : record_ != record_stage::stored;
     const auto untried = changes && now_.runs() ? untried_part(now_, stuck_) : "";
-    if (auto request = first != nullptr ? first->request : request_id{};
+    if (auto request = first != nullptr         ? first->request
+                       : awaits_resources(now_) ? wait_for_resources
+                                                : request_id{};
         request != slow_step_ || (slow_told_ && !request)) {
         slow_step_ = request;
         slow_at_ =
@@ -448,9 +462,11 @@ void runner::tell_if_slow(time_point at) {
         else if (std::exchange(slow_told_, false) && waits)
             now_.tell("step_over", "it goes on", "step");
     }
-    if (at < slow_at_ || first == nullptr) return;
+    if (at < slow_at_ || !slow_step_) return;
     slow_at_ = never;
     slow_told_ = true;
+    if (first == nullptr)
+        return now_.tell("start_takes_long", "it waits for a generic resource; does its monitor run?", "step");
     auto what =
         is_script(first->what.kind) ? now_.path_of(first->what, first->to == verb::start) : name_of(first->what);
     const char* event = now_.is_ending() ? "halt_takes_long" : first->online ? "change_takes_long" : "start_takes_long";

@@ -115,6 +115,23 @@ void warn_of_short_limit(const package_config& package, const char* keyword, std
                                       package.name, std::chrono::duration<double>(*took).count()));
 }
 
+// Nobody knows which service is the monitor. The value that it has set stays, so nothing shows that it is gone.
+void warn_of_lost_monitor(const package_config& before, const package_config& after, problems& found) {
+    for (const auto& resource : after.generic_resources)
+        for (const auto& going : resource.before_start ? std::vector<part>() : parts_only_in(before, after))
+            if (going.kind == part_kind::service)
+                return checking::add_warning(
+                    found, after.where, "package_name",
+                    name_of(going) + " is changed or removed. If nothing sets generic resource " + resource.name +
+                        " any more, the next start waits for it, and the status can't foresee that. Try a move");
+}
+
+// It was halted for a move, and its start waits for another package.
+bool is_about_to_start(const cluster::state& now, const std::string& name) {
+    const auto& item = now.packages.at(name);
+    return !item.active() && item.owner && policy::plan(now).find(name)->where;
+}
+
 std::set<ip_address> heartbeat_addresses_in(const cluster_config& cluster) {
     std::set<ip_address> all;
     for (const auto& node : cluster.nodes)
@@ -220,16 +237,20 @@ problems against_untried_settings(const cluster::state& now, const configuration
         const bool moves =
             item.phase == cluster::package_phase::halting || item.phase == cluster::package_phase::starting;
         const bool is_well = !item.failed && !item.failing && cluster::service_warning(now, after.name).empty();
-        if (is_well && item.active() && needs_a_trial(*before, after)) {
+        if (is_well && needs_a_trial(*before, after) && (item.active() || is_about_to_start(now, after.name))) {
             if (!leaving) leaving = policy::packages_to_move(now, cluster::configure{print_configuration(wanted), {}});
             // The log itself refuses other parts during a start or a halt.
-            if ((moves && parts_of(after) == parts_of(*before)) || (!moves && leaving->contains(after.name)))
+            if (moves ? parts_of(after) == parts_of(*before) : !item.active() || leaving->contains(after.name))
                 checking::add_error(
                     found, after.where, "package_name",
-                    "package " + after.name + " is " + (moves ? to_string(item.phase) : "about to move") +
+                    "package " + after.name + " is " +
+                        (moves           ? to_string(item.phase)
+                         : item.active() ? "about to move"
+                                         : "about to start") +
                         ", so this change can't be tried first, and a mistake would end it on each node",
                     "two steps: let it move or halt it, then change its checks, variables or parts");
         }
+        if (item.active()) warn_of_lost_monitor(*before, after, found);
         if (after.run_script_timeout != before->run_script_timeout)
             warn_of_short_limit(after, "run_script_timeout", after.run_script_timeout, item.start_took, found);
         if (after.halt_script_timeout != before->halt_script_timeout)

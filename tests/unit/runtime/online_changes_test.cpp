@@ -64,6 +64,20 @@ TEST_CASE("a check is not changed in the middle of a move, and a limit below the
     CHECK_THAT(said_of(with_check), Catch::Contains("is about to move"));
     item.phase = cluster::package_phase::halting;
     CHECK_THAT(said_of(with_check), Catch::Contains("is halting"));
+    item.phase = cluster::package_phase::down;
+    CHECK_THAT(said_of(with_check), Catch::Contains("is about to start"));
+    REQUIRE(lab.say(cluster::package_halt_asked{"a"}).accepted);
+    CHECK(said_of(with_check).empty());
+}
+
+TEST_CASE("a change warns if it may remove the monitor of a generic resource") {
+    const auto without = small::configuration_text() + "package_name a\ngeneric_resource_name lun\n";
+    small::cluster_lab lab(without + "service_name one\nservice_cmd /opt/monitor\n");
+    lab.run("a", small::n1);
+    CHECK(runtime::against_untried_settings(lab.state, lab.state.config).empty());
+    const auto found = runtime::against_untried_settings(lab.state, cluster::parse_canonical(without).value());
+    REQUIRE(found.size() == 1);
+    CHECK_THAT(to_text(found.front()), Catch::Contains("If nothing sets generic resource lun"));
 }
 
 TEST_CASE("nothing is accepted that the return to the former links would lose or make wrong") {
