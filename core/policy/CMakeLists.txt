@@ -15,6 +15,7 @@ mainstay_library(policy
   protection_packages.cpp
   protection_proof.cpp
   replaced_links.cpp
+  restarts.cpp
   start_in_doubt.cpp
   LINK mainstay_cluster)
 mainstay_small(mainstay_policy)

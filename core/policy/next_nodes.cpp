@@ -231,19 +231,22 @@ std::vector<const subject*> leaving_by_it(const plan& before, const plan& after)
     return all;
 }
 
-// `then` is the state after a command, and `after` its plan.
-std::string against_restarts(const cluster::state& then, const plan& before, const plan& after) {
-    const auto names = restarted_in(after, before);
-    if (names.empty()) return {};
-    auto halted = then;
-    for (const auto& name : names) halted.packages.at(name).phase = cluster::package_phase::down;
-    const plan last(halted);
-    for (const auto& name : names)
-        if (const auto& item = *last.find(name); !item.where)
+// `then` is the state after a command. Its plan `after` may give a package a node that it never gets.
+std::string against_ending_down(const cluster::state& then, const plan& before, const plan& after) {
+    if (leaving_by_it(before, after).empty()) return {};
+    const auto end = played_out(then);
+    const plan last(end);
+    const auto halting_anyway = restarted_in(before);
+    for (const auto& item : after.all()) {
+        if (!item.here || !item.where || before.find(item.name())->where != item.here ||
+            halting_anyway.contains(item.name()))
+            continue;
+        if (const auto& later = *last.find(item.name()); !later.where)
             return fmt::format(
-                "package {0} would be halted with a package that it needs, and stay down ({1}). To do it all the "
-                "same: hactl package halt {0} first",
-                name, item.wanted ? last.reason(item) : "its switching is off");
+                "package {0} would be halted on the way, and stay down ({1}). To do it all the same: hactl package "
+                "halt {0} first",
+                item.name(), later.wanted ? last.reason(later) : "its switching is off");
+    }
     return {};
 }
 
@@ -264,7 +267,7 @@ std::string against_harming_others(const cluster::state& state, const cluster::p
             return fmt::format("package {} would have to leave {} for this move ({}). Move or halt it first",
                                item->name(), state.node_name(item->here), after.reason(*item));
     }
-    return against_restarts(*then, before, after);
+    return against_ending_down(*then, before, after);
 }
 
 // In maintenance a package no longer keeps what it needs on its node (SG 7.2).
@@ -323,7 +326,7 @@ std::string against_moves_that_strand(const cluster::state& state, const cluster
                         ? ". To keep both running: hactl package pin " + cause.name() + ' ' + then.node_name(cause.here)
                         : "");
     }
-    return halted_by(asked).empty() ? against_restarts(then, before, after) : "";
+    return halted_by(asked).empty() ? against_ending_down(then, before, after) : "";
 }
 
 std::set<std::string> packages_to_move(const cluster::state& state, const cluster::configure& change) {

@@ -10,29 +10,12 @@
 namespace mainstay::policy {
 
 // The packages that keep their node in this plan, but have to halt and start again.
-[[nodiscard]] inline std::set<std::string> restarted_in(plan made) {
-    std::set<std::string> names;
-    for (bool found = true; std::exchange(found, false);)
-        for (std::size_t i = 0; i < made.all().size(); ++i) {
-            const auto& item = made.all()[i];
-            if (!item.here || item.where != item.here || item.why == subject::choice::maintained ||
-                item.why == subject::choice::detached)
-                continue;
-            for (const auto& link : item.of->needs)
-                if (!made.met_now(link, item.here) && names.insert(item.name()).second) {
-                    made.mark_leaving(i);
-                    found = true;
-                }
-        }
-    return names;
-}
-
+[[nodiscard]] std::set<std::string> restarted_in(plan made);
 // Those of them that would not have to in the plan `before`.
-[[nodiscard]] inline std::set<std::string> restarted_in(const plan& after, const plan& before) {
-    auto names = restarted_in(after);
-    if (!names.empty())
-        for (const auto& name : restarted_in(before)) names.erase(name);
-    return names;
-}
+[[nodiscard]] std::set<std::string> restarted_in(const plan& after, const plan& before);
+
+// The state after all halts and starts, if each succeeds. One plan may lead to the next: a failback follows a move, or
+// a package that was down takes the room of one that has halted.
+[[nodiscard]] cluster::state played_out(cluster::state state);
 
 }  // namespace mainstay::policy

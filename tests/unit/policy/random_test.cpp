@@ -13,7 +13,9 @@
 #include "policy/decide.hpp"
 #include "policy/explain.hpp"
 #include "policy/forecast.hpp"
+#include "policy/next_nodes.hpp"
 #include "policy/plan.hpp"
+#include "policy/protection.hpp"
 #include "random_base.hpp"
 #include "support/small_cluster.hpp"
 
@@ -77,7 +79,58 @@ public:
         }
     }
 
+    // Loses each node whose loss the status calls harmless. Returns how many that were.
+    [[nodiscard]] int lose_each_spare_node() const {
+        policy::standing now;
+        now.self = view_.self;
+        now.at = view_.wall;
+        now.tie = cluster_config::tie::proof;
+        for (const auto& [id, node] : state_.nodes) now.present.insert(id);
+        now.heard_on["eth0"] = now.voters = now.present;
+        int lost = 0;
+        for (const auto& fault : policy::single_faults(state_, now)) {
+            const auto victim = state_.find_node(fault.name);
+            if (!victim || !fault.why.empty()) continue;
+            auto real = *this;
+            real.view_.self = node_id{victim.value % nodes_ + 1};
+            real.view_.silent[victim] = true;
+            real.settle_ideally();
+            CAPTURE(fault.name);
+            CHECK_THAT(left_down_in(real.state_, victim), Catch::Equals(""));
+            ++lost;
+        }
+        return lost;
+    }
+
+    // Makes each move that is not refused, or only for how it would end. Returns how many that were.
+    [[nodiscard]] int make_each_move() const {
+        int moves = 0;
+        for (const auto& [name, item] : state_.packages)
+            for (std::uint32_t i = 0; item.active() && i <= nodes_; ++i) {
+                const cluster::package_move move{name, i == 0 ? "" : "n" + std::to_string(i)};
+                auto real = *this;
+                if (!real.say(move).accepted) continue;
+                const auto refusal = policy::against_sending(state_, move);
+                if (!refusal.empty() && refusal.find("halted on the way") == std::string::npos) continue;
+                real.settle_ideally();
+                const auto down = left_down_in(real.state_, {});
+                CAPTURE(move.package, move.node, refusal, down);
+                CHECK(down.empty() == refusal.empty());
+                ++moves;
+            }
+        return moves;
+    }
+
 private:
+    [[nodiscard]] std::string left_down_in(const cluster::state& after, node_id lost) const {
+        for (const auto& [name, item] : state_.packages) {
+            const bool ends_with_node = item.owner == lost && state_.find_package(name)->everywhere();
+            if (item.active() && !ends_with_node && after.packages.at(name).phase != package_phase::running)
+                return policy::explain(after, name).headline + '\n' + as_it_stands();
+        }
+        return {};
+    }
+
     cluster::applied found() {
         cluster::found_cluster founding;
         founding.cluster = cluster_id{7};
@@ -500,4 +553,19 @@ TEST_CASE("what is foreseen of a failure is what comes of it") {
         made.storm(events);
         made.foresee_each_failure();
     }
+}
+
+TEST_CASE("no package stays down after a loss that was called harmless, or a move that was accepted") {
+    constexpr int clusters = 500 / FEWER_CLUSTERS;
+    int losses = 0;
+    int moves = 0;
+    for (std::uint32_t seed = 30'001; seed <= 30'000 + clusters; ++seed) {
+        CAPTURE(seed);
+        random_cluster made(seed, seed % 2 == 0);
+        made.storm(6);
+        losses += made.lose_each_spare_node();
+        moves += made.make_each_move();
+    }
+    CHECK(losses > clusters);
+    CHECK(moves > clusters);
 }
