@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/broken_script.hpp"
+#include "common/processes.hpp"
 #include "common/run_command.hpp"
 #include "common/text.hpp"
 #include "guard/writers.hpp"
@@ -102,8 +103,15 @@ public:
 
     sdk::answer stop() {
         if (auto text = script_problem(); !text.empty()) return {sdk::outcome::unknown, text};
+        const bool is_restarted = wait_for_restart_by_hand();
         const auto deadline = clock::now() + params_.duration("stop_timeout");
         auto end = run("stop", params_.duration("stop_timeout"));
+        if (is_restarted) {
+            kit::end_processes([this] { return restarts_by_hand(); }, 2s);
+            // It may have started the server during our stop.
+            if (wait_for(sdk::outcome::ok, params_.duration("settle_time")).outcome == sdk::outcome::ok)
+                end = run("stop", params_.duration("stop_timeout"));
+        }
         // Dead processes may count as alive until somebody has reaped them.
         auto seen = wait_for(sdk::outcome::not_running,
                              std::max(1ms, std::chrono::duration_cast<milliseconds>(deadline - clock::now())));
@@ -119,6 +127,37 @@ public:
     }
 
 private:
+    // Root's calls of the script with restart, try-restart or force-reload. A container has its own scripts.
+    [[nodiscard]] std::vector<kit::process> restarts_by_hand() const {
+        std::string call = script_;
+        std::istringstream arguments(params_.text("arguments"));
+        for (std::string word; arguments >> word;) call += '\0' + word;
+        const auto name = script_.substr(script_.rfind('/') + 1, 15);
+        const auto own_pids = kit::link_target("/proc/self/ns/pid");
+        return kit::processes_that([&](const std::string& process) {
+            struct stat info {};
+            std::string text;
+            if (::stat(process.c_str(), &info) != 0 || info.st_uid != 0 || info.st_gid != 0 ||
+                !std::getline(std::ifstream(process + "/comm"), text) || text != name ||
+                kit::link_target(process + "/ns/pid") != own_pids)
+                return false;
+            std::getline(std::ifstream(process + "/cmdline"), text);
+            for (const char* action : {"restart", "try-restart", "force-reload"})
+                if (text.ends_with('\0' + call + '\0' + action + '\0')) return true;
+            return false;
+        });
+    }
+
+    // In the middle of such a restart the server looks dead, and it would come back after the failover. True if there
+    // is one.
+    bool wait_for_restart_by_hand() {
+        if (restarts_by_hand().empty()) return false;
+        const auto deadline = clock::now() + std::min<milliseconds>(params_.duration("stop_timeout"), 15s);
+        while (clock::now() < deadline && status().outcome != sdk::outcome::ok && !restarts_by_hand().empty())
+            std::this_thread::sleep_for(200ms);
+        return true;
+    }
+
     static bool is_broken(const kit::command_end& end) {
         return end.exited_with(2) && mainstay::may_be_broken_script(end.output);
     }

@@ -208,3 +208,20 @@ esac
     test::shell("echo 1<>" + dir / "state.go");
     CHECK(test::eventually([&] { return test::read_file(dir / "state.done") == "\n"; }));
 }
+
+TEST_CASE("init-script: a restart by hand does not bring the server back after the stop") {
+    const test::scratch dir;
+    const auto script = make_script(dir, R"(case $1 in
+restart) echo yes >$state.begun; until test -e $state.asked; do sleep 0.05; done
+  echo up | tee $state.over >$state ;;
+status) test -e $state || { touch $state.asked; exit 3; } ;;
+stop) rm -f $state ;;
+esac
+)");
+    const test::child by_hand({script, "restart"});
+    REQUIRE(test::eventually([&] { return !test::read_file(dir / "state.begun").empty(); }));
+    test::host_process host(service(script));
+    CHECK(host.call(verb::stop).outcome == outcome::ok);
+    REQUIRE(test::eventually([&] { return !test::read_file(dir / "state.over").empty(); }));
+    CHECK(host.call(verb::status).outcome == outcome::not_running);
+}
