@@ -471,18 +471,18 @@ private:
             return "node " + state_.node_name(now.owner) + " is on battery";
         if (moves && item.where && by_itself(item)) return moving(item);
         for (const auto& link : item.of->needs)
-            if (!plan_->met_now(link, now.owner) && !met_until_proof(link, now.owner))
+            if (!plan_->met_now(link, now.owner) && !met_for_now(link, now.owner))
                 return "needs " + link.package + what_of(link, now.owner);
         // This package makes room for a package of a lost node only when that one may start.
-        if (!moves || stays_until_proof(item)) return {};
+        if (!moves || stays_for_now(item)) return {};
         return item.where ? moving(item) : plan_->reason(item);
     }
 
-    [[nodiscard]] bool met_until_proof(const need& link, node_id node) {
+    [[nodiscard]] bool met_for_now(const need& link, node_id node) {
         return std::any_of(link.targets.begin(), link.targets.end(), [&](std::size_t target) {
             const auto& other = plan_->all()[target];
             if (other.now->phase != package_phase::running || !other.here || other.leaving || other.goes) return false;
-            return at_place(link.location, other.now->owner, node) && stays_until_proof(other);
+            return at_place(link.location, other.now->owner, node) && stays_for_now(other);
         });
     }
 
@@ -512,7 +512,23 @@ private:
         return ", which is not up any more";
     }
 
-    [[nodiscard]] bool stays_until_proof(const subject& item) {
+    // A package is halting for a move, and its target is away, perhaps only for a reload. It may never come here.
+    [[nodiscard]] bool is_second_choice(node_id node) const {
+        // A failover does not wait for that.
+        for (const auto& other : plan_->all())
+            if (other.where == node && !other.here &&
+                (other.now->failed || other.now->proof != cluster::proof_kind::halted) && !other.now->active())
+                return false;
+        return std::any_of(plan_->all().begin(), plan_->all().end(), [&](const subject& other) {
+            return other.now->phase == package_phase::halting && plan_->alive(other.now->owner) &&
+                   other.now->wish.node && other.now->wish.node != node && other.where == node &&
+                   other.now->owner != node;
+        });
+    }
+
+    // It has to make room only if something comes true that is not sure yet.
+    [[nodiscard]] bool stays_for_now(const subject& item) {
+        if (is_second_choice(item.here)) return true;
         if (!plan_->any_unproven()) return false;
         if (!before_proof_) before_proof_ = plan_->without_unproven();
         return before_proof_->find(item.name())->where == item.now->owner;

@@ -109,7 +109,7 @@ std::string plan::nowhere_text(const subject& item) const {
     }
     if (item.wanted) return "no node of its list can run it" + skipped(item);
     if (!leave.empty()) return leave;
-    return item.now->maintained ? "in maintenance" : "switching is off";
+    return item.now->maintained ? "in maintenance" : "switching is off" + skipped(item);
 }
 
 std::string plan::skipped(const subject& item) const {
