@@ -70,9 +70,11 @@ void conditions::report(turn& now, const std::map<std::string, runner>& runners)
 
 std::vector<cluster::lacking> conditions::lacking(const view& now, const package_config& config) const {
     auto list = now.state.lacks(config, now.self.id);
-    // After an outage of the network, our word "down" may reach the log when the subnet is up again.
-    auto is_up = [this](const auto& each) {
-        return subnets_.contains(each.subnet) && subnets_.at(each.subnet).is_up();
+    // After an outage of the network, our word "down" may reach the log when the subnet is up again. And
+    // we say it at once while no package runs here, though a start may end within the grace time.
+    auto is_up = [&](const auto& each) {
+        const auto own = subnets_.find(each.subnet);
+        return own != subnets_.end() && (own->second.is_up() || own->second.is_in_grace(now.at));
     };
     if (!list.empty() && std::all_of(config.monitored_subnets.begin(), config.monitored_subnets.end(), is_up))
         std::erase_if(list, [](const auto& each) { return each.what == cluster::report::subnet_down; });
