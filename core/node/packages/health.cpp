@@ -255,6 +255,10 @@ void health::resume(const situation& now, const cluster::state& known) {
         for (const auto& name : cluster::parts_warned_of(known, now.config.name, event)) seen_[name].doubt = event;
 }
 
+void health::reset_restarts(const situation& now) {
+    for (const auto& resource : now.config.resources) seen_[resource.name].restarts = 0;
+}
+
 void health::restarts_counted(const situation& now, const std::map<std::string, std::uint32_t>& counts) {
     for (const auto& resource : now.config.resources) {
         auto found = counts.find(cluster::restarts_of_resource + resource.name);

@@ -45,6 +45,7 @@ public:
     // After a daemon restart.
     void adopted() { unwatched_ = true; }
     void resume(const situation& now, const cluster::state& known);
+    void reset_restarts(const situation& now);
     void restarts_counted(const situation& now, const std::map<std::string, std::uint32_t>& counts);
 
     MAINSTAY_FIELDS(looks_, seen_, look_at_, look_at_resources_, look_at_all_, look_soon_, unwatched_, check_asked_by_,

@@ -36,7 +36,10 @@ public:
     // A new configuration. It is ignored if it could be applied only with the package down, and something is here.
     void take_config(package_config config, string_pairs environment, effects& out);
     // SG cmmodpkg -R: for the service of that name, or for all if it is empty.
-    void reset_restarts(const std::string& named) { services_.reset_restarts(now_, named); }
+    void reset_restarts(const std::string& named) {
+        services_.reset_restarts(now_, named);
+        if (named.empty()) health_.reset_restarts(now_);
+    }
     void check_all_parts(log_index asked) { health_.check_all_parts(asked); }
     void check_services(log_index asked, effects& out) { services_.check_in_maintenance(now_, asked, out); }
     void look_at_resources(time_point at) { health_.look_now(at); }

@@ -198,7 +198,8 @@ void services::ended(situation& now, held_part& held, const process_exited& exit
     if (own.on_trial) fail_trial(now, held, how, at);
     if (now.maintained) return own.on_trial ? void() : ended_in_maintenance(now, name, how);
     if (may_end_for_free(now, own, at)) return restart_for_free(now, held, how, at, out);
-    bool healed = config.restart_heal && own.started != time_point::min() && at - own.started >= *config.restart_heal;
+    const auto since = own.started != time_point::min() ? own.started : own.adopted;
+    bool healed = config.restart_heal && at - *config.restart_heal >= since;
     if (healed && own.watch.was_ready()) own.restarts = 0;
     auto limit = by_script(held) ? held.restart_max : config.restart_max;
     if (limit && own.restarts < *limit && may_rest_on_a_restart(now)) plan_recount(own, at);
@@ -532,6 +533,7 @@ void services::caught_up(situation& now, bool judged, time_point at, effects& ou
     for (auto& held : now.parts) {
         if (!is_service(held)) continue;
         auto& own = all_[held.what.name];
+        if (own.process) own.adopted = std::min(own.adopted, at);
         if (std::exchange(own.was_unsteady, false)) own.steady_at = at + steady_after;
         if (!own.process || held.leaving) own.watch.stop(out);
         if (!std::exchange(own.unjudged, false) || !judged || !failures_.empty()) continue;

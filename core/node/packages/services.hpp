@@ -87,6 +87,7 @@ private:
         std::uint32_t graced = 0;                    // those of them that came when no restart was under way
         time_point tried_until = time_point::min();  // the end of the moment after its first start; never = not set yet
         time_point started = time_point::min();
+        time_point adopted = never;     // by this daemon; its start is not known then
         time_point restart_at = never;  // a service that dies young waits before its restart
         duration back_off{0};
         std::string ended_early;             // how, while a script of the start was under way
@@ -104,7 +105,7 @@ private:
         time_point excused_until = time_point::min();  // it may be a client of a service that a change has replaced
         maintenance_check before_leaving;
         service_watch watch;
-        MAINSTAY_FIELDS(process, restarts, free_restarts, graced, tried_until, started, restart_at, back_off,
+        MAINSTAY_FIELDS(process, restarts, free_restarts, graced, tried_until, started, adopted, restart_at, back_off,
                         ended_early, halters, unjudged, steady_at, on_trial, trial_failed, trial_ends, last_end,
                         fails_at, recount_at, sure_restarts, was_unsteady, excused_until, before_leaving, watch)
     };
