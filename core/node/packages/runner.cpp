@@ -321,12 +321,17 @@ void runner::take_config(package_config config, string_pairs environment, effect
     bool begun = now_.phase != runner_phase::over || halt_failure_;
     if (begun && !needs_down(now_.config, config, true).empty()) return;
     const bool goes_on = now_.phase == runner_phase::running || now_.phase == runner_phase::starting;
+    auto is_new = [this](const auto& variable) {
+        return (variable.first == "MAINSTAY_CLUSTER" || variable.first == "MAINSTAY_ADDRESSES") &&
+               std::count(now_.environment.begin(), now_.environment.end(), variable) == 0;
+    };
+    const bool other_variables =
+        config.variables != now_.config.variables || std::any_of(environment.begin(), environment.end(), is_new);
     for (const auto& held : now_.parts) {
         if (held.how() != run_as::process || !goes_on) continue;
         for (const auto& wanted : config.services) {
             if (wanted.name != held.what.name) continue;
-            const auto untried =
-                untried_after(settings_of(now_, held), wanted, config.variables != now_.config.variables);
+            const auto untried = untried_after(settings_of(now_, held), wanted, other_variables);
             if (untried.check) services_.doubt_check(wanted.name, out);
             if (untried.ready) services_.doubt_ready_command(wanted.name, out);
         }

@@ -76,7 +76,22 @@ void refuse_stop_with_other_variables(const package_config& before, const packag
                                            "then change the variable");
 }
 
-// The same for a script that an earlier change has taken out.
+// An administrator knows of a changed pev_ variable. These change as a side effect.
+void warn_of_other_environment(const package_config& before, const package_config& after, bool other_cluster,
+                               problems& found) {
+    const bool other_addresses =
+        !std::equal(before.addresses.begin(), before.addresses.end(), after.addresses.begin(), after.addresses.end(),
+                    [](const auto& one, const auto& other) { return one.address == other.address; });
+    if ((before.halt_script.empty() && external_scripts_of(before).empty()) || !(other_cluster || other_addresses))
+        return;
+    checking::add_warning(
+        found, after.where, "package_name",
+        fmt::format("the scripts of {} will be stopped with another {}. If that tells them what to stop, their server "
+                    "would run twice: halt the package first",
+                    after.name, other_cluster ? "SG_CLUSTER and MAINSTAY_CLUSTER" : "MAINSTAY_ADDRESSES"));
+}
+
+// A script that an earlier change has taken out needs its variables until its stop.
 void refuse_other_variables_before_stop(const cluster::state& now, const std::string& instance,
                                         const package_config& after, problems& found) {
     const auto leaving = now.leaving.find(instance);
@@ -201,6 +216,7 @@ problems against_handing_over(const cluster::state& now, const configuration& wa
         if (!item.active() || before == nullptr || after == nullptr || !seen.insert(after->name).second) continue;
         refuse_stop_with_other_variables(*before, *after, found);
         refuse_other_variables_before_stop(now, name, *after, found);
+        warn_of_other_environment(*before, *after, now.config.cluster.name != wanted.cluster.name, found);
         for (const auto& going : parts_only_in(*before, *after)) given_up[program_of(*before, going)] = after->name;
     }
     given_up.erase("");

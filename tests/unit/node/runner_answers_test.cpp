@@ -251,6 +251,11 @@ TEST_CASE("a check that is changed while the service runs ends nothing until it 
         lab.item.take_config(changed, {}, lab.out);
         CHECK(lab.pass(0) == words{"run check:s"});
     }
+    SECTION("a variable that follows from the configuration") {
+        lab.item.take_config(changed, {{GENERATE("MAINSTAY_ADDRESSES", "MAINSTAY_CLUSTER"), "other"}}, lab.out);
+        REQUIRE(lab.pass(0) == words{"run ready:s"});
+        CHECK(lab.ends("run ready:s", 0) == words{"run check:s"});
+    }
     SECTION("its time limit, which is that of the ready command too") {
         changed.services[0].probes.timeout = 1'000 * ms;
         lab.item.take_config(changed, {}, lab.out);

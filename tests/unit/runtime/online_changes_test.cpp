@@ -137,3 +137,12 @@ TEST_CASE("a new command must stay in the foreground, and gets a warning if anot
     CHECK_THAT(said_of("/opt/job&"), Catch::Contains("error: service_cmd: with &"));
     CHECK_THAT(said_of("/opt/job"), Catch::Contains("warning: service_cmd: package a has the same command"));
 }
+
+TEST_CASE("a change warns if a halt script will see another cluster name") {
+    small::cluster_lab lab(small::configuration_text() + "package_name a\nexternal_script /opt/a\n");
+    auto wanted = lab.state.config;
+    wanted.cluster.name = "other";
+    CHECK(runtime::against_handing_over(lab.state, wanted).empty());
+    lab.run("a", small::n1);
+    CHECK_THAT(to_text(runtime::against_handing_over(lab.state, wanted).at(0)), Catch::Contains("another SG_CLUSTER"));
+}
