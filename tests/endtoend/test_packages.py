@@ -428,7 +428,7 @@ class AddressTakenAway(PackageCase):
 
 
 class Scripts(PackageCase):
-    packages = {"one": ONE}
+    packages = {"one": ONE + "halt_exit_2_is_down yes\n"}
     smoke = True
 
     def test_order_and_environment(self):
@@ -478,7 +478,7 @@ class Scripts(PackageCase):
         self.assertIn("no node can run it", started.stdout + started.stderr)
 
     def test_halt_exits(self):
-        # 2: down all the same, and elsewhere.
+        # 2, which this package believes: down all the same, and elsewhere.
         self.says("main", "stop", "2")
         self.lab.hactl("node3", "package", "move", "one", "node2")
         self.lab.wait_running("one", "node2")
