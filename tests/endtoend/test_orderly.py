@@ -212,6 +212,7 @@ class NewKey(Services):
         self.lab.run("node2", "mount", "--bind", file, file)
         self.lab.hactl("node1", "cluster", "key", "new")
         self.lab.wait("node2 warns", lambda: "is not the key that this daemon uses" in str(self.lab.status("node2")))
+        self.lab.wait("the guard has logged it", lambda: self.said("node2", "others use the cluster's new key"))
         # Its next daemon must not begin with the former key, or it would let in who has only that.
         follows = self.said("node2", "others use the cluster's new key")
         joined = len(self.kinds("node3", kind="node_joined"))
