@@ -72,7 +72,7 @@ halt_reason reason_of_halt(const cluster::state& state, const cluster::package_s
 }
 
 local_record::active record_of(const view& now, const runner& item, runner_phase phase) {
-    return {item.generation(), now.self.boot.machine, phase, item.recorded(), item.taken_only()};
+    return {item.generation(), now.self.boot.machine, phase, item.recorded(), item.taken_only(), item.kept_variables()};
 }
 
 }  // namespace
@@ -463,7 +463,7 @@ void packages::adopt_recovered(turn& now) {
         if (over && recorded.phase == runner_phase::running) recorded.phase = runner_phase::halting;
         runner item(*config, recorded.generation, now.self.name, environment_of(now, *config, recorded.generation));
         if (!recorded.only.empty()) item.take_only(recorded.only);
-        item.recall(recorded.parts);
+        item.recall(recorded.parts, recorded.kept_variables);
         bool counted = known != now.state.packages.end() && known->second.generation == recorded.generation;
         if (counted) item.restarts_counted(known->second.restarts);
         item.maintained(known != now.state.packages.end() && known->second.maintained);
@@ -549,6 +549,8 @@ void packages::record_phases(turn& now) {
         changed = changed || (ending && found->second.phase != item.phase()) || found->second.parts != parts;
         if (ending) found->second.phase = item.phase();
         found->second.parts = std::move(parts);
+        auto& kept = found->second.kept_variables;
+        if (const auto former = std::exchange(kept, item.kept_variables()); former != kept) changed = true;
     }
     if (!changed && waiting.empty()) return;
     waiting.empty() ? now.disk.write_record() : now.disk.write_record_after_log();

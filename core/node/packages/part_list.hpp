@@ -1,6 +1,7 @@
 // The parts that a generation of a package should have on this node, and the parts that it holds.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -39,6 +40,8 @@ enum class part_stage : std::uint8_t {
     count_
 };
 
+using variable_values = std::map<std::string, std::string>;
+
 struct held_part : recorded_part {
     part_stage stage = part_stage::idle;
     bool wanted = true;
@@ -48,8 +51,9 @@ struct held_part : recorded_part {
     bool gave_up = false;      // a script whose start has exited with an error; its stop may fail too
     bool stop_failed = false;  // a script that was put back during its stop, and has not tried its start since
     bool has_stopped = false;  // its stop has succeeded in a halt; that halt may be repeated
+    variable_values started_with;  // of a script or a resource: see is_kept_until_stop()
     MAINSTAY_FIELDS(what, confirmed, leaving, halt_timeout, command, restart_max, restarts, stage, wanted, check_first,
-                    restarting, in_call, gave_up, stop_failed, has_stopped)
+                    restarting, in_call, gave_up, stop_failed, has_stopped, started_with)
 
     [[nodiscard]] run_as how() const { return about(what.kind).how; }
     [[nodiscard]] while_running changes() const { return about(what.kind).changes; }

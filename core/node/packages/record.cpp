@@ -123,6 +123,21 @@ std::vector<recorded_part> parts_in(tables& all, const std::string& package) {
     return parts;
 }
 
+// An earlier version refuses a new table, but it skips rows that belong to no package. So the kept variables of a part
+// stand in `by_script` under "PACKAGE PART", in the place of the addresses.
+variable_values& row_of_variables(tables& all, const std::string& package, const std::string& part) {
+    return all.by_script[package + ' ' + part].addresses;
+}
+
+std::map<std::string, variable_values> variables_in(const tables& all, const std::string& package) {
+    std::map<std::string, variable_values> kept;
+    const auto prefix = package + ' ';
+    for (auto row = all.by_script.lower_bound(prefix); row != all.by_script.end() && row->first.starts_with(prefix);
+         ++row)
+        kept[row->first.substr(prefix.size())] = row->second.addresses;
+    return kept;
+}
+
 }  // namespace
 
 bytes stored_form(const local_record& record) {
@@ -133,6 +148,7 @@ bytes stored_form(const local_record& record) {
         all.own[name] = {};
         all.storage[name] = {};
         for (const auto& each : item.parts) sort_in(all, name, each);
+        for (const auto& [part, values] : item.kept_variables) row_of_variables(all, name, part) = values;
     }
     bytes out;
     codec::writer writer(out);
@@ -168,8 +184,9 @@ std::optional<local_record> read_stored_form(std::string_view stored) {
         return record;
     }
     for (const auto& [name, row] : all.generations)
-        record->packages[name] = {row.generation, row.machine, row.phase, parts_in(all, name),
-                                  std::move(all.scripts[name].only)};
+        record->packages[name] = {
+            row.generation,         row.machine, row.phase, parts_in(all, name), std::move(all.scripts[name].only),
+            variables_in(all, name)};
     return record;
 }
 

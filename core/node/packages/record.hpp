@@ -29,7 +29,8 @@ struct local_record {
         runner_phase phase = runner_phase::starting;
         std::vector<recorded_part> parts;
         std::vector<part_kind> only;  // started partly (SG 7.2): these steps; empty = all
-        MAINSTAY_FIELDS(generation, machine, phase, parts, only)
+        std::map<std::string, variable_values> kept_variables = {};  // by name_of() the part
+        MAINSTAY_FIELDS(generation, machine, phase, parts, only, kept_variables)
     };
     std::map<std::string, active> packages;
     std::optional<cluster_membership> joined;

@@ -13,6 +13,14 @@ using cluster::report;
 
 namespace {
 
+// The wait for generic resources is timed like a step, but it has no request.
+constexpr request_id wait_for_resources{std::numeric_limits<decltype(request_id::value)>::max()};
+
+bool awaits_resources(const situation& now) {
+    const auto* awaited = now.parts.find(part_kind::awaited, {});
+    return now.phase == runner_phase::starting && awaited != nullptr && awaited->stage == part_stage::begun;
+}
+
 // Returns the services that a change adds, unless it takes one away: then the new ones may stand in its place.
 std::vector<part> services_only_added(const package_config& from, const package_config& to) {
     auto is_other = [](const part& item) { return item.kind != part_kind::service; };
@@ -145,7 +153,10 @@ void runner::begin(step next, effects& out) {
     bool start = next.to == verb::start;
     bool is_here = held.stage != part_stage::idle;
     next.online = now_.phase == runner_phase::running;
-    if (start) held.stage = part_stage::begun;
+    if (start) {
+        held.stage = part_stage::begun;
+        held.started_with = now_.variables_to_keep(held.what);
+    }
     if (held.how() == run_as::process) {
         if (!start) return begin_service_stops(next.what.kind, out);
         if (next.online) services_.doubt_check(next.what.name, out);  // its check has never been seen to pass
@@ -161,7 +172,7 @@ void runner::begin(step next, effects& out) {
     } else if (held.how() == run_as::script) {
         if (needed_ && next.online && !held.wanted && now_.has_successor(held.what))
             now_.tell("service_replaced", name_of(held.what));
-        if (!now_.path_of(next.what, start).empty()) next.request = now_.run_script(next.what, start, out);
+        if (!now_.path_of(next.what, start).empty()) next.request = now_.run_script(held, start, out);
     } else {
         next.request = now_.call(held,
                                  start                    ? "start"
@@ -322,7 +333,7 @@ void runner::take_config(package_config config, string_pairs environment, effect
     if (begun && !needs_down(now_.config, config, true).empty()) return;
     const bool goes_on = now_.phase == runner_phase::running || now_.phase == runner_phase::starting;
     auto is_new = [this](const auto& variable) {
-        return (variable.first == "MAINSTAY_CLUSTER" || variable.first == "MAINSTAY_ADDRESSES") &&
+        return is_kept_until_stop(variable.first) &&
                std::count(now_.environment.begin(), now_.environment.end(), variable) == 0;
     };
     const bool other_variables =
@@ -378,15 +389,14 @@ void runner::script_recorded(const script_call& asked, std::uint64_t admin, effe
 }
 
 void runner::lacks(const std::vector<cluster::lacking>& missing, time_point at, effects& out) {
-    auto* awaited = now_.parts.find(part_kind::awaited, {});
-    if (now_.phase == runner_phase::starting && awaited != nullptr && awaited->stage == part_stage::begun) {
+    if (awaits_resources(now_)) {
         auto down = std::find_if(missing.begin(), missing.end(),
                                  [](const auto& item) { return item.what == report::during_resource_down; });
         bool waits = down != missing.end() && !now_.maintained;
         if (waits && awaited_until_ == never && now_.config.run_script_timeout)
             awaited_until_ = at + *now_.config.run_script_timeout;
         if (waits && at < awaited_until_) return;
-        awaited->stage = part_stage::up;
+        now_.parts.find(part_kind::awaited, {})->stage = part_stage::up;
         if (waits) start_failed(report::start_timeout, down->text, false, out);
         return go_on(out);
     }
@@ -426,18 +436,6 @@ void runner::tick(time_point at, effects& out) {
     health_.tick(now_, at, out);
     tell_if_slow(at);
 }
-
-namespace {
-
-// The wait for generic resources is timed like a step, but it has no request.
-constexpr request_id wait_for_resources{std::numeric_limits<decltype(request_id::value)>::max()};
-
-bool awaits_resources(const situation& now) {
-    const auto* awaited = now.parts.find(part_kind::awaited, {});
-    return now.phase == runner_phase::starting && awaited != nullptr && awaited->stage == part_stage::begun;
-}
-
-}  // namespace
 
 time_point runner::deadline() const {
     const bool awaits = awaits_resources(now_);
@@ -502,11 +500,23 @@ std::vector<recorded_part> runner::recorded() const {
     return parts;
 }
 
-void runner::recall(std::vector<recorded_part> recorded) {
+// The record is written before a start begins. So it has the present values for a part that has not begun.
+std::map<std::string, variable_values> runner::kept_variables() const {
+    std::map<std::string, variable_values> all;
+    for (const auto& held : now_.parts)
+        if (auto values = held.started_with.empty() ? now_.variables_to_keep(held.what) : held.started_with;
+            !values.empty())
+            all[name_of(held.what)] = std::move(values);
+    return all;
+}
+
+void runner::recall(std::vector<recorded_part> recorded, const std::map<std::string, variable_values>& kept) {
     for (auto& item : recorded)
         if (item.what.kind == part_kind::service && !std::exchange(item.confirmed, true))
             services_.put_on_trial(item.what.name);
     now_.parts.recall(recorded, now_.config);
+    for (const auto& [name, values] : kept)
+        if (auto* held = now_.parts.named(name)) held->started_with = values;
 }
 
 void runner::adopt(const std::vector<living_process>& living, runner_phase recorded, effects& out, bool may_go_on) {

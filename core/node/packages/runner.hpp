@@ -25,7 +25,7 @@ public:
     // After a daemon restart: the parts on record, then the processes that the guard still has. A start or halt that
     // was under way is undone, and a halt that had failed stays failed. `may_go_on`: a start that only waits for its
     // services is not undone.
-    void recall(std::vector<recorded_part> recorded);
+    void recall(std::vector<recorded_part> recorded, const std::map<std::string, variable_values>& kept = {});
     void adopt(const std::vector<living_process>& living, runner_phase recorded, effects& out, bool may_go_on = false);
 
     // ---- wishes ----
@@ -59,6 +59,7 @@ public:
 
     // ---- the record: a part that comes while the package runs is on disk before it begins ----
     [[nodiscard]] std::vector<recorded_part> recorded() const;
+    [[nodiscard]] std::map<std::string, variable_values> kept_variables() const;  // by name_of() the part
     // True once for each write that the runner waits for. The owner calls record_stored() when that write is done.
     [[nodiscard]] bool take_record_wish();
     void record_stored(effects& out);

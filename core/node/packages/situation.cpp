@@ -55,9 +55,24 @@ void situation::log_step(const std::string& text, effects& out) const {
 
 std::string situation::plugin_instance_of(const part& item) const { return config.name + "/" + name_of(item); }
 
+variable_values situation::variables_to_keep(const part& item) const {
+    variable_values values;
+    if (!is_script(item.kind) && item.kind != part_kind::resource) return values;
+    for (const auto& variable : environment)
+        if (is_kept_until_stop(variable.first)) values.insert(variable);
+    return values;
+}
+
+string_pairs situation::environment_of(const held_part& held) const {
+    auto list = environment;
+    for (auto& [name, value] : list)
+        if (auto kept = held.started_with.find(name); kept != held.started_with.end()) value = kept->second;
+    return list;
+}
+
 request_id situation::call(const held_part& held, std::string_view verb, effects& out) const {
     const auto& what = held.what;
-    auto arguments = environment;
+    auto arguments = environment_of(held);
     // The configuration may not have this address, so the call says what it is.
     if (what.kind == part_kind::script_address ||
         (what.kind == part_kind::address && (!held.wanted || !held.confirmed))) {
@@ -95,14 +110,14 @@ void situation::add_attributes(string_pairs& variables) const {
     }
 }
 
-request_id situation::run_script(const part& script, bool start, effects& out) const {
+request_id situation::run_script(const held_part& script, bool start, effects& out) const {
     auto request = out.new_request();
     run_process run;
     run.request = request;
     run.package = config.name;
-    run.label = label_of(script, start);
-    run.argv = {path_of(script, start), start ? "start" : "stop"};
-    run.environment = environment;
+    run.label = label_of(script.what, start);
+    run.argv = {path_of(script.what, start), start ? "start" : "stop"};
+    run.environment = environment_of(script);
     // Control scripts know these two names from before the prefix SG_. A service does not get them: NODE steers
     // Node.js.
     run.environment.emplace_back("PACKAGE", cluster::package_of(config.name));
@@ -113,6 +128,10 @@ request_id situation::run_script(const part& script, bool start, effects& out) c
     if (has_time_limit(*this, !start)) run.timeout = start ? config.run_script_timeout : config.halt_script_timeout;
     out.add(std::move(run));
     return request;
+}
+
+bool is_kept_until_stop(std::string_view variable) {
+    return variable == "SG_CLUSTER" || variable == "MAINSTAY_CLUSTER" || variable == "MAINSTAY_ADDRESSES";
 }
 
 bool may_restart_a_resource(const package_config& package) {

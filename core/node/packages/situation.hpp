@@ -86,11 +86,14 @@ struct situation {
     void log_frame(const std::string& text, effects& out) const;
     void log_step(const std::string& text, effects& out) const;
 
+    // The present values of the variables that this part keeps from its start. Empty if it runs no script.
+    [[nodiscard]] variable_values variables_to_keep(const part& item) const;
+    [[nodiscard]] string_pairs environment_of(const held_part& held) const;
     // Calls the plugin of a part: start, stop, status or prepare.
     request_id call(const held_part& held, std::string_view verb, effects& out) const;
     // Adds what a script or the monitor of a toolkit reads of the package's file.
     void add_attributes(string_pairs& variables) const;
-    request_id run_script(const part& script, bool start, effects& out) const;
+    request_id run_script(const held_part& script, bool start, effects& out) const;
     // Empty if the package has no run_script, or no halt_script.
     [[nodiscard]] const std::string& path_of(const part& script, bool start) const;
     [[nodiscard]] std::string plugin_instance_of(const part& item) const;
@@ -102,6 +105,9 @@ struct situation {
 // When a part has ended, the resources that it may rest on are looked at. Their answers are awaited so long.
 inline constexpr duration time_to_look{2'000'000};
 
+// These variables change as a side effect of other changes. A script may name its server after them, so its stop gets
+// the values of its start.
+[[nodiscard]] bool is_kept_until_stop(std::string_view variable);
 // Mainstay or systemd may restart a resource of the package in place.
 [[nodiscard]] bool may_restart_a_resource(const package_config& package);
 // The name by which the guard knows the process of a script.

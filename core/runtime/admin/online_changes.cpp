@@ -76,19 +76,17 @@ void refuse_stop_with_other_variables(const package_config& before, const packag
                                            "then change the variable");
 }
 
-// An administrator knows of a changed pev_ variable. These change as a side effect.
-void warn_of_other_environment(const package_config& before, const package_config& after, bool other_cluster,
-                               problems& found) {
-    const bool other_addresses =
-        !std::equal(before.addresses.begin(), before.addresses.end(), after.addresses.begin(), after.addresses.end(),
-                    [](const auto& one, const auto& other) { return one.address == other.address; });
-    if ((before.halt_script.empty() && external_scripts_of(before).empty()) || !(other_cluster || other_addresses))
+// A stop gets the new value, because that may be a new password, or the repair of a failed halt.
+void warn_of_other_variables(const package_config& before, const package_config& after, problems& found) {
+    if (after.halt_script.empty() && (external_scripts_of(before).empty() || external_scripts_of(after).empty()))
         return;
-    checking::add_warning(
-        found, after.where, "package_name",
-        fmt::format("the scripts of {} will be stopped with another {}. If that tells them what to stop, their server "
-                    "would run twice: halt the package first",
-                    after.name, other_cluster ? "SG_CLUSTER and MAINSTAY_CLUSTER" : "MAINSTAY_ADDRESSES"));
+    for (const auto& variable : before.variables)
+        if (std::count(after.variables.begin(), after.variables.end(), variable) == 0)
+            return checking::add_warning(
+                found, after.where, "package_name",
+                fmt::format("the scripts of {} will be stopped without the present value of pev_{}. If that tells them "
+                            "what to stop, their server would run twice: halt the package first",
+                            after.name, variable.first));
 }
 
 // A script that an earlier change has taken out needs its variables until its stop.
@@ -139,6 +137,12 @@ void warn_of_lost_monitor(const package_config& before, const package_config& af
                     found, after.where, "package_name",
                     name_of(going) + " is changed or removed. If nothing sets generic resource " + resource.name +
                         " any more, the next start waits for it, and the status can't foresee that. Try a move");
+}
+
+bool has_checks(const package_config& package) {
+    return std::any_of(package.services.begin(), package.services.end(), [](const auto& item) {
+        return !item.probes.check_command.empty() || !item.probes.ready_command.empty();
+    });
 }
 
 // It was halted for a move, and its start waits for another package.
@@ -216,7 +220,7 @@ problems against_handing_over(const cluster::state& now, const configuration& wa
         if (!item.active() || before == nullptr || after == nullptr || !seen.insert(after->name).second) continue;
         refuse_stop_with_other_variables(*before, *after, found);
         refuse_other_variables_before_stop(now, name, *after, found);
-        warn_of_other_environment(*before, *after, now.config.cluster.name != wanted.cluster.name, found);
+        warn_of_other_variables(*before, *after, found);
         for (const auto& going : parts_only_in(*before, *after)) given_up[program_of(*before, going)] = after->name;
     }
     given_up.erase("");
@@ -253,7 +257,9 @@ problems against_untried_settings(const cluster::state& now, const configuration
         const bool moves =
             item.phase == cluster::package_phase::halting || item.phase == cluster::package_phase::starting;
         const bool is_well = !item.failed && !item.failing && cluster::service_warning(now, after.name).empty();
-        if (is_well && needs_a_trial(*before, after) && (item.active() || is_about_to_start(now, after.name))) {
+        const bool is_renamed = wanted.cluster.name != now.config.cluster.name && has_checks(after);
+        if (is_well && (is_renamed || needs_a_trial(*before, after)) &&
+            (item.active() || is_about_to_start(now, after.name))) {
             if (!leaving) leaving = policy::packages_to_move(now, cluster::configure{print_configuration(wanted), {}});
             // The log itself refuses other parts during a start or a halt.
             if (moves ? parts_of(after) == parts_of(*before) : !item.active() || leaving->contains(after.name))

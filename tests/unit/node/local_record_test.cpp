@@ -26,7 +26,8 @@ local_record with_every_kind() {
          {{part_kind::script_service, "two"}},
          {{part_kind::external_script, "/p/a"}},
          {{part_kind::service, "web_s", "/bin/web"}, true, true, duration{2'000'000}}},
-        {}};
+        {},
+        {{"external_script /p/a", {{"SG_CLUSTER", "lab"}}}}};
     return record;
 }
 

@@ -139,6 +139,31 @@ TEST_CASE("an added service stays on trial through a restart of the daemon") {
     CHECK(lab.told().starts_with(has_stayed_up ? "service_failed" : "service_not_started"));
 }
 
+TEST_CASE("a script is stopped with the cluster name and the addresses of its start") {
+    const string_pairs at_start{{"MAINSTAY_CLUSTER", "old"}, {"MAINSTAY_ADDRESSES", ""}, {"PEV_A", "1"}};
+    const string_pairs later{{"MAINSTAY_CLUSTER", "new"}, {"MAINSTAY_ADDRESSES", "10.77.0.9"}, {"PEV_A", "2"}};
+    runner_lab lab;
+    lab.item.take_config(web_package(), at_start, lab.out);
+    lab.run();
+    lab.item.take_config(web_package(), later, lab.out);
+    const bool daemon_restarts = GENERATE(false, true);
+    if (daemon_restarts) {
+        local_record record;
+        record.packages["web"].parts = lab.item.recorded();
+        record.packages["web"].kept_variables = lab.item.kept_variables();
+        const auto read = read_stored_form(stored_form(record))->packages.at("web");
+        const auto living = lab.item.living();
+        lab.item = runner(web_package(), generation{3}, "n1", later);
+        lab.item.recall(read.parts, read.kept_variables);
+        lab.item.adopt(living, runner_phase::running, lab.out);
+    }
+    lab.item.halt(lab.out);
+    lab.go_on(lab.asked());
+    auto given = lab.processes.at("run halt_script").environment;
+    given.resize(3);
+    CHECK(given == string_pairs{at_start[0], at_start[1], later[2]});
+}
+
 TEST_CASE("a service is started again when its user changes, and its checks get that user too") {
     change_lab lab;
     lab.run();

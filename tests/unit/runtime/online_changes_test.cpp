@@ -37,6 +37,9 @@ TEST_CASE("a script does not go together with a variable that its stop may need"
     CHECK(is_refused(""));
     CHECK(is_refused("pev_a 2\n"));
     CHECK_FALSE(is_refused("pev_a 1\npev_b 2\n"));
+    const auto stays = cluster::parse_canonical(head + "external_script /opt/s\npev_a 2\n").value();
+    CHECK_THAT(to_text(runtime::against_handing_over(lab.state, stays).at(0)),
+               Catch::Contains("warning") && Catch::Contains("pev_a"));
     REQUIRE(lab.say(cluster::configure{head + "pev_a 1\n", {}}).accepted);
     CHECK(is_refused("pev_a 2\n"));
 }
@@ -68,6 +71,17 @@ TEST_CASE("a check is not changed in the middle of a move, and a limit below the
     CHECK_THAT(said_of(with_check), Catch::Contains("is about to start"));
     REQUIRE(lab.say(cluster::package_halt_asked{"a"}).accepted);
     CHECK(said_of(with_check).empty());
+}
+
+TEST_CASE("the cluster is not renamed while a package with a check moves") {
+    small::cluster_lab lab(small::configuration_text() +
+                           "package_name a\nservice_name one\nservice_cmd /opt/server\nservice_check_cmd /opt/ask\n");
+    lab.run("a", small::n1);
+    auto renamed = lab.state.config;
+    renamed.cluster.name = "other";
+    CHECK(runtime::against_untried_settings(lab.state, renamed).empty());
+    lab.state.packages.at("a").phase = cluster::package_phase::halting;
+    CHECK(has_errors(runtime::against_untried_settings(lab.state, renamed)));
 }
 
 TEST_CASE("a change warns if it may remove the monitor of a generic resource") {
@@ -136,13 +150,4 @@ TEST_CASE("a new command must stay in the foreground, and gets a warning if anot
     CHECK_THAT(said_of("/opt/job 2 &"), Catch::Contains("error: service_cmd: with &"));
     CHECK_THAT(said_of("/opt/job&"), Catch::Contains("error: service_cmd: with &"));
     CHECK_THAT(said_of("/opt/job"), Catch::Contains("warning: service_cmd: package a has the same command"));
-}
-
-TEST_CASE("a change warns if a halt script will see another cluster name") {
-    small::cluster_lab lab(small::configuration_text() + "package_name a\nexternal_script /opt/a\n");
-    auto wanted = lab.state.config;
-    wanted.cluster.name = "other";
-    CHECK(runtime::against_handing_over(lab.state, wanted).empty());
-    lab.run("a", small::n1);
-    CHECK_THAT(to_text(runtime::against_handing_over(lab.state, wanted).at(0)), Catch::Contains("another SG_CLUSTER"));
 }
