@@ -118,6 +118,26 @@ std::vector<process> processes_that(const std::function<bool(const std::string&)
     return list;
 }
 
+std::vector<process> restarts_by_hand(const std::vector<std::string>& call) {
+    constexpr std::size_t name_bytes = 15;  // the kernel cuts the name of a process
+    const auto name = call.front().substr(call.front().rfind('/') + 1, name_bytes);
+    std::string words(1, '\0');
+    for (const auto& word : call) words += word + '\0';
+    const auto own_pids = link_target("/proc/self/ns/pid");  // a container has its own scripts
+    return processes_that([&](const std::string& place) {
+        struct stat info {};
+        std::string text;
+        if (::stat(place.c_str(), &info) != 0 || info.st_uid != 0 || info.st_gid != 0 ||
+            !std::getline(std::ifstream(place + "/comm"), text) || text != name ||
+            link_target(place + "/ns/pid") != own_pids)
+            return false;
+        std::getline(std::ifstream(place + "/cmdline"), text);
+        for (const char* action : {"restart", "try-restart", "force-reload"})
+            if (text.ends_with(words + action + '\0')) return true;
+        return false;
+    });
+}
+
 void end_processes(const std::function<std::vector<process>()>& find, std::chrono::milliseconds patience) {
     for (int signal : {SIGTERM, SIGKILL}) {
         for (const auto& item : find())

@@ -22,6 +22,9 @@ struct process {
 // only at root's processes, because a user can make each look slow.
 [[nodiscard]] std::vector<process> processes_that(const std::function<bool(const std::string&)>& holds);
 
+// Root's calls of a script with restart, try-restart or force-reload. `call` is its path and the arguments before that.
+[[nodiscard]] std::vector<process> restarts_by_hand(const std::vector<std::string>& call);
+
 // Sends SIGTERM to the processes that `find` returns, except parts of Mainstay, and SIGKILL to those still there after
 // `patience`. Returns when they are gone or can't be ended.
 void end_processes(const std::function<std::vector<process>()>& find, std::chrono::milliseconds patience);

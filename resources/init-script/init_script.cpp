@@ -127,25 +127,11 @@ public:
     }
 
 private:
-    // Root's calls of the script with restart, try-restart or force-reload. A container has its own scripts.
     [[nodiscard]] std::vector<kit::process> restarts_by_hand() const {
-        std::string call = script_;
+        std::vector<std::string> call{script_};
         std::istringstream arguments(params_.text("arguments"));
-        for (std::string word; arguments >> word;) call += '\0' + word;
-        const auto name = script_.substr(script_.rfind('/') + 1, 15);
-        const auto own_pids = kit::link_target("/proc/self/ns/pid");
-        return kit::processes_that([&](const std::string& process) {
-            struct stat info {};
-            std::string text;
-            if (::stat(process.c_str(), &info) != 0 || info.st_uid != 0 || info.st_gid != 0 ||
-                !std::getline(std::ifstream(process + "/comm"), text) || text != name ||
-                kit::link_target(process + "/ns/pid") != own_pids)
-                return false;
-            std::getline(std::ifstream(process + "/cmdline"), text);
-            for (const char* action : {"restart", "try-restart", "force-reload"})
-                if (text.ends_with('\0' + call + '\0' + action + '\0')) return true;
-            return false;
-        });
+        for (std::string word; arguments >> word;) call.push_back(word);
+        return kit::restarts_by_hand(call);
     }
 
     // In the middle of such a restart the server looks dead, and it would come back after the failover. True if there

@@ -163,6 +163,7 @@ public:
         watch_.reset();
         started_here.clear(name_);
         auto systemd = reach_systemd();
+        finish_restart_by_hand(systemd, unit_);
         if (was_running && systemd.is_down_for_good(unit_))
             wait_for_server_outside(systemd, unit_, systemd.look_at(unit_));
         if (auto text = edited_unit(systemd); !text.empty()) was_edited.add(name_, text);

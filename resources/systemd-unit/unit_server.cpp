@@ -15,6 +15,7 @@
 #include <sstream>
 #include <thread>
 
+#include "common/processes.hpp"
 #include "common/unique_fd.hpp"
 #include "guard/writers.hpp"
 #include "unit_notes.hpp"
@@ -227,6 +228,19 @@ void wait_for_server_outside(unit_manager& systemd, const std::string& unit, con
     const auto end = std::chrono::steady_clock::now() + 3s;
     while (server_outside(systemd, unit, now) == 0 && std::chrono::steady_clock::now() < end)
         std::this_thread::sleep_for(100ms);
+}
+
+void finish_restart_by_hand(unit_manager& systemd, const std::string& unit) {
+    using namespace std::chrono_literals;
+    if (!unit.ends_with(".service")) return;
+    for (const auto& command : systemd.commands(unit, "ExecStart")) {
+        const auto& words = command.words;
+        if (words.size() < 2 || words.back() != "start") continue;
+        auto calls = [&words] { return kit::restarts_by_hand({words.begin(), words.end() - 1}); };
+        const auto end = std::chrono::steady_clock::now() + 15s;
+        while (!calls().empty() && std::chrono::steady_clock::now() < end) std::this_thread::sleep_for(200ms);
+        kit::end_processes(calls, 2s);
+    }
 }
 
 }  // namespace mainstay::systemd_unit

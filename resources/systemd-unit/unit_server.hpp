@@ -19,4 +19,8 @@ void remember_server(unit_manager& systemd, const std::string& unit, const unit_
 // For a unit that was found down. If a tool has stopped its server, that tool may be about to start it again.
 void wait_for_server_outside(unit_manager& systemd, const std::string& unit, const unit_state& now);
 
+// For a unit that starts its server with `SCRIPT start`. During `SCRIPT restart` the server looks dead, and it would
+// come back after the failover. This waits for such a call, and ends it if it takes too long.
+void finish_restart_by_hand(unit_manager& systemd, const std::string& unit);
+
 }  // namespace mainstay::systemd_unit

@@ -462,6 +462,20 @@ class SystemdUnit(MachinesCase):
         self.on("node1", "systemctl kill old")
         self.until("node1", "hactl history", "all processes of old.service have ended")
 
+        # Its restart by hand looks like a crash. The server must not come back after the halt.
+        self.machines.write("node1", "/etc/init.d/hand", """#!/bin/sh
+case $1 in
+start) sleep 4005 >/dev/null 2>&1 & echo $! >/run/hand.pid ;;
+stop) kill $(cat /run/hand.pid) || true ;;
+restart) $0 stop; until hactl history | grep -q 'of hand.service have ended'; do sleep 0.1; done; sleep 1; $0 start ;;
+esac
+""", 0o755)
+        self.on("node1", "systemctl daemon-reload")
+        self.assertIn("runs on node1", self.add_unit("hand", {}))
+        self.on("node1", "/etc/init.d/hand restart")
+        self.until("node1", "systemctl is-active hand || true", "inactive")
+        self.refused("node1", "pgrep -fx 'sleep 4005'")
+
     def test_what_a_unit_starts_is_read_as_systemd_reads_it(self):
         self.form_as_the_readme_says()
         server = "[Service]\nExecStart=/bin/sleep 5001\n"
