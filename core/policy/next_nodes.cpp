@@ -345,7 +345,9 @@ std::set<std::string> packages_to_move(const cluster::state& state, const cluste
 }
 
 std::vector<std::string> side_effects(const cluster::state& state, const cluster::command_body& asked) {
-    const auto then = may_move_others(asked) ? state_after(state, asked) : std::nullopt;
+    // A disable is never refused. But a package that waits for one node may now take the place of another package.
+    const bool may_move = may_move_others(asked) || std::holds_alternative<cluster::package_switching>(asked);
+    const auto then = may_move ? state_after(state, asked) : std::nullopt;
     if (!then) return {};
     const plan after(*then);
     std::vector<std::string> lines;

@@ -32,7 +32,7 @@ private:
 // could not follow (SG 5.7). For a new configuration this takes long, so against_sending() leaves that to its caller.
 [[nodiscard]] std::string against_moves_that_strand(const cluster::state& state, const cluster::command_body& asked);
 
-// One line for each running package that a start, a halt, an enable or a pin will take from its node.
+// One line for each running package that a start, a halt, an enable, a disable or a pin will take from its node.
 [[nodiscard]] std::vector<std::string> side_effects(const cluster::state& state, const cluster::command_body& asked);
 
 // Checks a command that sends a package to a node. Returns a refusal with advice if failback_policy would take the

@@ -23,7 +23,8 @@ std::string nodes_text(dice& random, const std::vector<std::string>& names, bool
     std::size_t i = 0;
     for (const auto& name : names) {
         auto number = std::to_string(++i);
-        text += "node_name " + name + "\n network_interface eth0\n heartbeat_ip 10.0.0." + number + "/24\n";
+        text += "node_name " + name + '\n';
+        text += " network_interface eth0\n heartbeat_ip 10.0.0." + number + "/24\n";
         if (second_subnet) text += " network_interface eth1\n stationary_ip 10.1.0." + number + "/24\n";
         if (limited) text += " capacity_name cpu\n capacity_value 3\n";
         if (random.chance(0.5)) text += " power_source ups\n";

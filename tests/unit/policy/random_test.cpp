@@ -121,9 +121,45 @@ public:
         return moves;
     }
 
-private:
-    [[nodiscard]] std::string left_down_in(const cluster::state& after, node_id lost) const {
+    // Gives each other command that may move packages. Only a package that it has named may stay down.
+    [[nodiscard]] int give_each_command() const {
+        int given = 0;
         for (const auto& [name, item] : state_.packages) {
+            const auto package = cluster::package_of(name);
+            given += give(cluster::package_halt_asked{package}, "halt " + package, package);
+            for (std::uint32_t i = 0; i <= nodes_; ++i) {
+                const auto node = i == 0 ? "" : "n" + std::to_string(i);
+                const auto words = std::string(package).append(" ").append(node);
+                given += give(cluster::package_pin{package, node, "test", {}}, "pin " + words);
+                given += give(cluster::package_switching{package, node, true}, "enable " + words);
+                given += give(cluster::package_switching{package, node, false}, "disable " + words);
+                given += give(cluster::package_start_asked{package, node}, "start " + words);
+            }
+        }
+        return given;
+    }
+
+private:
+    [[nodiscard]] int give(const cluster::command_body& asked, const std::string& words,
+                           const std::string& halted = {}) const {
+        auto real = *this;
+        if (!real.say(asked).accepted || !policy::against_sending(state_, asked).empty()) return 0;
+        real.settle_ideally();
+        std::string told;
+        for (const auto& line : policy::side_effects(state_, asked)) told += line + '\n';
+        std::set<std::string> named;
+        for (const auto& [name, item] : state_.packages)
+            if (cluster::package_of(name) == halted || told.find(name + " is halted") != std::string::npos)
+                named.insert(name);
+        CAPTURE(words, told);
+        CHECK_THAT(left_down_in(real.state_, {}, named), Catch::Equals(""));
+        return 1;
+    }
+
+    [[nodiscard]] std::string left_down_in(const cluster::state& after, node_id lost,
+                                           const std::set<std::string>& except = {}) const {
+        for (const auto& [name, item] : state_.packages) {
+            if (except.contains(name)) continue;
             const bool ends_with_node = item.owner == lost && state_.find_package(name)->everywhere();
             if (item.active() && !ends_with_node && after.packages.at(name).phase != package_phase::running)
                 return policy::explain(after, name).headline + '\n' + as_it_stands();
@@ -568,4 +604,16 @@ TEST_CASE("no package stays down after a loss that was called harmless, or a mov
     }
     CHECK(losses > clusters);
     CHECK(moves > clusters);
+}
+
+TEST_CASE("no package stays down after a start, halt, pin, enable or disable that has not named it") {
+    constexpr int clusters = 200 / FEWER_CLUSTERS;
+    int given = 0;
+    for (std::uint32_t seed = 40'601; seed <= 40'600 + clusters; ++seed) {
+        CAPTURE(seed);
+        random_cluster made(seed, seed % 2 == 0);
+        made.storm(6);
+        given += made.give_each_command();
+    }
+    CHECK(given > clusters);
 }
