@@ -9,8 +9,11 @@
 #include <cctype>
 #include <cerrno>
 #include <csignal>
+#include <cstdint>
+#include <filesystem>
 #include <fstream>
 #include <memory>
+#include <set>
 #include <sstream>
 #include <thread>
 
@@ -44,17 +47,45 @@ bool is_ours(const std::string& process) {
     return program == "mainstay-guard" || program == "mainstayd" || program == "mainstay-plugin-host";
 }
 
-// The time of its start, in the words of the kernel. Empty for a process that is gone.
-std::string start_of(const std::string& process) {
+enum stat_field : std::uint8_t { state_field = 3, parent_field = 4, start_field = 22 };
+
+// Empty for a process that is gone.
+std::string field_of(const std::string& process, stat_field number) {
     std::ifstream in(process + "/stat");
     std::string text;
     std::getline(in, text, '\0');
-    // The name may contain any character. The field after it is number 3, and the start is number 22.
+    // The name may contain any character. The state follows it.
     std::istringstream fields(text.substr(text.rfind(')') + 1));
     std::string word;
-    for (int field = 3; field <= 22; ++field)
+    for (int field = state_field; field <= number; ++field)
         if (!(fields >> word)) return {};
     return word;
+}
+
+// The time of its start, in the words of the kernel.
+std::string start_of(const std::string& process) { return field_of(process, start_field); }
+
+// A script has the name of its interpreter after `#!/usr/bin/env bash`, or `sh SCRIPT`.
+bool is_interpreter(const std::string& name) {
+    const std::set<std::string> names{"sh", "bash", "dash", "ksh", "zsh", "perl", "ruby"};
+    return names.contains(name) || name.starts_with("python");
+}
+
+bool is_restart(const std::string& process, const std::vector<std::string>& call) {
+    std::vector<std::string> words;
+    std::ifstream in(process + "/cmdline");
+    for (std::string word; std::getline(in, word, '\0');) words.push_back(word);
+    const std::set<std::string> actions{"restart", "try-restart", "force-reload"};
+    if (words.size() <= call.size() || !actions.contains(words.back())) return false;
+    const auto script = words.end() - 1 - std::ssize(call);
+    // In `sh remote.sh HOST SCRIPT restart` it is only an argument.
+    auto is_option = [](const std::string& word) { return word.starts_with('-'); };
+    if (script != words.begin() && is_interpreter(name_of(process)) &&
+        !std::all_of(words.begin() + 1, script, is_option))
+        return false;
+    if (!std::equal(call.begin() + 1, call.end(), script + 1)) return false;
+    const std::filesystem::path directory(link_target(process + "/cwd"));
+    return *script == call.front() || (directory / *script).lexically_normal() == call.front();
 }
 
 unique_fd handle_of(pid_t pid) { return unique_fd(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0))); }
@@ -121,21 +152,29 @@ std::vector<process> processes_that(const std::function<bool(const std::string&)
 std::vector<process> restarts_by_hand(const std::vector<std::string>& call) {
     constexpr std::size_t name_bytes = 15;  // the kernel cuts the name of a process
     const auto name = call.front().substr(call.front().rfind('/') + 1, name_bytes);
-    std::string words(1, '\0');
-    for (const auto& word : call) words += word + '\0';
     const auto own_pids = link_target("/proc/self/ns/pid");  // a container has its own scripts
     return processes_that([&](const std::string& place) {
         struct stat info {};
-        std::string text;
-        if (::stat(place.c_str(), &info) != 0 || info.st_uid != 0 || info.st_gid != 0 ||
-            !std::getline(std::ifstream(place + "/comm"), text) || text != name ||
-            link_target(place + "/ns/pid") != own_pids)
-            return false;
-        std::getline(std::ifstream(place + "/cmdline"), text);
-        for (const char* action : {"restart", "try-restart", "force-reload"})
-            if (text.ends_with(words + action + '\0')) return true;
-        return false;
+        if (::stat(place.c_str(), &info) != 0 || info.st_uid != 0 || info.st_gid != 0) return false;
+        const auto program = name_of(place);
+        return (program == name || is_interpreter(program)) && link_target(place + "/ns/pid") == own_pids &&
+               is_restart(place, call);
     });
+}
+
+void end_with_descendants(const std::vector<process>& roots, std::chrono::milliseconds patience) {
+    if (roots.empty()) return;
+    // A child loses its parent when that ends, so each process that was found is remembered.
+    std::set<std::pair<std::string, std::string>> tree;
+    for (const auto& item : roots) tree.emplace("/proc/" + std::to_string(item.pid), item.start);
+    auto is_known = [&tree](const std::string& place) { return tree.contains({place, start_of(place)}); };
+    auto belongs = [&](const std::string& place) {
+        if (auto start = start_of(place); !start.empty() && is_known("/proc/" + field_of(place, parent_field)))
+            tree.emplace(place, std::move(start));
+        return is_known(place) && field_of(place, state_field) != "Z";
+    };
+    (void)processes_that(belongs);  // a second round finds a child that has a lower pid than its parent
+    end_processes([&belongs] { return processes_that(belongs); }, patience);
 }
 
 void end_processes(const std::function<std::vector<process>()>& find, std::chrono::milliseconds patience) {

@@ -29,6 +29,9 @@ struct process {
 // `patience`. Returns when they are gone or can't be ended.
 void end_processes(const std::function<std::vector<process>()>& find, std::chrono::milliseconds patience);
 
+// The same for these processes, their children, and so on.
+void end_with_descendants(const std::vector<process>& roots, std::chrono::milliseconds patience);
+
 // "sleep (pid 4711), sh (pid 4712)"; at most a few.
 [[nodiscard]] std::string list_of(const std::vector<process>& list);
 

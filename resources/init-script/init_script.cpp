@@ -107,7 +107,7 @@ public:
         const auto deadline = clock::now() + params_.duration("stop_timeout");
         auto end = run("stop", params_.duration("stop_timeout"));
         if (is_restarted) {
-            kit::end_processes([this] { return restarts_by_hand(); }, 2s);
+            kit::end_with_descendants(restarts_by_hand(), 2s);
             // It may have started the server during our stop.
             if (wait_for(sdk::outcome::ok, params_.duration("settle_time")).outcome == sdk::outcome::ok)
                 end = run("stop", params_.duration("stop_timeout"));

@@ -239,7 +239,7 @@ void finish_restart_by_hand(unit_manager& systemd, const std::string& unit) {
         auto calls = [&words] { return kit::restarts_by_hand({words.begin(), words.end() - 1}); };
         const auto end = std::chrono::steady_clock::now() + 15s;
         while (!calls().empty() && std::chrono::steady_clock::now() < end) std::this_thread::sleep_for(200ms);
-        kit::end_processes(calls, 2s);
+        kit::end_with_descendants(calls(), 2s);
     }
 }
 

@@ -225,3 +225,19 @@ esac
     REQUIRE(test::eventually([&] { return !test::read_file(dir / "state.over").empty(); }));
     CHECK(host.call(verb::status).outcome == outcome::not_running);
 }
+
+TEST_CASE("init-script: a restart by hand that takes too long is ended with its children") {
+    const test::scratch dir;
+    const auto script = make_script(dir, R"(case $1 in
+restart) $0 start; true ;;
+start) echo $$ >$state.child; exec sleep 100 ;;
+status) exit 3 ;;
+esac
+)");
+    const test::child by_hand({"/bin/bash", script, "restart"});
+    REQUIRE(test::eventually([&] { return test::read_file(dir / "state.child").ends_with('\n'); }));
+    const auto child = "/proc/" + std::to_string(std::stoi(test::read_file(dir / "state.child")));
+    test::host_process host(service(script, {{"stop_timeout", "5s"}}));
+    CHECK(host.call(verb::stop).outcome == outcome::ok);
+    CHECK(test::read_file(child + "/cmdline").empty());
+}
