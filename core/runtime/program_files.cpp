@@ -200,6 +200,19 @@ program_seen look_at_commands(const std::string& unit, units::timely_systemd& sy
     return systemd.is_silent() ? unreadable(ETIMEDOUT) : as_answer(found);
 }
 
+program_seen ask_about_unit(const std::string& unit, units::timely_systemd& systemd) {
+    const auto known = units::others_of_family(systemd, unit);
+    auto seen = look_at_unit(unit, known);
+    if (seen.digest.find(" Part=") == std::string::npos) return seen;
+    auto is_unread = [&](const std::string& name) {
+        return name != unit && !known.contains(name) && !systemd.settings_of(name).one("NeedDaemonReload").empty();
+    };
+    // It goes behind the unit's own name, because the last word may be a path with blanks.
+    if (const auto in_files = family_of_unit(unit); std::any_of(in_files.begin(), in_files.end(), is_unread))
+        seen.digest.insert(seen.digest.find(' '), " UnreadPart=yes");
+    return seen;
+}
+
 }  // namespace
 
 std::string lack_asked_for(const std::string& question, units::timely_systemd& systemd) {
@@ -256,8 +269,7 @@ std::vector<program_seen> look_at_programs(const std::vector<std::string>& paths
         if (path.starts_with(commands_prefix)) return look_at_commands(path.substr(commands_prefix.size()), systemd);
         if (path.starts_with(lacks_prefix)) return as_answer({.doubt = lack_asked_for(path, systemd)});
         if (!path.starts_with(unit_prefix)) return look_at_program(path);
-        const auto unit = path.substr(unit_prefix.size());
-        return look_at_unit(unit, units::others_of_family(systemd, unit));
+        return ask_about_unit(path.substr(unit_prefix.size()), systemd);
     };
     for (const auto& path : paths) seen.push_back(look(path));
     return seen;

@@ -378,10 +378,21 @@ bool is_server_that_stays(const std::string& unit, const std::set<std::string>& 
     if (units::is_shipped(file) && named_by(unit, {"WantedBy"}).empty()) return false;
     if (auto words = named_by(unit, {"StopWhenUnneeded"}); !words.empty() && is_yes(words.back())) return false;
     if (units::has_word(named_by(unit, {"Type"}), "oneshot") && named_by(unit, {"ExecStop"}).empty()) return false;
-    const auto needed = named_by(unit, {"Requires"});
+    const auto needed = named_by(unit, {"Requires", "PartOf", "BindsTo"});
     if (std::find_first_of(needed.begin(), needed.end(), family.begin(), family.end()) != needed.end()) return false;
     std::set<std::string> visited;
     return enabled_starter(unit, family, visited).empty();
+}
+
+// The first unit of each `systemctl start` in the commands of its start.
+std::vector<std::string> units_started_by_command(const std::string& unit) {
+    auto words = named_by(unit, {"ExecStartPre", "ExecStart", "ExecStartPost"});
+    std::erase_if(words, [](const std::string& word) { return word.starts_with('-') && !word.ends_with("systemctl"); });
+    std::vector<std::string> out;
+    for (std::size_t i = 2; i < words.size(); ++i)
+        if (words[i - 2].ends_with("systemctl") && (words[i - 1] == "start" || words[i - 1] == "restart"))
+            out.push_back(full_unit_name(words[i].substr(0, words[i].find_first_of("'\";/"))));
+    return out;
 }
 
 // The servers that an administrator's own units start, and that no halt stops.
@@ -390,7 +401,9 @@ std::string loose_units_of(const std::set<std::string>& family) {
     std::set<std::string> words;
     for (const auto& name : family) {
         if (units::is_shipped(file_of_unit(name)) && !name.ends_with(".target")) continue;
-        for (const auto& other : units_pulled_in_by(name))
+        auto started = units_pulled_in_by(name);
+        for (auto& other : units_started_by_command(name)) started.push_back(std::move(other));
+        for (const auto& other : started)
             if (auto real = real_name(other);
                 words.size() < named_max && !family.contains(real) && is_server_that_stays(real, family))
                 words.insert(std::string(loose_unit) + real + ' ');

@@ -53,6 +53,12 @@ void protect_from_clients(unit_manager& systemd, const std::string& unit) {
                             "[Unit]\nCollectMode=inactive-or-failed\n");
 }
 
+// The unit is a resource of a package that is on this node.
+bool is_here(const std::string& unit) {
+    std::error_code none;
+    return started_here.is_set(unit) || std::filesystem::exists(mainstay::unit_permits + ('/' + unit), none);
+}
+
 sdk::answer on_its_way(const std::string& unit, const mainstay::systemd_unit::unit_state& now) {
     auto how = now.active.ends_with("activating") ? " is " + now.active : " waits for its start (systemctl list-jobs)";
     return {sdk::outcome::unknown, unit + how + mainstay::unit_on_its_way};
@@ -163,7 +169,7 @@ public:
         watch_.reset();
         started_here.clear(name_);
         auto systemd = reach_systemd();
-        finish_restart_by_hand(systemd, unit_);
+        for (const auto& unit : own_units()) finish_restart_by_hand(systemd, unit);
         if (was_running && systemd.is_down_for_good(unit_))
             wait_for_server_outside(systemd, unit_, systemd.look_at(unit_));
         if (auto text = edited_unit(systemd); !text.empty()) was_edited.add(name_, text);
@@ -261,10 +267,7 @@ private:
         return all;
     }
 
-    [[nodiscard]] bool runs_here() const {
-        std::error_code none;
-        return started_here.is_set(name_) || std::filesystem::exists(mainstay::unit_permits + ('/' + name_), none);
-    }
+    [[nodiscard]] bool runs_here() const { return is_here(name_); }
 
     [[nodiscard]] std::string edited_unit(unit_manager& systemd) const {
         for (const auto& unit : own_units())
@@ -355,6 +358,15 @@ private:
         }
     }
 
+    // For an active part of a service: the package is not here, and nothing else here has that part.
+    [[nodiscard]] bool is_left_behind(unit_manager& systemd, const std::string& part,
+                                      const mainstay::systemd_unit::unit_state& now) const {
+        if (runs_here() || is_here(part) || !is_server(systemd, part, now)) return false;
+        const auto wholes = systemd.related(part, {"PartOf", "BindsTo", "StopPropagatedFrom"});
+        return std::all_of(wholes.begin(), wholes.end(),
+                           [&](const auto& name) { return systemd.is_down_for_good(name) && !is_here(name); });
+    }
+
     // The unit is down, but its server may still run: as a part, or because somebody has started it by hand. Then the
     // resource is neither healthy nor halted.
     [[nodiscard]] std::string runs_without_unit(unit_manager& systemd,
@@ -367,7 +379,8 @@ private:
         for (const auto& name : family_of(systemd, unit_)) {
             auto part = name == unit_ ? now : systemd.look_at(name);
             const bool is_part = mainstay::units::has_word(parts, name);
-            if (is_part && part.active == "active") return "its part " + name + " is active";
+            if (part.active == "active" && (is_part || is_left_behind(systemd, name, part)))
+                return "its part " + name + " is active";
             if (auto pid = is_part || systemd.is_down_for_good(name) ? server_outside(systemd, name, part) : 0)
                 return "the server of " + name + " runs outside of systemd, as process " + std::to_string(pid);
         }

@@ -38,6 +38,24 @@ class SecondCopies(MachinesCase):
         self.assertIn("t.target starts loose.service, but a halt does not stop it", said)
         self.assertEqual(said.count("a halt does not stop it"), 1, said)
 
+        # PartOf= is forgotten on one node, and then added without a reload.
+        for node in self.machines.names:
+            self.machines.write(node, "/etc/systemd/system/a.service", "[Unit]\nWants=worker.service\n" + server +
+                                "ExecStartPost=/bin/systemctl start --no-block loose\n")
+            self.machines.write(node, "/etc/systemd/system/worker.service", "[Unit]\n" + server)
+        tie = "sed -i '1a PartOf=a.service' /etc/systemd/system/worker.service"
+        self.on("node2", tie)
+        self.on("node1", "sed 's/name t/name a/; s/t.target/a/' t.conf >a.conf")
+        said = " ".join(self.on("node1", "hactl package add a.conf").split())
+        self.assertRegex(said, r"a.service starts worker.service[^=]*PartOf=a.service on node1 \(")
+        self.assertIn("a.service starts loose.service", said)
+        self.on("node1", "hactl package move a node2")
+        # Mainstay reloads systemd when it locks the new part, and may be faster than the check.
+        said = self.on("node1", tie + "; hactl cluster check; systemctl show -p NeedDaemonReload worker")
+        self.assertRegex(" ".join(said.split()), "systemd has not read on node1|NeedDaemonReload=no")
+        self.on("node1", "systemctl daemon-reload")
+        self.until("node2", "hactl status", "its part worker.service is active")
+
     def test_a_copy_of_a_service_that_root_has_started(self):
         self.form_as_the_readme_says()
         for node in self.machines.names:

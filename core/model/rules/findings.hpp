@@ -52,4 +52,8 @@ inline void report(problems& found, const named_program& item, bool is_error, st
 // unit_problems.cpp
 void judge_unit(const named_program& item, const program_looks& looks, problems& found);
 
+// The nodes whose answer about a unit has this word.
+[[nodiscard]] std::vector<std::string> nodes_that_say(std::string_view word, const named_program& item,
+                                                      const program_looks& looks);
+
 }  // namespace mainstay::findings

@@ -76,18 +76,21 @@ void judge_alias(const named_program& item, const unit_names& names, problems& f
 }
 
 // It may be a helper that each node should have, so this is a warning.
-void judge_loose_units(const named_program& item, const unit_names& names,
+void judge_loose_units(const named_program& item, const unit_names& names, const program_looks& looks,
                        const std::map<std::string, const named_program*>& owners, problems& found) {
     if (item.nodes.size() < 2) return;
     for (const auto& word : names.all) {
         const auto name = word.starts_with(loose_unit) ? word.substr(std::string_view(loose_unit).size()) : "";
-        if (name.empty() || owners.contains(name)) continue;
+        // It may be a part of this unit on some nodes only.
+        if (name.empty() || (owners.contains(name) && owners.at(name) != &item)) continue;
+        const auto nodes = findings::nodes_that_say(word + ' ', item, looks);
+        if (nodes.empty()) continue;
         checking::add_warning(
             found, item.where, item.keyword,
             fmt::format("{0} starts {1}, but a halt does not stop it, so it runs on two nodes after a "
-                        "move. Give it PartOf={0} on each node (systemctl edit). If every node "
+                        "move. Give it PartOf={0} on {2} (systemctl edit). If every node "
                         "should run it, enable it",
-                        item.path.substr(unit_prefix.size()), name));
+                        item.path.substr(unit_prefix.size()), name, findings::listed(nodes)));
     }
 }
 
@@ -154,7 +157,7 @@ void judge_shared_units(const configuration& config, const std::vector<named_pro
         for (const auto& name : names.parts) owners.emplace(name, item);
     for (const auto& [item, names] : units)
         if (find_package(config, item->package)->type == package_config::kind::failover)
-            judge_loose_units(*item, names, owners, found);
+            judge_loose_units(*item, names, looks, owners, found);
     judge_init_scripts(programs, looks, owners, found);
     judge_equal_init_scripts(programs, looks, found);
     for (const auto& [item, names] : units)

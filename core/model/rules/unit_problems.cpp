@@ -35,15 +35,6 @@ bool names_unit_of_the_machine(const named_program& item, const program_looks& l
            });
 }
 
-std::vector<std::string> nodes_that_say(std::string_view word, const named_program& item, const program_looks& looks) {
-    std::vector<std::string> nodes;
-    for (const auto& node : item.nodes)
-        if (const auto* seen = seen_on(looks, node, item);
-            seen != nullptr && seen->digest.find(word) != std::string::npos)
-            nodes.push_back(node);
-    return nodes;
-}
-
 void judge_writers_of_unit(const named_program& item, const program_looks& looks, problems& found) {
     constexpr std::string_view elsewhere = " Elsewhere=";
     for (const auto& node : nodes_that_say(elsewhere, item, looks)) {
@@ -123,6 +114,10 @@ void judge_late_answers(const named_program& item, const program_looks& looks, p
 void judge_parts_of_unit(const named_program& item, const program_looks& looks, problems& found) {
     constexpr std::string_view part = "Part=";
     const auto unit = item.path.substr(unit_prefix.size());
+    if (auto nodes = nodes_that_say("UnreadPart=yes", item, looks); !nodes.empty())
+        report(found, item, false,
+               "the files of " + unit + " name a part that systemd has not read on " + listed(nodes) +
+                   ", so a halt may leave that part running; run there: systemctl daemon-reload");
     if (!nodes_that_say("Cut=yes", item, looks).empty()) {
         if (item.required)
             report(found, item, false,
@@ -188,6 +183,15 @@ void judge_unit_of_init_script(const named_program& item, const program_looks& l
 }
 
 }  // namespace
+
+std::vector<std::string> nodes_that_say(std::string_view word, const named_program& item, const program_looks& looks) {
+    std::vector<std::string> nodes;
+    for (const auto& node : item.nodes)
+        if (const auto* seen = seen_on(looks, node, item);
+            seen != nullptr && seen->digest.find(word) != std::string::npos)
+            nodes.push_back(node);
+    return nodes;
+}
 
 void judge_unit(const named_program& item, const program_looks& looks, problems& found) {
     if (item.of_init_script) return judge_unit_of_init_script(item, looks, found);
