@@ -1,6 +1,7 @@
 // The warnings that stand for parts in doubt, and for services that are not ready.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,12 @@ inline constexpr const char* never_answered = "does not answer yet, and has not 
 // The parts of the package for which this event stands as a warning.
 [[nodiscard]] std::vector<std::string> parts_warned_of(const state& current, const std::string& instance,
                                                        std::string event);
+
+// A part that restarts may never come back. The parts and packages that need it have patience for so long.
+inline constexpr duration longest_pause{600'000'000};
+
+// The package runs, but a service that was started since does not answer yet. Returns since when the status says so.
+[[nodiscard]] std::optional<wall_time> unready_since(const state& current, const std::string& instance);
 
 // The package runs, but a step of a change is slow, or a service that was started since does not answer yet.
 [[nodiscard]] bool awaits_a_part(const state& current, const std::string& instance);

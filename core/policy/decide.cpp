@@ -9,10 +9,12 @@
 #include "cluster/fail_fast.hpp"
 #include "cluster/fence_limit.hpp"
 #include "cluster/fence_test.hpp"
+#include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
 #include "policy/own_monitor.hpp"
 #include "policy/replaced_links.hpp"
+#include "policy/start_in_doubt.hpp"
 
 namespace mainstay::policy {
 
@@ -410,10 +412,29 @@ private:
         });
     }
 
+    // Without the server that it needs, the start could fail on one node after the other within seconds.
+    bool waits_for_answer(const subject& item, node_id node) {
+        const auto needed = seen_.is_forecast || item.of->needs.empty() ? "" : unready_need(state_, item.name(), node);
+        if (needed.empty()) return false;
+        // Another instance of a multi-node package may answer. A failed start leads there sooner than this wait.
+        auto is_better = [&](node_id other) {
+            const auto& needs = item.of->needs;
+            return judge(state_, item.name(), other).eligible && unready_need(state_, item.name(), other).empty() &&
+                   std::all_of(needs.begin(), needs.end(),
+                               [&](const need& link) { return plan_->met_now(link, other); });
+        };
+        if (item.now->switching && std::any_of(item.of->list.begin(), item.of->list.end(), is_better)) return false;
+        const auto left = cluster::longest_pause - duration{seen_.wall.us - cluster::unready_since(state_, needed)->us};
+        // The clocks of the nodes may differ a little. A time far in the future is from a clock that was wrong.
+        if (left.count() <= 0 || left > 2 * cluster::longest_pause) return false;
+        at(seen_.now + left);
+        return true;
+    }
+
     bool start_on(const subject& item, node_id node, std::string reason) {
         for (const auto& link : item.of->needs)
             if (!plan_->met_now(link, node) || is_met_only_on_unheard_node(link, node)) return false;
-        if (detours_ || !plan_->in_the_way_now(item, node).empty()) return false;
+        if (detours_ || !plan_->in_the_way_now(item, node).empty() || waits_for_answer(item, node)) return false;
         if (used_now_->too_heavy(node, *item.of)) return false;
         used_now_->add(node, *item.of);
         cluster::package_start begin;

@@ -49,6 +49,7 @@ struct view {
     std::map<node_id, time_point> unheard_since_asked;
     std::map<node_id, bool> heard_by_majority;  // these nodes are never fenced (invariant 5)
     bool cut_off = false;                       // all our links are down for a local reason, so we fence no node (D5)
+    bool is_forecast = false;                   // a service that does not answer yet is expected to do so
 
     // No package starts before this time. The other founders of the cluster are about to join, and an earlier start
     // would find only this node.

@@ -9,6 +9,7 @@
 #include "policy/decide.hpp"
 #include "policy/next_nodes.hpp"
 #include "policy/plan.hpp"
+#include "policy/start_in_doubt.hpp"
 
 namespace mainstay::policy {
 
@@ -88,6 +89,8 @@ std::string why_down(const cluster::state& state, const plan& made, const std::s
     // Other packages still use the room, until they have left or are proven gone.
     if (auto wrong = state.against_start(package, item->where); !wrong.empty())
         return "waits for " + state.node_name(item->where) + ": " + wrong;
+    if (auto needed = unready_need(state, package, item->where); !needed.empty())
+        return "waits until a service of " + needed + " answers again, for 10 minutes at most";
     return "starts on " + state.node_name(item->where) + ": " + made.reason(*item);
 }
 

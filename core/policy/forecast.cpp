@@ -134,6 +134,7 @@ forecaster::forecaster(const cluster::state& now, const outset& from)
     seen_.now = from.now;
     seen_.wall = from.wall;
     seen_.self = from.leader;
+    seen_.is_forecast = true;
     for (const auto& [id, item] : state_.nodes) {
         if (item.status == node_status::up || state_.is_detached(id)) continue;
         dead_.insert(id);

@@ -124,7 +124,9 @@ void forecaster::work(const std::string& name, const cluster::package_state& ite
         const auto holder = holder_of_address(state_, name, item.owner);
         if (!awaits && !holder) {
             if (!begun_.emplace(name, item.generation, item.phase).second) return;
-            next.when = later(item.start_took, "start " + name);
+            const auto needed = unready_need(state_, name, item.owner);
+            next.when =
+                needed.empty() ? later(item.start_took, "start " + name) : later("start " + needed + " and " + name);
             tell_doubts(name, item.owner);
         } else {
             // This schedules the timeout, not the end of the start. The start is looked at again then.
@@ -140,6 +142,10 @@ void forecaster::work(const std::string& name, const cluster::package_state& ite
         if (!begun_.emplace(name, item.generation, item.phase).second) return;
         next.what = pending::kind::halt_done;
         next.when = later(item.halt_took, "halt " + name);
+        if (auto inner = package_mounted_inside(state_, name); !inner.empty())
+            tell("package " + inner + " has a file system inside one of " + name + ": this halt may fail, or end " +
+                     inner,
+                 "package_failed", "warning", item.owner);
     } else {
         return;
     }

@@ -33,6 +33,21 @@ std::string against_leaving_down(const cluster::state& state, const std::string&
     return {};
 }
 
+std::string against_unready_need(const cluster::state& state, const std::string& package, node_id node) {
+    const auto needed = unready_need(state, package, node);
+    return needed.empty() ? ""
+                          : "its start would wait or fail, because a service of " + needed + " does not answer yet";
+}
+
+std::string against_ending_inner_mount(const cluster::state& state, const std::string& moved) {
+    const auto inner = package_mounted_inside(state, moved);
+    if (inner.empty()) return {};
+    return fmt::format(
+        "package {0} has a file system inside one of {1}, so the halt of {1} would end it or fail. Halt {0} first, or "
+        "give it a dependency on {1}",
+        inner, moved);
+}
+
 std::string why_it_fails_there(const cluster::state& state, const std::string& package, node_id node) {
     auto why = cluster::why_unfit(state, package, node);
     if (why.empty()) why = cluster::why_halt_fails(state, package);
@@ -98,6 +113,9 @@ std::string against_stranding(const cluster::state& state, const cluster::packag
     }
     for (const auto& name : std::span(moving).subspan(1)) {
         const auto node = after.find(name)->where;
+        if (auto inner = against_ending_inner_mount(state, name); !inner.empty()) return inner;
+        if (auto wait = against_unready_need(state, name, node); !wait.empty())
+            return fmt::format("package {} would have to follow {}, and {}", name, move.package, wait);
         if (auto why = why_it_fails_there(state, name, node); !why.empty())
             return fmt::format(
                 "package {0} could not follow {1} to {2}: {3}. Mend that or name another node. To try it all the same, "
@@ -148,6 +166,10 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
         return "the start on " + state.node_name(node) + " would wait: " + awaited +
                ". To try it all the same: hactl package halt " + move.package + ", then hactl package start";
     if (auto copy = copy_of_service_on(state, move.package, node); node != owner && !copy.empty()) return copy;
+    if (auto inner = against_ending_inner_mount(state, move.package); node != owner && !inner.empty()) return inner;
+    if (auto wait = node && node != owner ? against_unready_need(state, move.package, node) : ""; !wait.empty())
+        return "package " + move.package + " stays: " + wait +
+               ". Try again when it does, or halt the package and start it there";
     auto lack = cluster::why_unfit(state, move.package, node);
     if (node == owner || lack.empty()) return {};
     return lack + ". The node looks again every 5 s. To try it all the same: hactl package halt " + move.package +

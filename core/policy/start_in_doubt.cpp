@@ -7,6 +7,7 @@
 #include "cluster/failed_starts.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/unfit_node.hpp"
+#include "model/mount_path.hpp"
 
 namespace mainstay::policy {
 
@@ -38,6 +39,39 @@ std::string copy_of_service_on(const cluster::state& state, const std::string& p
     return tells ? alarm->second.text : "";
 }
 
+std::string unready_need(const cluster::state& state, const std::string& package, node_id node) {
+    if (state.alarms.empty()) return {};
+    for (const auto& link : state.find_package(package)->dependencies) {
+        if (!link.up) continue;
+        auto there = state.instances(*state.find_package(link.package));
+        std::erase_if(there, [&](const auto& name) {
+            const auto& item = state.packages.at(name);
+            return item.phase != cluster::package_phase::running || !at_place(link.location, item.owner, node);
+        });
+        auto is_unready = [&state](const auto& name) { return cluster::unready_since(state, name).has_value(); };
+        if (!there.empty() && std::all_of(there.begin(), there.end(), is_unready)) return there.front();
+    }
+    return {};
+}
+
+std::string package_mounted_inside(const cluster::state& state, const std::string& package) {
+    const auto& outer = state.find_package(package)->filesystems;
+    if (outer.empty()) return {};
+    auto is_inside = [&outer](const filesystem_config& inner) {
+        return std::any_of(outer.begin(), outer.end(), [&inner](const auto& item) {
+            return lies_in(plain_path(inner.directory), plain_path(item.directory));
+        });
+    };
+    for (const auto& [name, item] : state.packages) {
+        if (name == package || !item.active() || item.owner != state.packages.at(package).owner) continue;
+        const auto& own = state.find_package(name)->filesystems;
+        if (std::none_of(own.begin(), own.end(), is_inside)) continue;
+        const auto dependents = cluster::all_active_dependents(state, package);
+        if (std::count(dependents.begin(), dependents.end(), name) == 0) return name;
+    }
+    return {};
+}
+
 bool is_likely_to_fail_on(const cluster::state& state, const std::string& moved, node_id node) {
     const auto& all = state.config.packages;
     if (state.alarms.empty() &&
@@ -55,7 +89,7 @@ bool is_likely_to_fail_on(const cluster::state& state, const std::string& moved,
         if (cluster::is_unfit(state, name, node) || cluster::has_failed_start(state, name, node) ||
             may_find_mount_point_busy(state, name, node) || !cluster::why_halt_fails(state, name).empty() ||
             !awaited_resource(state, name, node).empty() || !start_in_doubt(state, name).empty() ||
-            !copy_of_service_on(state, name, node).empty())
+            !copy_of_service_on(state, name, node).empty() || !unready_need(state, name, node).empty())
             return true;
         // A package on another node that needs this one is halted too, and starts again where it is.
         for (const auto& other : cluster::all_active_dependents(state, name))

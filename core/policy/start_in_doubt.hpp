@@ -19,6 +19,13 @@ namespace mainstay::policy {
 // Says which generic resource a start of this running package on that node would wait for in vain; or empty.
 [[nodiscard]] std::string awaited_resource(const cluster::state& state, const std::string& package, node_id node);
 
+// Returns an instance that the package would need on that node, and whose restarted service does not answer yet. Or
+// empty.
+[[nodiscard]] std::string unready_need(const cluster::state& state, const std::string& package, node_id node);
+
+// Returns a package that has a file system inside one of this active package, and does not halt before it. Or empty.
+[[nodiscard]] std::string package_mounted_inside(const cluster::state& state, const std::string& package);
+
 // A node warns after this time if a part that a change has added is not there yet.
 inline constexpr duration slow_in_a_change{1'500'000};
 

@@ -120,13 +120,19 @@ std::string slow_step_warning(const state& current, const std::string& instance)
     return found == current.alarms.end() ? "" : found->second.text;
 }
 
-bool awaits_a_part(const state& current, const std::string& instance) {
-    if (current.packages.at(instance).phase != package_phase::running) return false;
+std::optional<wall_time> unready_since(const state& current, const std::string& instance) {
+    if (current.packages.at(instance).phase != package_phase::running) return std::nullopt;
     // The package runs without a new service that has failed.
     auto unready = parts_warned_of(current, instance, "service_not_ready");
     for (const auto& failed : parts_warned_of(current, instance, "service_not_started"))
         std::erase(unready, answers_part(failed.substr(failed.find(' ') + 1)));
-    return !unready.empty() || !parts_warned_of(current, instance, "change_takes_long").empty();
+    if (unready.empty()) return std::nullopt;
+    return current.alarms.at(part_alarm(instance) + unready.front()).since;
+}
+
+bool awaits_a_part(const state& current, const std::string& instance) {
+    return current.packages.at(instance).phase == package_phase::running &&
+           (unready_since(current, instance) || !parts_warned_of(current, instance, "change_takes_long").empty());
 }
 
 std::string lack_in_maintenance(const state& current, const std::string& instance) {

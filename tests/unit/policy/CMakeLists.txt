@@ -10,7 +10,8 @@ add_executable(test_policy
   protection_test.cpp
   random_test.cpp
   search_test.cpp
-  sites_test.cpp)
+  sites_test.cpp
+  unready_need_test.cpp)
 target_link_libraries(test_policy PRIVATE mainstay_policy mainstay_test_options)
 target_include_directories(test_policy PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
 add_test(NAME unit_policy COMMAND test_policy)
