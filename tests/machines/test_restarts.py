@@ -108,6 +108,27 @@ class Restarts(MachinesCase):
                       self.refused("node1", "rm -f /run/postgresql/15-own.pid; hactl package halt own"))
         self.on("node1", f"{tool} stop; hactl package halt own")
 
+    def test_a_unit_that_is_a_client_waits_for_its_server(self):
+        self.form_as_the_readme_says()
+        for node in self.machines.names:
+            self.machines.write(node, "/opt/server", "#!/bin/sh\nuntil test -e /run/go; do sleep 0.1; done\n"
+                                "exec sleep 8000\n", 0o755)
+            self.machines.write(node, "/opt/ask", "#!/bin/sh\npgrep -fx 'sleep 8000' >/dev/null\n", 0o755)
+            self.machines.write(node, "/etc/systemd/system/client.service", "[Service]\nExecStartPre=/opt/ask\n"
+                                "ExecStart=/bin/sh -c 'while /opt/ask; do sleep 0.2; done'\n")
+        self.machines.write("node1", "/root/server.conf", "package_name server\nservice_name server\n"
+                            "service_cmd /opt/server\nservice_ready_cmd /opt/ask\nservice_restart 1\n")
+        self.machines.write("node1", "/root/client.conf", "package_name client\ndependency_name server\n"
+                            "dependency_condition server = UP\nresource_name r\nresource_plugin systemd-unit\n"
+                            "resource_param unit client\n")
+        self.on("node1", "touch /run/go; hactl package add server.conf; hactl package add client.conf")
+        self.on("node1", "rm /run/go; pkill -fx 'sleep 8000'")
+        self.until("node1", "hactl status", "r did not start again")
+        self.on("node1", "touch /run/go")
+        self.until("node1", "hactl history", "resource seen again")
+        self.on("node1", "systemctl is-active client")
+        self.assertEqual(self.on("node1", "hactl history").count("start client on"), 1)
+
     def test_restarts_by_systemd_and_by_hand(self):
         self.form_as_the_readme_says()
         self.machines.write("node1", "/etc/systemd/system/pool.target", "[Unit]\nWants=w@1.service w@2.service\n")

@@ -1,6 +1,7 @@
 #include "node/packages/health.hpp"
 
 #include <algorithm>
+#include <span>
 
 #include "base/address_words.hpp"
 #include "base/halt_words.hpp"
@@ -17,6 +18,14 @@ constexpr duration doubt_period{3'000'000};
 constexpr duration look_period{30'000'000};     // for addresses and storage; resources have resource_check_interval
 constexpr duration look_soon_after{1'000'000};  // a part that is gone gets a second look before anything follows
 constexpr int broken_max = 3;  // so many looks in a row may find that a resource runs and does not work
+constexpr duration unit_patience{300'000'000};  // a unit need not have a time limit of its own
+
+// The resources that start before this one. It may be their client.
+std::span<const plugin_instance> resources_before(const situation& now, const held_part& held) {
+    const auto& all = now.config.resources;
+    return {all.begin(),
+            std::find_if(all.begin(), all.end(), [&held](const auto& item) { return item.name == held.what.name; })};
+}
 
 }  // namespace
 
@@ -27,6 +36,9 @@ void health::tick(situation& now, time_point at, effects& out) {
         look_at_ = look_at_all_ = look_at_addresses_ = never;
         return seen_.clear();
     }
+    for (const auto& held : now.parts)
+        if (held.restarting && held.what.kind == part_kind::resource)
+            seen_[held.what.name].unsteady_until = at + restart_grace;
     if (at >= look_at_addresses_) look_at_addresses(now, out);
     auto period = now.config.resources.empty() ? look_period : now.config.resource_check_interval;
     if (look_at_ == never) {
@@ -63,7 +75,6 @@ void health::look_now(time_point at) {
 }
 
 repair health::seen_repair(const situation& now) const {
-    constexpr duration patience{300'000'000};  // a unit need not have a time limit of its own
     if (!now.runs() || now.failed) return repair::none;
     // With a long interval, the last look says little about now.
     const bool is_fresh = now.config.resource_check_interval <= look_period;
@@ -76,7 +87,8 @@ repair health::seen_repair(const situation& now) const {
         auto found = held.what.kind == part_kind::resource ? seen_.find(held.what.name) : seen_.end();
         if (found == seen_.end()) continue;
         const auto& seen = found->second;
-        if (is_fresh && seen.on_its_way != never && looked_at_ < seen.on_its_way + patience) return repair::under_way;
+        if (is_fresh && seen.on_its_way != never && looked_at_ < seen.on_its_way + unit_patience)
+            return repair::under_way;
         bool may_restart = !now.config.resource_restart || seen.restarts < *now.config.resource_restart;
         if (may_restart && (seen.gone || (is_fresh && seen.broken > 0))) most = repair::likely;
     }
@@ -109,7 +121,9 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     auto* held = now.parts.named(name);
     if (held == nullptr || !may_look(*held) || !now.runs() || now.failed) return std::nullopt;
     auto& seen = seen_[name];
-    bool gone = answer.outcome == call_outcome::not_running;
+    // After a failed start, only a status that sees it running takes the next try back.
+    seen.start_failed = seen.start_failed && answer.outcome != call_outcome::ok;
+    bool gone = answer.outcome == call_outcome::not_running || seen.start_failed;
     // Nothing fails in maintenance, so a part that is gone there needs no second look.
     bool gone_again = gone && (seen.gone || now.maintained);
     seen.gone = gone;
@@ -118,6 +132,7 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     bool on_its_way = is_own_word && !gone && answer.text.ends_with(unit_on_its_way);
     bool is_back = is_own_word && answer.outcome == call_outcome::ok && answer.text.ends_with(unit_was_restarted);
     seen.on_its_way = on_its_way || is_back ? std::min(seen.on_its_way, looked_at_) : never;
+    if (seen.on_its_way != never && looked_at_ < seen.on_its_way + unit_patience) seen.note_restart(looked_at_);
     // Of an address or storage, `failed` means that the look itself has failed.
     bool broken = answer.outcome == call_outcome::failed && held->what.kind == part_kind::resource;
     // Extra looks must not shorten the time that systemd has for its restart.
@@ -186,8 +201,11 @@ bool health::tries_address_again(const std::string& name) {
 }
 
 // A client often ends before anybody has noticed that its server is gone.
-bool health::awaits_look_at_needed(const situation& now, seen_part& seen) {
-    if (!now.rests_on_restarts) return false;
+bool health::awaits_look_at_needed(const situation& now, const held_part& held) {
+    const auto earlier = resources_before(now, held);
+    auto is_unit = [](const auto& item) { return item.plugin == "systemd-unit"; };
+    if (!now.rests_on_restarts && std::none_of(earlier.begin(), earlier.end(), is_unit)) return false;
+    auto& seen = seen_[held.what.name];
     if (seen.judged_at == never) {
         seen.judged_at = looked_at_ + time_to_look;
         suspects_ = true;
@@ -195,14 +213,51 @@ bool health::awaits_look_at_needed(const situation& now, seen_part& seen) {
     return now.needed_repair == repair::none && looked_at_ < seen.judged_at;
 }
 
+void health::seen_part::note_restart(time_point at) {
+    if (at >= unsteady_until) unsteady_since = at;
+    unsteady_until = std::max(unsteady_until, at + restart_grace);
+}
+
+// Restarts of other parts may go on for ever. That must not keep a broken resource from failing.
+bool health::is_unsteady_for_long(const seen_part& seen) const {
+    return looked_at_ < seen.unsteady_until && looked_at_ >= seen.unsteady_since + cluster::longest_pause;
+}
+
+// `likely`: an earlier resource is gone, and its restart comes first. `under_way` includes the grace time after that.
+repair health::earlier_repair(const situation& now, const held_part& held) {
+    auto found = repair::none;
+    if (is_unsteady_for_long(seen_[held.what.name])) return found;
+    for (const auto& item : resources_before(now, held)) {
+        const auto& seen = seen_[item.name];
+        if (seen.gone) return repair::likely;
+        if (looked_at_ < seen.unsteady_until && !is_unsteady_for_long(seen)) found = repair::under_way;
+    }
+    return found;
+}
+
+bool health::tries_resource_again(situation& now, const held_part& held, const std::string& said) {
+    const auto& name = held.what.name;
+    auto& seen = seen_[name];
+    const bool is_excused = seen.was_excused || now.needed_repair != repair::none || looked_at_ < now.unsteady_until ||
+                            earlier_repair(now, held) != repair::none;
+    if (!is_excused || is_unsteady_for_long(seen)) return false;
+    if (std::exchange(seen.doubt, "resource_in_doubt").empty())
+        now.tell("resource_in_doubt",
+                 words_of(name + " did not start again, and is tried until what it needs is back", said), name);
+    seen.gone = seen.start_failed = look_soon_ = true;
+    return true;
+}
+
 // False if the part can't be restarted, or has been restarted often enough.
 bool health::restart(situation& now, held_part& held, const std::string& why, bool busy, effects& out) {
     if (held.what.kind != part_kind::resource) return false;
     auto& seen = seen_[held.what.name];
-    if (awaits_look_at_needed(now, seen)) return look_soon(), true;
-    // It may have ended because a package that it needs was restarted. That is no failure of its own.
+    if (awaits_look_at_needed(now, held)) return look_soon(), true;
+    // It may have ended because something that it needs was restarted. That is no failure of its own.
+    const auto earlier = earlier_repair(now, held);
+    busy = busy || earlier == repair::likely;
     bool waits = now.needed_repair != repair::none;
-    bool counts = !looked_unsteady_ && !waits;
+    bool counts = !looked_unsteady_ && !waits && earlier == repair::none;
     if (counts && now.config.resource_restart && seen.restarts >= *now.config.resource_restart) return false;
     if (auto name = name_of(held.what);
         (busy || waits) && std::exchange(seen_[name].doubt, "resource_in_doubt").empty())
@@ -210,9 +265,11 @@ bool health::restart(situation& now, held_part& held, const std::string& why, bo
                  why + "; its restart waits for " + (busy ? "another step of the package" : "a package that it needs"),
                  name);
     if (waits || now.behind || busy) return look_soon(), true;
-    seen.gone = false;
+    seen.gone = seen.start_failed = false;
     seen.broken = 0;
     seen.judged_at = never;
+    seen.was_excused = !counts;
+    seen.note_restart(looked_at_);
     if (counts) {
         now.tell("resource_restarted", why + "; restart " + std::to_string(++seen.restarts), held.what.name);
     } else {

@@ -34,6 +34,8 @@ public:
     void resource_ended(situation& now, const std::string& name, time_point at);
     // An address could not be put back. False if that has happened too often.
     [[nodiscard]] bool tries_address_again(const std::string& name);
+    // The start of a restart has failed. True if it is tried again, because what the resource may need is not back yet.
+    [[nodiscard]] bool tries_resource_again(situation& now, const held_part& held, const std::string& said);
     // The part is not looked at any more. True if a warning about it stands.
     bool forget(const std::string& name);
 
@@ -66,16 +68,24 @@ private:
         bool is_taken = false;          // another machine has the address too
         std::string said;               // the words of the doubt that was told last
         time_point said_at;
-        duration quiet{};  // other words for the same doubt are not told sooner
+        duration quiet{};                               // other words for the same doubt are not told sooner
+        time_point unsteady_until = time_point::min();  // a resource: its restart may end the later ones until then
+        time_point unsteady_since;                      // without a pause
+        bool was_excused = false;                       // its newest restart
+        bool start_failed = false;                      // in that restart
+        void note_restart(time_point at);
         [[nodiscard]] bool is_news(const char* event, const std::string& text, time_point at);
         MAINSTAY_FIELDS(said, said_at, quiet, is_taken, gone, on_its_way, doubt, broken, counted_at, judged_at,
-                        restarts, put_back, failed_tries, tries_again)
+                        restarts, put_back, failed_tries, tries_again, unsteady_until, unsteady_since, was_excused,
+                        start_failed)
     };
 
     void look_at_addresses(situation& now, effects& out);
     [[nodiscard]] bool may_look(const held_part& held) const;
     bool restart(situation& now, held_part& held, const std::string& why, bool busy, effects& out);
-    bool awaits_look_at_needed(const situation& now, seen_part& seen);
+    bool awaits_look_at_needed(const situation& now, const held_part& held);
+    [[nodiscard]] repair earlier_repair(const situation& now, const held_part& held);
+    [[nodiscard]] bool is_unsteady_for_long(const seen_part& seen) const;
     bool put_back(held_part& held);
 
     std::map<request_id, std::string> looks_;  // calls of `status` under way, and their parts

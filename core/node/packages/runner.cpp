@@ -264,8 +264,7 @@ void runner::needed_restarts(time_point at) {
 
 // The pause may last for ever. That must not keep a package that is broken by itself from its failover.
 void runner::needed_pauses(bool pauses, time_point at) {
-    constexpr duration longest{600'000'000};
-    if (pauses) pause_ends_ = std::min(pause_ends_, at + longest);
+    if (pauses) pause_ends_ = std::min(pause_ends_, at + cluster::longest_pause);
     const bool is_excused = pause_ends_ != never && at < pause_ends_;
     if (is_excused) needed_restarts(at);
     if (is_excused && pauses) now_.unsteady_until = pause_ends_;

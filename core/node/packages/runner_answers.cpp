@@ -337,6 +337,10 @@ void runner::restart_went_on(held_part& held, verb done, const outcome& end, eff
     held.stage = end.ok && done == verb::start ? part_stage::up : part_stage::begun;
     if (!now_.runs()) return;
     if (end.ok) return health_.look_soon();
+    if (done == verb::start && health_.tries_resource_again(now_, held, end.said)) {
+        held.stage = part_stage::up;  // so that a halt stops it
+        return;
+    }
     now_.hurried = true;
     fail(report::service_failed,
          words_of(held.what.name + (done == verb::start ? " did not start again" : " did not end"), end.said), false,

@@ -249,6 +249,17 @@ void services::recount(situation& now, held_part& held, time_point at) {
 // The other services may be clients of one that is replaced.
 void services::excuse_all(time_point at) {
     for (auto& [name, own] : all_) own.excused_until = at + restart_grace;
+    successor_due_ = at + cluster::longest_pause;
+}
+
+// Their grace time begins when its successor is ready.
+void services::excuse_until_ready(time_point at) {
+    for (const auto& [awaited, item] : all_) {
+        if (at >= successor_due_ || !item.watch.is_awaited() || item.on_trial || item.started != time_point::min())
+            continue;
+        for (auto& [name, own] : all_)
+            if (name != awaited) own.excused_until = at + restart_grace;
+    }
 }
 
 void services::renew_grace() {
@@ -354,6 +365,7 @@ std::optional<service_failure> services::take_failure() {
 }
 
 void services::tick(situation& now, time_point at, effects& out) {
+    excuse_until_ready(at);
     for (auto& held : now.parts) {
         if (!is_service(held)) continue;
         auto& own = all_[held.what.name];

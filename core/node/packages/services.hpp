@@ -77,7 +77,7 @@ public:
     [[nodiscard]] std::vector<living_process> living(const situation& now) const;
     [[nodiscard]] time_point deadline() const;
 
-    MAINSTAY_FIELDS(all_, failures_, suspects_, checks_asked_by_)
+    MAINSTAY_FIELDS(all_, failures_, suspects_, checks_asked_by_, successor_due_)
 
 private:
     struct service {
@@ -115,6 +115,7 @@ private:
     [[nodiscard]] bool may_end_for_free(const situation& now, const service& own, time_point at) const;
     void restart_for_free(situation& now, const held_part& held, const std::string& how, time_point at, effects& out);
     void excuse_all(time_point at);
+    void excuse_until_ready(time_point at);
     void plan_recount(service& own, time_point at);
     void recount(situation& now, held_part& held, time_point at);
     void judge_last_end(situation& now, const held_part& held, time_point at, effects& out);
@@ -131,6 +132,7 @@ private:
     std::vector<service_failure> failures_;
     bool suspects_ = false;
     log_index checks_asked_by_;
+    time_point successor_due_ = time_point::min();  // of the service that was replaced last
 };
 
 // The settings of a service. A service that is no longer in the configuration gets the defaults.

@@ -70,6 +70,22 @@ TEST_CASE("a client in the same package may end with the service that is replace
     CHECK(lab.item.has_failed());
 }
 
+TEST_CASE("such a client may end for as long as the new service is not ready") {
+    change_lab lab;
+    lab.run();
+    auto config = with_command("/bin/other");
+    config.run_script_timeout.reset();
+    config.services.front().probes.ready_command = "/bin/ask";
+    lab.takes(config);
+    lab.store_record();
+    lab.asked();
+    lab.ends("run service:probe", -15);
+    const auto minutes = GENERATE(1, 11);
+    lab.item.tick(lab.now += minutes * 60'000 * ms, lab.out);
+    lab.ends("run service:feed", 1);
+    CHECK(lab.item.has_failed() == (minutes > 10));
+}
+
 TEST_CASE("a service that is taken out is no failure, one that is added fails like any other") {
     change_lab lab;
     lab.run();

@@ -416,6 +416,43 @@ TEST_CASE("a resource that is never restarted does not excuse its services for e
     CHECK(lab.item.has_failed());
 }
 
+TEST_CASE("a resource that can't start while its server restarts is tried again, but not for ever") {
+    auto config = web_package();
+    config.resource_restart = 0;
+    config.resource_check_interval = 5'000 * ms;
+    status_lab lab(config);
+    lab.run();
+    lab.item.tick(lab.now, lab.out);
+    const bool is_own_server = GENERATE(false, true);
+    int tries = 0;
+    // `disk` is the client. While it is stopped, the lab answers its status.
+    auto pass = [&](duration time, bool restarts) {
+        for (const auto end = lab.now + time; lab.now < end && !lab.item.has_failed();) {
+            if (restarts && !is_own_server) lab.item.needed_restarts(lab.now);
+            auto open = lab.look();
+            for (std::size_t i = 0; i < open.size() && !lab.item.has_failed(); ++i) {
+                const auto word = open[i];
+                const bool is_away = word == "status nginx" && restarts && is_own_server;
+                tries += word == "start disk" ? 1 : 0;
+                const auto outcome = is_away                 ? call_outcome::unknown
+                                     : word == "status disk" ? call_outcome::not_running
+                                     : word == "start disk"  ? call_outcome::failed
+                                                             : call_outcome::ok;
+                for (auto& next : lab.answer(word, outcome, is_away ? unit_on_its_way : ""))
+                    open.push_back(std::move(next));
+            }
+            lab.item.tick(lab.now, lab.out);
+        }
+    };
+    pass(60'000 * ms, true);
+    CHECK_FALSE(lab.item.has_failed());
+    CHECK(tries > 10);
+    CHECK_THAT(lab.told(), Catch::Contains("disk did not start again"));
+    SECTION("the server is back, and that does not help") { pass(40'000 * ms, false); }
+    SECTION("the server never comes back") { pass(600'000 * ms, true); }
+    CHECK(lab.item.has_failed());
+}
+
 TEST_CASE("extra looks do not shorten the time that systemd has for a restart") {
     status_lab lab;
     lab.up();
