@@ -9,6 +9,9 @@
 
 namespace mainstay::cluster {
 
+// The subjects of the warnings about the parts of a package begin with this.
+[[nodiscard]] inline std::string part_alarm(const std::string& package) { return "part " + package + "/"; }
+
 // The `part` of such an event. It differs from "service NAME", which is about restarts.
 [[nodiscard]] inline std::string answers_part(const std::string& service) { return "answers of " + service; }
 

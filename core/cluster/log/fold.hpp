@@ -54,9 +54,6 @@ struct story {
 
 using instance_test = std::function<bool(const std::string& name, const package_state& item)>;
 
-// The subjects of alarms about parts of the package begin with this.
-[[nodiscard]] inline std::string part_alarm(const std::string& package) { return "part " + package + "/"; }
-
 // ---- nodes.cpp
 void forget_words_of(state& current, const std::string& node);
 // The node has reported that it runs, although it is written down that it is off.

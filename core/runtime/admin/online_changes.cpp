@@ -17,6 +17,7 @@
 #include "model/syntax/changes.hpp"
 #include "model/syntax/print.hpp"
 #include "policy/next_nodes.hpp"
+#include "policy/start_in_doubt.hpp"
 
 namespace mainstay::runtime {
 
@@ -145,6 +146,18 @@ bool has_checks(const package_config& package) {
     });
 }
 
+// A failback waits while a part of the package is in doubt. A change ends that doubt before its own new parts are
+// tried.
+bool releases_a_move(const cluster::state& now, const configuration& wanted, const package_config& after) {
+    if (!now.packages.at(after.name).active() || parts_only_in(after, *now.find_package(after.name)).empty() ||
+        policy::start_in_doubt(now, after.name) != after.name)
+        return false;
+    auto mended = now;
+    std::erase_if(mended.alarms,
+                  [&after](const auto& item) { return item.first.starts_with(cluster::part_alarm(after.name)); });
+    return policy::packages_to_move(mended, cluster::configure{print_configuration(wanted), {}}).contains(after.name);
+}
+
 // It was halted for a move, and its start waits for another package.
 bool is_about_to_start(const cluster::state& now, const std::string& name) {
     const auto& item = now.packages.at(name);
@@ -258,8 +271,15 @@ problems against_untried_settings(const cluster::state& now, const configuration
             item.phase == cluster::package_phase::halting || item.phase == cluster::package_phase::starting;
         const bool is_well = !item.failed && !item.failing && cluster::service_warning(now, after.name).empty();
         const bool is_renamed = wanted.cluster.name != now.config.cluster.name && has_checks(after);
-        if (is_well && (is_renamed || needs_a_trial(*before, after)) &&
-            (item.active() || is_about_to_start(now, after.name))) {
+        if (releases_a_move(now, wanted, after)) {
+            checking::add_error(found, after.where, "package_name",
+                                "package " + after.name +
+                                    " would move as soon as this change ends its warning, so a mistake in the new part "
+                                    "would end it on each node",
+                                "two steps: end the warning in hactl status and let the package move (or pin it), then "
+                                "add the new part");
+        } else if (is_well && (is_renamed || needs_a_trial(*before, after)) &&
+                   (item.active() || is_about_to_start(now, after.name))) {
             if (!leaving) leaving = policy::packages_to_move(now, cluster::configure{print_configuration(wanted), {}});
             // The log itself refuses other parts during a start or a halt.
             if (moves ? parts_of(after) == parts_of(*before) : !item.active() || leaving->contains(after.name))

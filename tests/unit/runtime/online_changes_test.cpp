@@ -73,6 +73,28 @@ TEST_CASE("a check is not changed in the middle of a move, and a limit below the
     CHECK(said_of(with_check).empty());
 }
 
+TEST_CASE("a failed part is not replaced while it holds a failback back") {
+    const auto head = small::configuration_text() +
+                      "package_name a\nnode_name n2\nnode_name n1\nfailback_policy automatic\n"
+                      "service_name one\nservice_cmd /opt/server\n";
+    small::cluster_lab lab(head + "service_name two\nservice_cmd /opt/typo\n");
+    lab.run("a", small::n1);
+    (void)lab.say(cluster::package_switching{"a", "", true});
+    REQUIRE(lab.say(cluster::cluster_event{small::n1,
+                                           "",
+                                           "service_not_started",
+                                           "alarm",
+                                           {{"package", "a"}, {"part", "service two"}, {"said", "exit 1"}}})
+                .accepted);
+    auto is_refused = [&](const std::string& lines) {
+        return has_errors(runtime::against_untried_settings(lab.state, cluster::parse_canonical(head + lines).value()));
+    };
+    CHECK(is_refused("service_name two\nservice_cmd /opt/other\n"));
+    CHECK_FALSE(is_refused(""));
+    REQUIRE(lab.say(cluster::package_pin{"a", "n1", "test", {}}).accepted);
+    CHECK_FALSE(is_refused("service_name two\nservice_cmd /opt/other\n"));
+}
+
 TEST_CASE("the cluster is not renamed while a package with a check moves") {
     small::cluster_lab lab(small::configuration_text() +
                            "package_name a\nservice_name one\nservice_cmd /opt/server\nservice_check_cmd /opt/ask\n");
