@@ -180,6 +180,8 @@ std::vector<std::string> implied_by(const std::string& unit) {
 // The unit that a socket, a timer or a path starts; else empty.
 std::string triggered_by(const std::string& unit) {
     if (!unit.ends_with(".socket") && !unit.ends_with(".timer") && !unit.ends_with(".path")) return {};
+    if (auto words = named_by(unit, {"Accept"}); !words.empty() && is_yes(words.back()))
+        return {};  // it starts instances
     auto named = named_by(unit, {"Unit", "Service"});
     return real_name(named.empty() ? std::filesystem::path(unit).replace_extension(".service").string() : named.back());
 }
@@ -370,16 +372,27 @@ std::string disk_among(const std::set<std::string>& family, const std::string& s
     return {};
 }
 
+bool stops_with(const std::string& unit, const std::set<std::string>& family) {
+    const auto needed = unit.ends_with(".target") ? named_by(unit, {"PartOf", "BindsTo"})
+                                                  : named_by(unit, {"Requires", "PartOf", "BindsTo", "Slice"});
+    return std::find_first_of(needed.begin(), needed.end(), family.begin(), family.end()) != needed.end();
+}
+
 // The machine's own helpers are enabled, or have no [Install] section.
 bool is_server_that_stays(const std::string& unit, const std::set<std::string>& family) {
     const auto file = file_of_unit(unit);
-    if (file.empty() || file == "/dev/null" || (!unit.ends_with(".service") && triggered_by(unit).empty()))
+    if (file.empty() || file == "/dev/null") return false;
+    if (unit.ends_with(".target")) {
+        const auto started = units_pulled_in_by(unit);
+        auto is_tied = [&family](const std::string& name) { return family.contains(name) || stops_with(name, family); };
+        if (units::is_shipped(file) || std::all_of(started.begin(), started.end(), is_tied)) return false;
+    } else if (!unit.ends_with(".service") && !unit.ends_with(".socket") && triggered_by(unit).empty()) {
         return false;
+    }
     if (units::is_shipped(file) && named_by(unit, {"WantedBy"}).empty()) return false;
     if (auto words = named_by(unit, {"StopWhenUnneeded"}); !words.empty() && is_yes(words.back())) return false;
     if (units::has_word(named_by(unit, {"Type"}), "oneshot") && named_by(unit, {"ExecStop"}).empty()) return false;
-    const auto needed = named_by(unit, {"Requires", "PartOf", "BindsTo"});
-    if (std::find_first_of(needed.begin(), needed.end(), family.begin(), family.end()) != needed.end()) return false;
+    if (stops_with(unit, family)) return false;
     std::set<std::string> visited;
     return enabled_starter(unit, family, visited).empty();
 }

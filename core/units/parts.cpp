@@ -5,13 +5,21 @@
 
 namespace mainstay::units {
 
-word_list parts_among(const relations_source& related, const std::string& unit) {
+namespace {
+
+// A service that only requires the unit may be an optional helper, such as an exporter. It belongs to the family, so
+// that it runs only once. But it is no part, whose end could fail the package.
+enum class helpers : bool { without, with };
+
+word_list tied_to(const relations_source& related, const std::string& unit, helpers which) {
     word_list all{unit};
     std::set<std::string> started;
     std::set<std::string> stopped;
     for (std::size_t i = 0; i < all.size(); ++i) {
         for (auto& name : related(all[i], {"ConsistsOf", "BoundBy", "PropagatesStopTo"}))
             stopped.insert(std::move(name));
+        for (auto& name : which == helpers::with ? related(all[i], {"RequiredBy"}) : word_list())
+            if (name.ends_with(".service")) stopped.insert(std::move(name));
         for (auto& name : related(all[i], {"Wants", "Requires", "BindsTo", "Upholds"})) started.insert(std::move(name));
         std::erase_if(stopped, [&](const auto& name) {
             if (started.contains(name) && !has_word(all, name)) all.push_back(name);
@@ -22,12 +30,24 @@ word_list parts_among(const relations_source& related, const std::string& unit) 
     return all;
 }
 
+}  // namespace
+
+word_list parts_among(const relations_source& related, const std::string& unit) {
+    return tied_to(related, unit, helpers::without);
+}
+
 word_list family_among(const relations_source& related, const std::string& unit) {
-    auto all = parts_among(related, unit);
+    auto all = tied_to(related, unit, helpers::with);
     all.insert(all.begin(), unit);
-    for (const auto& name : word_list(all))
-        for (auto& other : name.ends_with(".service") ? word_list() : related(name, {"Triggers"}))
-            if (!has_word(all, other)) all.push_back(std::move(other));
+    for (std::size_t i = 0; i < all.size(); ++i)
+        for (const auto& other : all[i].ends_with(".service") ? word_list() : related(all[i], {"Triggers"})) {
+            if (has_word(all, other)) continue;
+            all.push_back(other);
+            // A socket may have thousands of connections, and each is an instance.
+            if (all[i].ends_with(".socket") && other.find('@') != std::string::npos) continue;
+            for (auto& part : tied_to(related, other, helpers::with))
+                if (!has_word(all, part)) all.push_back(std::move(part));
+        }
     return all;
 }
 

@@ -116,13 +116,17 @@ public:
         if (!systemd.let_cluster_stop(unit_))
             host_.log(sdk::severity::warning,
                       unit_ + " is ordered after mainstay.service, so a shutdown ends it before its package is halted");
-        mark_unit(systemd, unit_);
         protect_from_clients(systemd, unit_);
         systemd.forget_failures(unit_);
-        for (const auto& each : family_of(systemd, unit_)) forget_failed_stop(systemd, each);
+        for (const auto& each : family_of(systemd, unit_)) {
+            forget_failed_stop(systemd, each);
+            mark_unit(systemd, each);
+            // The job of a timer gets no such order, because a start of Mainstay would wait for its end.
+            if (each.ends_with(".socket"))
+                for (const auto& server : systemd.related(each, {"Triggers"})) systemd.keep_until_halt(server);
+        }
         for (const auto& part : parts_of(systemd, unit_)) {
             systemd.let_cluster_stop(part);
-            mark_unit(systemd, part);
             protect_from_clients(systemd, part);
             systemd.forget_failures(part);
         }
@@ -170,6 +174,7 @@ public:
         started_here.clear(name_);
         auto systemd = reach_systemd();
         for (const auto& unit : own_units()) finish_restart_by_hand(systemd, unit);
+        wait_for_reloads(systemd, own_units());
         if (was_running && systemd.is_down_for_good(unit_))
             wait_for_server_outside(systemd, unit_, systemd.look_at(unit_));
         if (auto text = edited_unit(systemd); !text.empty()) was_edited.add(name_, text);
@@ -186,6 +191,8 @@ public:
             auto back = std::find_if(family.begin(), family.end(),
                                      [&](const auto& unit) { return !systemd.is_down_for_good(unit); });
             if (back == family.end()) {
+                if (auto helper = unneeded_helper_left(systemd, own_units(), limit("stop_timeout")); !helper.empty())
+                    return {sdk::outcome::failed, helper + " did not stop: it takes too long"};
                 for (const auto& unit : own_units()) mainstay::systemd_unit::forget_stop_command(unit);
                 mainstay::systemd_unit::forget_family(unit_);
                 stop_empty_wholes(systemd);
@@ -331,7 +338,10 @@ private:
                                      : is_own(unit) && mainstay::systemd_unit::needs_stop_command(unit);
             return is_open ? undo(systemd, unit, now) : "";
         }
-        if (now.active == "active" && unit != unit_ && !mainstay::systemd_unit::is_trigger(unit_)) {
+        // The next client starts the service of a socket, and its connections.
+        const bool needs_socket = unit_.ends_with(".socket") && !is_own(unit) &&
+                                  !unit.starts_with(unit_.substr(0, std::min(unit_.find('@'), unit_.rfind('.'))) + '@');
+        if (now.active == "active" && unit != unit_ && (needs_socket || !mainstay::systemd_unit::is_trigger(unit_))) {
             host_.log(sdk::severity::info, unit + " is stopped together with " + unit_);
             note_dependent(systemd, unit, now);
         }
@@ -362,7 +372,8 @@ private:
     [[nodiscard]] bool is_left_behind(unit_manager& systemd, const std::string& part,
                                       const mainstay::systemd_unit::unit_state& now) const {
         if (runs_here() || is_here(part) || !is_server(systemd, part, now)) return false;
-        const auto wholes = systemd.related(part, {"PartOf", "BindsTo", "StopPropagatedFrom"});
+        auto wholes = systemd.related(part, {"PartOf", "BindsTo", "StopPropagatedFrom", "WantedBy", "RequiredBy"});
+        std::erase_if(wholes, mainstay::units::is_of_the_machine);
         return std::all_of(wholes.begin(), wholes.end(),
                            [&](const auto& name) { return systemd.is_down_for_good(name) && !is_here(name); });
     }

@@ -158,9 +158,10 @@ std::string idle_unit_behind(unit_manager& systemd, const std::string& unit) {
         left.pop_back();
         if (unit_manager::is_of_cluster(name) && systemd.is_down_for_good(name)) {
             // A part belongs on the node where its parent unit is active.
-            auto wholes = systemd.related(name, {"PartOf", "BindsTo"});
+            auto wholes = systemd.related(name, {"PartOf", "BindsTo", "WantedBy", "RequiredBy", "UpheldBy"});
+            std::erase_if(wholes, units::is_of_the_machine);
             auto has_it = [&](const std::string& whole) {
-                auto parts = parts_of(systemd, whole);
+                auto parts = family_of(systemd, whole);
                 return !systemd.is_down_for_good(whole) && std::count(parts.begin(), parts.end(), name) > 0;
             };
             if (std::none_of(wholes.begin(), wholes.end(), has_it)) return name;
@@ -183,6 +184,27 @@ bool ran_before_its_package(const std::string& unit) {
            ::stat((unit_permits + ('/' + unit)).c_str(), &permit) == 0 &&
            std::pair(link.st_mtim.tv_sec, link.st_mtim.tv_nsec) <
                std::pair(permit.st_mtim.tv_sec, permit.st_mtim.tv_nsec);
+}
+
+std::string unneeded_helper_left(unit_manager& systemd, const std::vector<std::string>& family,
+                                 std::chrono::milliseconds limit) {
+    using namespace std::chrono_literals;
+    const auto end = std::chrono::steady_clock::now() + limit;
+    auto all = family;
+    for (std::size_t i = 0; i < all.size(); ++i)
+        for (auto& helper : systemd.related(all[i], {"Wants", "Requires", "BindsTo"}))
+            if (helper.ends_with(".service") && !units::has_word(all, helper) && systemd.stops_when_unneeded(helper))
+                all.push_back(std::move(helper));
+    all.erase(all.begin(), all.begin() + std::ssize(family));
+    // One quiet look is not enough: the end of one helper may begin the stop of the next.
+    for (int quiet = 0; !all.empty() && quiet < 2;) {
+        std::this_thread::sleep_for(50ms);
+        const auto ending = std::find_if(
+            all.begin(), all.end(), [&](const auto& name) { return systemd.look_at(name).active == "deactivating"; });
+        quiet = ending == all.end() ? quiet + 1 : 0;
+        if (quiet == 0 && std::chrono::steady_clock::now() > end) return *ending;
+    }
+    return {};
 }
 
 bool has_processes(unit_manager& systemd, const std::string& unit) {

@@ -28,7 +28,7 @@ void forget_family(const std::string& unit);
 // Returns the units that start and stop with this one, recursively. Debian's postgresql.service consists only of such.
 [[nodiscard]] std::vector<std::string> parts_of(unit_manager& systemd, const std::string& unit);
 
-// The unit, its parts, and the services of their sockets and timers.
+// The unit, its parts, and what their sockets and timers start, with its parts.
 [[nodiscard]] std::vector<std::string> family_of(unit_manager& systemd, const std::string& unit);
 
 // True if `unit` depends on `whole`, or on an active unit of any package, so that a halt would stop it.
@@ -39,6 +39,11 @@ void forget_family(const std::string& unit);
 
 // True for a service that has been active since before its lock was opened.
 [[nodiscard]] bool ran_before_its_package(const std::string& unit);
+
+// systemd stops a helper with StopWhenUnneeded= after the family. This waits for that. Returns one that is late, or
+// empty.
+[[nodiscard]] std::string unneeded_helper_left(unit_manager& systemd, const std::vector<std::string>& family,
+                                               std::chrono::milliseconds limit);
 
 // In the unit itself, or in a session that it has opened.
 [[nodiscard]] bool has_processes(unit_manager& systemd, const std::string& unit);

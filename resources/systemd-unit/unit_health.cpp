@@ -143,9 +143,10 @@ std::string doubt_about(unit_manager& systemd, const std::string& unit, const se
         // The rest runs, and may serve without that part.
         if (name == unit || !part_has_ended(systemd, name, now)) continue;
         if (is_part) return "its part " + name + " has ended";
-        if (now.active != "inactive" && systemd.related(name, {"TriggeredBy"}).empty())
-            return "its former part " + name + " has ended. If you have retired it, run systemctl " +
-                   (now.active == "failed" ? "reset-failed" : "stop") + " for it";
+        if (now.active == "inactive" || !systemd.related(name, {"TriggeredBy"}).empty()) continue;
+        if (units::has_word(family_of(systemd, unit), name)) return "its part " + name + " has ended";
+        return "its former part " + name + " has ended. If you have retired it, run systemctl " +
+               (now.active == "failed" ? "reset-failed" : "stop") + " for it";
     }
     return {};
 }

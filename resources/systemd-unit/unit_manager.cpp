@@ -219,6 +219,12 @@ bool unit_manager::let_cluster_stop(const std::string& unit) {
     return true;
 }
 
+void unit_manager::keep_until_halt(const std::string& unit) {
+    constexpr const char* name = "50-mainstay-served.conf";
+    if (!has_drop_in(unit, name) && !comes_after_cluster(unit))
+        add_drop_in(unit, name, "[Unit]\nBefore=mainstay.service\n");
+}
+
 void unit_manager::add_drop_in(const std::string& unit, const std::string& name, const std::string& text) {
     auto file = drop_in_of(unit, name);
     if (has_text(file)) return;
@@ -435,6 +441,15 @@ bool unit_manager::remains_after_exit(const std::string& unit) {
                                         "RemainAfterExit", nullptr, 'b', &remains),
             unit);
         return remains != 0;
+    });
+}
+
+bool unit_manager::stops_when_unneeded(const std::string& unit) {
+    return over_upgrades([&] {
+        int value = 0;
+        (void)sd_bus_get_property_trivial(bus_.get(), service, path_of(unit).c_str(), any, "StopWhenUnneeded", nullptr,
+                                          'b', &value);
+        return value != 0;
     });
 }
 

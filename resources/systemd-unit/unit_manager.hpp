@@ -49,6 +49,7 @@ public:
     [[nodiscard]] std::vector<std::string> related(const std::string& unit, std::initializer_list<const char*> lists);
     // True for a service whose only command is `true`.
     [[nodiscard]] bool does_nothing(const std::string& unit);
+    [[nodiscard]] bool stops_when_unneeded(const std::string& unit);
     [[nodiscard]] bool has_stop_command(const std::string& unit);
     [[nodiscard]] std::vector<unit_command> commands(const std::string& unit, const char* list);  // of a service
     [[nodiscard]] bool remains_after_exit(const std::string& unit);
@@ -69,6 +70,8 @@ public:
     // lasts until the next boot. Returns false for a unit that is ordered after Mainstay, because systemd stops it
     // first.
     bool let_cluster_stop(const std::string& unit);
+    // The same order for the service of a socket. That may be down while its package runs, so it is not `of_cluster`.
+    void keep_until_halt(const std::string& unit);
     [[nodiscard]] static bool is_of_cluster(const std::string& unit);  // let_cluster_stop() was called for it
     void load_drop_ins();                                              // a start does that by itself
     // Adds settings to a unit until the next boot. They count from its next start().

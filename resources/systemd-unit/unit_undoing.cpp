@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fstream>
 #include <stdexcept>
+#include <thread>
 
 #include "base/halt_words.hpp"
 #include "base/unit_name.hpp"
@@ -111,9 +112,11 @@ undoing finish_stop(unit_manager& systemd, const std::string& unit, const unit_s
                     std::chrono::milliseconds limit) {
     systemd.remove_drop_in(unit, empty_start_drop_in);
     const bool is_failed = before.active == "activating" || systemd.look_at(unit).active == "failed";
-    auto end = is_failed ? judge_failed_unit(systemd, unit, before, limit) : undoing::done;
+    const bool was_skipped = before.active == "reloading" && ends_only_by_stop_command(systemd, unit, before);
+    auto end = is_failed && !was_skipped ? judge_failed_unit(systemd, unit, before, limit) : undoing::done;
+    if (was_skipped && run_stop_command(systemd, unit, limit) != undoing::done) end = undoing::failed;
     // `systemctl reset-failed` makes a crashed unit look like one that was stopped.
-    if (end == undoing::done && !owes_its_stop(unit) &&
+    if (end == undoing::done && !was_skipped && !owes_its_stop(unit) &&
         (is_failed || (before.active == "inactive" && (was_active.is_set(unit) || has_crashed.is_set(unit)))) &&
         may_have_left_server(systemd, unit, before))
         end = run_stop_command(systemd, unit, limit);
@@ -135,6 +138,15 @@ void note_stop_command(unit_manager& systemd, const std::string& unit, const uni
     if (!was_active.is_set(unit) && (now.active == "failed" || !systemd.is_down_for_good(unit)) &&
         systemd.related(unit, {"TriggeredBy"}).empty())
         was_active.set(unit);
+}
+
+void wait_for_reloads(unit_manager& systemd, const std::vector<std::string>& family) {
+    using namespace std::chrono_literals;
+    const auto end = std::chrono::steady_clock::now() + 5s;
+    for (const auto& unit : family)
+        while (unit.ends_with(".service") && systemd.look_at(unit).active == "reloading" &&
+               std::chrono::steady_clock::now() < end)
+            std::this_thread::sleep_for(100ms);
 }
 
 void note_begin_of_stop(unit_manager& systemd, const std::string& unit) {

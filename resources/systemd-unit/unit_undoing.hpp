@@ -46,4 +46,7 @@ void forget_failed_stop(unit_manager& systemd, const std::string& unit);
 // True if the plugin was ended in the middle of finish_stop(). The unit may then be active without its server.
 [[nodiscard]] bool is_half_undone(const std::string& unit);
 
+// systemd skips the stop command of a unit that reloads. Most reloads are short; finish_stop() sees to the others.
+void wait_for_reloads(unit_manager& systemd, const std::vector<std::string>& family);
+
 }  // namespace mainstay::systemd_unit

@@ -56,6 +56,41 @@ class SecondCopies(MachinesCase):
         self.on("node1", "systemctl daemon-reload")
         self.until("node2", "hactl status", "its part worker.service is active")
 
+    def test_what_a_halt_has_left_behind(self):
+        self.form_as_the_readme_says()
+        server = "[Service]\nExecStart=/bin/sleep 7100\n"
+        units = {
+            "all.target": "[Unit]\nWants=job.timer slow.service needs.service helper.service more.target\n",
+            "job.timer": "[Unit]\nPartOf=all.target\n[Timer]\nOnActiveSec=0\nAccuracySec=1ms\n",
+            "job.service": "[Unit]\nWants=deep.service\n[Service]\nType=oneshot\n"
+                           "ExecStart=/usr/bin/systemd-run --scope setsid -f sleep 7101\n",
+            "deep.service": "[Unit]\nPartOf=job.service\n" + server,
+            "slow.service": "[Unit]\nPartOf=all.target\n[Service]\nType=oneshot\nRemainAfterExit=yes\n"
+                            "ExecStart=/bin/touch /run/up\nExecStop=/bin/rm /run/up\nExecReload=-/bin/sleep 7102\n",
+            "needs.service": "[Unit]\nRequires=slow.service\n" + server,
+            "helper.service": "[Unit]\nStopWhenUnneeded=yes\n" + server + "ExecStop=/bin/sleep 10\n",
+            "more.target": "[Unit]\nWants=other.service\n",
+            "other.service": "[Service]\nExecStart=/bin/sleep 7200\n",
+            "door.socket": "[Socket]\nListenStream=/run/door\n",
+            "door.service": server,
+            "guest.service": "[Unit]\nRequires=door.socket\n" + server}
+        for node in self.machines.names:
+            for name, text in units.items():
+                self.machines.write(node, f"/etc/systemd/system/{name}", text)
+        self.machines.write("node1", "/root/p.conf", "package_name p\n" + "".join(
+            f"resource_name {unit}\nresource_plugin systemd-unit\nresource_param unit {unit}\n"
+            for unit in ("all.target", "door.socket")))
+        said = " ".join(self.on("node1", "hactl package add p.conf").split())
+        self.assertIn("all.target starts more.target, but a halt does not stop it", said)
+        for part in ("deep", "needs"):
+            self.until("node2", f"systemctl cat {part}", "mainstay-lock")
+        self.assertIn("mainstay.service", self.on("node1", "systemctl show -p Before door"))
+        self.until("node1", "pgrep -afx 'sleep 7101'", "7101")
+        self.on("node1", "systemctl start guest; systemctl reload --no-block slow; hactl package halt p")
+        self.refused("node1", "pgrep -af 'sleep 71[0]' || test -e /run/up")
+        self.on("node1", "hactl package start p node1")
+        self.until("node1", "systemctl show -p SubState guest", "running")
+
     def test_a_copy_of_a_service_that_root_has_started(self):
         self.form_as_the_readme_says()
         for node in self.machines.names:
