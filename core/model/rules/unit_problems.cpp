@@ -149,7 +149,7 @@ void judge_unit_left_behind(const named_program& item, const program_looks& look
         if (const auto* seen = seen_on(looks, node, item); seen != nullptr && seen->at_boot)
             return report(
                 found, item, true,
-                unit + " starts at boot on " + node +
+                std::string(unit).append(" starts at boot on ").append(node) +
                     ", and after this change nobody watches it there, so it could run twice; first run there: "
                     "systemctl disable " +
                     seen->writer);
