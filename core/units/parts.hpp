@@ -15,7 +15,8 @@ using relations_source = std::function<word_list(const std::string& unit, std::i
 // A part is wanted by the unit or by another part, and it stops with one of them.
 [[nodiscard]] word_list parts_among(const relations_source& related, const std::string& unit);
 
-// The unit, its parts, and the services behind their sockets and timers.
+// The unit, its parts, and the wanted services that require one of them. Then the same for what their sockets and
+// timers start.
 [[nodiscard]] word_list family_among(const relations_source& related, const std::string& unit);
 
 // The same without the unit itself.

@@ -597,6 +597,9 @@ void runner::resume_asking(const cluster::state& known) {
 
 void runner::caught_up(time_point at, effects& out) {
     if (!std::exchange(now_.behind, false)) return;
+    // An earlier version has not recorded these. The present values are the best that is known.
+    for (auto& held : now_.parts)
+        if (held.started_with.empty()) held.started_with = now_.variables_to_keep(held.what);
     services_.caught_up(now_, now_.phase == runner_phase::running || awaits_services(), at, out);
     judge_services(out);
     go_on(out);

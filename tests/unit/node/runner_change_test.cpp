@@ -162,8 +162,15 @@ TEST_CASE("a script is stopped with the cluster name and the addresses of its st
     lab.item.take_config(web_package(), at_start, lab.out);
     lab.run();
     lab.item.take_config(web_package(), later, lab.out);
-    const bool daemon_restarts = GENERATE(false, true);
-    if (daemon_restarts) {
+    SECTION("by the same daemon") {}
+    SECTION("after an upgrade from a version that has not recorded them") {
+        const auto former = std::exchange(lab.item, runner(web_package(), generation{3}, "n1", at_start));
+        lab.item.recall(former.recorded());
+        lab.item.adopt(former.living(), runner_phase::running, lab.out);
+        lab.item.caught_up(lab.now, lab.out);
+        lab.item.take_config(web_package(), later, lab.out);
+    }
+    SECTION("by the next daemon") {
         local_record record;
         record.packages["web"].parts = lab.item.recorded();
         record.packages["web"].kept_variables = lab.item.kept_variables();
