@@ -454,14 +454,18 @@ bool unit_manager::stops_when_unneeded(const std::string& unit) {
 }
 
 // systemd forgets at each reload that a socket has started these, so they are found by their name.
-std::vector<std::string> unit_manager::connections_of(const std::string& socket) {
-    const bool accepts = over_upgrades([&] {
+bool unit_manager::is_accepting_socket(const std::string& unit) {
+    if (!unit.ends_with(".socket")) return false;
+    return over_upgrades([&] {
         int value = 0;
-        (void)sd_bus_get_property_trivial(bus_.get(), service, path_of(socket).c_str(),
-                                          "org.freedesktop.systemd1.Socket", "Accept", nullptr, 'b', &value);
+        (void)sd_bus_get_property_trivial(bus_.get(), service, path_of(unit).c_str(), "org.freedesktop.systemd1.Socket",
+                                          "Accept", nullptr, 'b', &value);
         return value != 0;
     });
-    if (!accepts) return {};
+}
+
+std::vector<std::string> unit_manager::connections_of(const std::string& socket) {
+    if (!is_accepting_socket(socket)) return {};
     std::string pattern;
     for (char c : socket.substr(0, std::min(socket.find('@'), socket.rfind('.')))) pattern += c == '\\' ? '?' : c;
     return active_units(pattern + "@*.service");

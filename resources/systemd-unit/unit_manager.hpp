@@ -53,6 +53,7 @@ public:
     [[nodiscard]] bool has_stop_command(const std::string& unit);
     [[nodiscard]] std::vector<unit_command> commands(const std::string& unit, const char* list);  // of a service
     [[nodiscard]] bool remains_after_exit(const std::string& unit);
+    [[nodiscard]] bool is_accepting_socket(const std::string& unit);  // Accept=yes
     // For a socket with Accept=yes: the services that serve its connections now.
     [[nodiscard]] std::vector<std::string> connections_of(const std::string& socket);
     [[nodiscard]] std::vector<std::string> active_units(const std::string& pattern);

@@ -111,28 +111,37 @@ std::vector<std::string> all_sessions() {
     return names;
 }
 
+// The connections of a socket carry the mark of that socket. Without `instance` this returns their template.
+std::string service_with_mark_of(const std::string& unit, const char* instance = "") {
+    return unit.ends_with(".socket") ? unit.substr(0, unit.rfind('.')) + '@' + instance + ".service" : unit;
+}
+
 }  // namespace
 
 void mark_unit(unit_manager& systemd, const std::string& unit) {
-    if (!unit.ends_with(".service")) return;
+    // The instances of a socket share one template for their connections, so these can't be told apart.
+    const bool has_connections = unit.find('@') == std::string::npos && systemd.is_accepting_socket(unit);
+    if (!unit.ends_with(".service") && !has_connections) return;
     std::error_code ignored;
     std::filesystem::create_directory(marks_folder, ignored);
     auto mark = mark_of(unit, true);
     if (mark == 0) throw std::runtime_error(std::string(marks_folder) + " can't be written");
-    systemd.add_drop_in(unit, "50-mainstay-mark.conf", "[Service]\nTimerSlackNSec=" + std::to_string(mark) + '\n');
+    systemd.add_drop_in(service_with_mark_of(unit), "50-mainstay-mark.conf",
+                        "[Service]\nTimerSlackNSec=" + std::to_string(mark) + '\n');
 }
 
 std::vector<std::string> sessions_of(unit_manager& systemd, const std::string& unit) {
     std::vector<std::string> scopes;
     auto mark = mark_of(unit, false);
     if (mark == 0) return scopes;
+    const auto service = service_with_mark_of(unit, "any");
     auto add_if_marked = [&](const std::string& scope, const std::string& session) {
         auto pids = systemd.processes(scope);
         auto marked = std::find_if(pids.begin(), pids.end(), [&](pid_t pid) {
-            return number_in(pid, "timerslack_ns") == mark && !has_brand(pid, systemd, unit);
+            return number_in(pid, "timerslack_ns") == mark && !has_brand(pid, systemd, service);
         });
         if (marked != pids.end() && !is_led_by_other_unit(session, pids, mark) &&
-            is_opened_by_service(session, *marked, session.empty() ? "" : systemd.pam_name(unit)))
+            is_opened_by_service(session, *marked, session.empty() ? "" : systemd.pam_name(service)))
             scopes.push_back(scope);
     };
     for (const auto& session : all_sessions())

@@ -73,19 +73,23 @@ class SecondCopies(MachinesCase):
             "other.service": "[Service]\nExecStart=/bin/sleep 7200\n",
             "door.socket": "[Socket]\nListenStream=/run/door\n",
             "door.service": server,
+            "each.socket": "[Socket]\nListenStream=8124\nAccept=yes\n",
+            "each@.service": "[Service]\nExecStart=/usr/sbin/runuser -l postgres -c 'setsid -f sleep 7103'\n",
             "guest.service": "[Unit]\nRequires=door.socket\n" + server}
         for node in self.machines.names:
             for name, text in units.items():
                 self.machines.write(node, f"/etc/systemd/system/{name}", text)
         self.machines.write("node1", "/root/p.conf", "package_name p\n" + "".join(
             f"resource_name {unit}\nresource_plugin systemd-unit\nresource_param unit {unit}\n"
-            for unit in ("all.target", "door.socket")))
+            for unit in ("all.target", "door.socket", "each.socket")))
         said = " ".join(self.on("node1", "hactl package add p.conf").split())
         self.assertIn("all.target starts more.target, but a halt does not stop it", said)
         for part in ("deep", "needs"):
             self.until("node2", f"systemctl cat {part}", "mainstay-lock")
         self.assertIn("mainstay.service", self.on("node1", "systemctl show -p Before door"))
         self.until("node1", "pgrep -afx 'sleep 7101'", "7101")
+        self.on("node1", "bash -c ': </dev/tcp/127.0.0.1/8124'")
+        self.until("node1", "pgrep -afx 'sleep 7103'", "7103")
         self.on("node1", "systemctl start guest; systemctl reload --no-block slow; hactl package halt p")
         self.refused("node1", "pgrep -af 'sleep 71[0]' || test -e /run/up")
         self.on("node1", "hactl package start p node1")
