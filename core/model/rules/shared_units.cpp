@@ -48,7 +48,7 @@ bool never_meet(const configuration& config, const named_program& one, const nam
 }
 
 // `tie` is a line of the unit of `item`, or of a part, that names the unit of `owner`. No plan knows of it, so a
-// failover may end a healthy package. So Conflicts= is an error for a new unit. The rest are warnings.
+// failover may end a healthy package. So it is an error for a new unit.
 void judge_tie(const configuration& config, const named_program& item, const std::string& tie,
                const named_program& owner, problems& found) {
     bool by_halt = !tie.starts_with("Conflicts=");
@@ -58,7 +58,7 @@ void judge_tie(const configuration& config, const named_program& item, const std
     if (item.package == owner.package || never_meet(config, item, owner)) return;
     if (by_halt && findings::always_runs_beside(config, victim, cause)) return;
     findings::report(
-        found, item, !by_halt && (item.new_on == item.nodes || owner.new_on == owner.nodes),
+        found, item, item.new_on == item.nodes || owner.new_on == owner.nodes,
         fmt::format("{0} has {1} (itself, or in a unit that it needs), so {2} of package {3} on the same node "
                     "fails package {4}{6}: give {4} a dependency with "
                     "dependency_condition {3} = {5}, or take that line out of the unit",

@@ -553,3 +553,13 @@ TEST_CASE("a line of code that root runs gets a warning while its package is cha
     add_further_questions(by_user.config, by_user.programs);
     CHECK(by_user.judged().empty());
 }
+
+TEST_CASE("a new unit that would end with the unit of another package is refused") {
+    lab all(with_unit("web", "") + with_unit("db", ""));
+    for (auto& [node, look] : all.looks) {
+        look.seen["unit:web.service"] = good("web.service PartOf=db.service ", false);
+        look.seen["unit:db.service"] = good("db.service ", false);
+    }
+    spare_unchanged(all.programs, parsed(with_unit("db", "")), all.config);
+    CHECK_THAT(all.judged().at(0), Catch::Contains("error: resource_param: web.service has PartOf=db.service"));
+}
