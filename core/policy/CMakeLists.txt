@@ -5,6 +5,7 @@ mainstay_library(policy
   forecast_faults.cpp
   forecast_nodes.cpp
   layout.cpp
+  nested_mounts.cpp
   next_nodes.cpp
   own_monitor.cpp
   placement.cpp

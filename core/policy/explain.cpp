@@ -7,6 +7,7 @@
 #include "cluster/unfit_node.hpp"
 #include "model/value.hpp"
 #include "policy/decide.hpp"
+#include "policy/nested_mounts.hpp"
 #include "policy/next_nodes.hpp"
 #include "policy/plan.hpp"
 #include "policy/start_in_doubt.hpp"
@@ -103,7 +104,7 @@ std::string refusal_of(const plan& made, const std::string& package, node_id nod
     return {};
 }
 
-// Names a package that keeps this one from going back to the first node of its list (SG 5.7).
+// Says what keeps this package from going back to the first node of its list (SG 5.7).
 std::string against_failback(const cluster::state& state, const plan& made, const std::string& package, node_id node) {
     const auto* item = made.find(package);
     if (item == nullptr || !item->of->fails_back || item->of->list.empty() || item->of->list.front() != node ||
@@ -112,7 +113,11 @@ std::string against_failback(const cluster::state& state, const plan& made, cons
     for (const auto& name : state.active_dependents(package))
         if (const auto* other = made.find(name); other != nullptr && other->of->rank <= item->of->rank)
             return "; no failback, because it would halt " + name + ", which is at least as important (priority)";
-    return {};
+    if (!item->here) return {};
+    if (auto inner = package_mounted_inside(state, package); !inner.empty())
+        return "; no failback, because " + inner + " has a file system inside one of " + package;
+    if (!is_likely_to_fail_on(state, package, node)) return {};
+    return "; no failback, because a start or halt is likely to fail: see hactl status";
 }
 
 void since_and_remedy(candidate& out, obstacle what, const cluster::state& state, const std::string& package,

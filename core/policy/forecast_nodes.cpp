@@ -10,6 +10,7 @@
 #include "consensus/voters.hpp"
 #include "model/arbitrator_place.hpp"
 #include "policy/forecaster.hpp"
+#include "policy/nested_mounts.hpp"
 #include "policy/start_in_doubt.hpp"
 
 namespace mainstay::policy {

@@ -11,6 +11,7 @@
 #include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
+#include "policy/nested_mounts.hpp"
 #include "policy/restarts.hpp"
 #include "policy/start_in_doubt.hpp"
 
@@ -37,15 +38,6 @@ std::string against_unready_need(const cluster::state& state, const std::string&
     const auto needed = unready_need(state, package, node);
     return needed.empty() ? ""
                           : "its start would wait or fail, because a service of " + needed + " does not answer yet";
-}
-
-std::string against_ending_inner_mount(const cluster::state& state, const std::string& moved) {
-    const auto inner = package_mounted_inside(state, moved);
-    if (inner.empty()) return {};
-    return fmt::format(
-        "package {0} has a file system inside one of {1}, so the halt of {1} would end it or fail. Halt {0} first, or "
-        "give it a dependency on {1}",
-        inner, moved);
 }
 
 std::string why_it_fails_there(const cluster::state& state, const std::string& package, node_id node) {
@@ -383,6 +375,7 @@ std::vector<std::string> side_effects(const cluster::state& state, const cluster
 
 std::string against_sending(const cluster::state& state, const cluster::command_body& asked) {
     if (auto wrong = against_second_copy(state, asked); !wrong.empty()) return wrong;
+    if (auto wrong = against_halting_outer_mount(state, halted_by(asked)); !wrong.empty()) return wrong;
     if (auto wrong = may_move_others(asked) ? against_moves_that_strand(state, asked) : ""; !wrong.empty())
         return wrong;
     if (const auto* whole = std::get_if<cluster::cluster_admin>(&asked); whole != nullptr && whole->run && state.halted)

@@ -9,6 +9,7 @@
 #include "cluster/unfit_node.hpp"
 #include "model/rules/unit_lacks.hpp"
 #include "policy/decide.hpp"
+#include "policy/nested_mounts.hpp"
 #include "policy/start_in_doubt.hpp"
 
 namespace mainstay::policy {
@@ -481,9 +482,10 @@ bool plan::may_fail_back(std::size_t index) const {
     if (item.pinned != nullptr || strays(item, item.of->list.front())) return false;
     if (!cluster::silent_link_of(*state_, *item.config, item.of->list.front()).empty()) return false;
     if (cluster::gets_no_log(*state_, item.of->list.front())) return false;
-    // A package that serves is not halted for a start that is known to fail.
+    // A package that serves is not halted for a start that is known to fail, or at the cost of another package.
     if (item.here && item.here != item.of->list.front() &&
-        is_likely_to_fail_on(*state_, item.name(), item.of->list.front()))
+        (is_likely_to_fail_on(*state_, item.name(), item.of->list.front()) ||
+         !package_mounted_inside(*state_, item.name()).empty()))
         return false;
     return std::all_of(item.of->dependents.begin(), item.of->dependents.end(), [&](std::size_t other) {
         return !all_[other].now->active() || all_[other].of->rank > item.of->rank;

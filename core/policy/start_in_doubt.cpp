@@ -7,7 +7,6 @@
 #include "cluster/failed_starts.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/unfit_node.hpp"
-#include "model/mount_path.hpp"
 
 namespace mainstay::policy {
 
@@ -50,24 +49,6 @@ std::string unready_need(const cluster::state& state, const std::string& package
         });
         auto is_unready = [&state](const auto& name) { return cluster::unready_since(state, name).has_value(); };
         if (!there.empty() && std::all_of(there.begin(), there.end(), is_unready)) return there.front();
-    }
-    return {};
-}
-
-std::string package_mounted_inside(const cluster::state& state, const std::string& package) {
-    const auto& outer = state.find_package(package)->filesystems;
-    if (outer.empty()) return {};
-    auto is_inside = [&outer](const filesystem_config& inner) {
-        return std::any_of(outer.begin(), outer.end(), [&inner](const auto& item) {
-            return lies_in(plain_path(inner.directory), plain_path(item.directory));
-        });
-    };
-    for (const auto& [name, item] : state.packages) {
-        if (name == package || !item.active() || item.owner != state.packages.at(package).owner) continue;
-        const auto& own = state.find_package(name)->filesystems;
-        if (std::none_of(own.begin(), own.end(), is_inside)) continue;
-        const auto dependents = cluster::all_active_dependents(state, package);
-        if (std::count(dependents.begin(), dependents.end(), name) == 0) return name;
     }
     return {};
 }

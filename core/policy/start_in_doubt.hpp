@@ -23,8 +23,8 @@ namespace mainstay::policy {
 // empty.
 [[nodiscard]] std::string unready_need(const cluster::state& state, const std::string& package, node_id node);
 
-// Returns a package that has a file system inside one of this active package, and does not halt before it. Or empty.
-[[nodiscard]] std::string package_mounted_inside(const cluster::state& state, const std::string& package);
+// A service that a change has added is on trial until it has been ready for so long.
+inline constexpr duration service_trial{5'000'000};
 
 // A node warns after this time if a part that a change has added is not there yet.
 inline constexpr duration slow_in_a_change{1'500'000};

@@ -60,4 +60,20 @@ TEST_CASE("a package is not moved away from under the file system of another one
     CHECK_THAT(policy::against_sending(lab.state, cluster::package_move{"outer", "n2"}),
                Catch::Contains("Halt inner first"));
     CHECK(policy::against_sending(lab.state, cluster::package_move{"inner", "n2"}).empty());
+    CHECK_THAT(policy::against_sending(lab.state, cluster::package_halt_asked{"outer"}),
+               Catch::Contains("Halt inner first"));
+    CHECK(policy::against_sending(lab.state, cluster::package_halt_asked{"inner"}).empty());
+}
+
+TEST_CASE("a package does not fail back from under the file system of another one") {
+    small::cluster_lab lab(small::configuration_text() +
+                           "package_name outer\nnode_name n2\nnode_name n1\nfailback_policy automatic\n"
+                           "fs_name /dev/sdb\nfs_directory /srv/a\nfs_type ext4\n"
+                           "package_name inner\nfs_name /dev/sdc\nfs_directory /srv/a/b\nfs_type ext4\n");
+    lab.run("outer", small::n1);
+    CHECK(policy::plan(lab.state).find("outer")->where == small::n2);
+    lab.run("inner", small::n1);
+    CHECK(policy::plan(lab.state).find("outer")->where == small::n1);
+    CHECK_THAT(policy::explain(lab.state, "outer").nodes.front().text,
+               Catch::Contains("no failback, because inner has a file system"));
 }
