@@ -109,7 +109,7 @@ void requests::close_up_to(std::uint64_t serial) {
 
 void requests::applied(turn& now, const applied_entry& done) {
     constexpr duration way_to_log{1'000'000};
-    if (done.outcome.begins_a_trial) trial_told_by_ = now.at + policy::slow_in_a_change + way_to_log;
+    if (done.outcome.begins_a_trial) trial_told_by_ = now.at + policy::service_trial + way_to_log;
     if (done.record) operations_.applied(now.state, *done.record, now.out);
     const auto& command = done.command;
     if (!command || command->origin != now.self.id || command->origin_boot < now.self.boot) return;
@@ -226,7 +226,10 @@ void requests::take(turn& now, const admin_call& item, const std::string& waits_
         return;
     }
     if (!is_too_early(now, item)) return hand_in(now, item, waits_for);
-    held_.push_back({item, "", now.at, now.at + std::min(report_time, item.patience / 2)});
+    const bool awaits_trial = !awaits_nodes(now, item);
+    if (awaits_trial) now.out.add(admin_progress{item.id, "waits a few seconds for the outcome of the last change"});
+    const auto until = std::max(now.at + report_time, trial_told_by_);
+    held_.push_back({item, "", now.at, std::min(awaits_trial ? trial_told_by_ : until, now.at + item.patience / 2)});
 }
 
 void requests::hand_in(turn& now, const admin_call& item, const std::string& waits_for) {

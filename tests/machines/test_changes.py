@@ -136,8 +136,13 @@ class Changes(MachinesCase):
         self.until("node1", "pgrep -ax pidwait", "pidwait")
         self.runs_on("node1", "client")
 
-    def test_a_move_waits_for_an_added_script(self):
+    def test_a_move_waits_for_an_added_service_or_script(self):
         self.form_as_the_readme_says()
+        self.machines.write("node1", "/root/short", "service_name short\nservice_cmd /bin/sleep 3.5\n")
+        said = self.refused("node1", "cat web.conf short >b.conf; hactl package change b.conf || true; "
+                                     "hactl package move web node2")
+        self.assertIn("did not take service short", " ".join(said.split()))
+        self.on("node1", "hactl package change web.conf")
         for node in self.machines.names:
             self.machines.write(node, "/opt/slow", "#!/bin/sh\n[ $1 != start ] || sleep 9000\n", 0o755)
         self.on("node1", "echo external_script /opt/slow >>web.conf; systemd-run hactl package change /root/web.conf")

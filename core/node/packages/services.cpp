@@ -7,6 +7,7 @@
 #include "cluster/service_warnings.hpp"
 #include "model/serviceguard/translate.hpp"
 #include "node/packages/exit_text.hpp"
+#include "policy/start_in_doubt.hpp"
 
 namespace mainstay::node {
 namespace {
@@ -322,10 +323,9 @@ void services::fail_trial(situation& now, const held_part& held, const std::stri
 }
 
 void services::time_trial(situation& now, const held_part& held, time_point at) {
-    constexpr duration trial_time{5'000'000};
     auto& own = all_[held.what.name];
     if (now.behind || !own.on_trial || !own.process || !own.watch.was_ready()) return;
-    own.trial_ends = std::min(own.trial_ends, at + trial_time);
+    own.trial_ends = std::min(own.trial_ends, at + policy::service_trial);
     if (at < own.trial_ends) return;
     own.on_trial = false;
     own.trial_ends = never;
