@@ -384,7 +384,8 @@ private:
                                                 const mainstay::systemd_unit::unit_state& now) const {
         if (mainstay::systemd_unit::is_trigger(unit_))
             for (const auto& name : systemd.related(unit_, {"Triggers"}))
-                if (systemd.look_at(name).active == "active") return "its service " + name + " is active";
+                if (systemd.look_at(name).active == "active")
+                    return std::string(unit_).append(" is down, but its service ").append(name) += " is active";
         bool only_a_name = now.type == "oneshot" || unit_.ends_with(".target");
         const auto parts = only_a_name ? parts_of(systemd, unit_) : std::vector<std::string>();
         for (const auto& name : family_of(systemd, unit_)) {

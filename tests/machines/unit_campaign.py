@@ -68,6 +68,8 @@ class Round:
 
     def status_is_true(self):
         state, node, warns = self.status()
+        if state == "running" and shapes.PLACES[self.place].is_optional:
+            return self.copies() <= {node}
         if state == "running":
             return warns or node in self.copies(frozen_too=False) or self.is_retired(node)
         return state == "failed" or (state == "halted" and not self.copies())
@@ -99,7 +101,9 @@ class Round:
         is_harmless = True
         for act in map(shapes.ACTS.get, self.acts):
             self.on("node2" if act.on_standby else "node1", act.line, False)
-            is_harmless = is_harmless and act.is_harmless
+            # systemd does not start a socket again while its service runs.
+            ends_socket = self.place == "socket" and act is shapes.ACTS["restart-all"]
+            is_harmless = is_harmless and act.is_harmless and not ends_socket
             if is_harmless:
                 self.serves_on("node1")
         self.machines.wait("the status says what is so", self.status_is_true)

@@ -19,6 +19,8 @@ SERVERS = {
     "pid-file": "Type=forking\nPIDFile=/run/NAME.pid\nExecStart=/bin/sh -c 'SERVER & echo $$! >/run/NAME.pid'",
     "init-script": "Type=forking\nRemainAfterExit=yes\nGuessMainPID=no\nExecStart=/usr/bin/setsid -f SERVER",
     "session": "ExecStart=/usr/sbin/runuser -l postgres -c 'exec SERVER'",
+    "left-session": "Type=oneshot\nRemainAfterExit=yes\nExecStart=/usr/sbin/runuser -l postgres -c 'setsid -f SERVER'",
+    "scope": "ExecStart=/bin/sh -c 'systemd-run --scope SERVER; exit 1'",
     "hands-over": "Type=oneshot\nRemainAfterExit=yes\nExecStart=/usr/bin/docker start NAME SERVER\n"
                   "ExecStop=/usr/bin/docker stop NAME",
     "client": "ExecStartPre=/usr/bin/docker start NAME SERVER\nExecStart=/usr/bin/docker attach NAME\n"
@@ -30,11 +32,15 @@ class Place(typing.NamedTuple):
     top: str  # the unit of the resource
     tie: str = ""  # a line in the server's unit
     others: dict = {}
+    is_optional: bool = False  # the package is well without the server
 
 
 WANTS = "[Unit]\nWants=NAME.service\n"
 IDLE = "[Service]\nExecStart=/usr/bin/tail -f /dev/null\n"
 EMPTY = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n"
+TIMER = "[Timer]\nOnActiveSec=0\nAccuracySec=1ms\n"
+# Its client is never served, so the socket starts the server again after each end.
+SOCKET = "[Socket]\nListenFIFO=/run/NAME.fifo\nRemoveOnStop=yes\nExecStartPost=/bin/sh -c 'echo >/run/NAME.fifo'\n"
 PLACES = {
     "alone": Place("NAME.service"),
     "in-target": Place("NAME.target", "PartOf=NAME.target", {"NAME.target": WANTS}),
@@ -47,6 +53,14 @@ PLACES = {
     "part-of-part": Place("NAME.target", "PartOf=NAME_main.service", {
         "NAME.target": "[Unit]\nWants=NAME_main.service\n",
         "NAME_main.service": WANTS + "PartOf=NAME.target\n" + IDLE}),
+    "helper": Place("NAME_main.service", "Requires=NAME_main.service", {"NAME_main.service": WANTS + IDLE}, True),
+    "timer": Place("NAME.timer", "", {"NAME.timer": TIMER}, True),
+    "socket": Place("NAME.socket", "", {"NAME.socket": SOCKET}, True),
+    "path": Place("NAME.path", "", {"NAME.path": "[Path]\nPathExists=/etc/passwd\n"}, True),
+    "timer-in-target": Place("NAME.target", "", {
+        "NAME.target": "[Unit]\nWants=NAME.timer\n", "NAME.timer": "[Unit]\nPartOf=NAME.target\n" + TIMER}, True),
+    "part-of-job": Place("NAME_main.timer", "PartOf=NAME_main.service", {
+        "NAME_main.timer": TIMER, "NAME_main.service": WANTS + IDLE}, True),
 }
 
 
@@ -61,6 +75,7 @@ RELOAD = "; systemctl daemon-reload"
 ACTS = {
     "restart": Act("systemctl restart NAME", True),
     "restart-all": Act("systemctl restart TOP", True),
+    "slow-reload": Act("systemctl reload --no-block NAME", True),
     "revert": Act("systemctl revert NAME TOP", True),
     "reexec": Act("systemctl daemon-reexec", True),
     "reset-failed": Act("systemctl reset-failed", True),
@@ -84,7 +99,7 @@ REPAIR = "rm -f /run/engine-fails; systemctl thaw NAME; systemctl unmask NAME TO
 
 
 def units_of(server, place):
-    own = f"[Unit]\n{PLACES[place].tie}\n[Service]\n{SERVERS[server]}\n"
+    own = f"[Unit]\n{PLACES[place].tie}\n[Service]\n{SERVERS[server]}\nExecReload=/bin/sleep 9\n"
     return {"NAME.service": own, **PLACES[place].others}
 
 
@@ -92,6 +107,8 @@ def is_named_limit(server, acts):
     """docs/reference/plugins.md names these."""
     if server == "client":  # its stop command may fail if the client has ended before the halt
         return "engine-fails" in acts and len(acts) > 1
+    if server == "left-session":  # a Type=oneshot that leaves a server behind
+        return "kill" in acts
     # Only a check sees that such a server is missing. And reset-failed says that somebody has cleaned up.
     return server == "hands-over" and any(
         set(words.split()) <= set(acts) for words in ("kill", "typo", "engine-fails reset-failed"))
