@@ -68,6 +68,7 @@ void guard::start_daemon() {
     if (options_.reset.allow_reboot) what.argv.emplace_back("--allow-reboot");
     auto child = launch({.argv = what.argv,
                          .environment = {{"MAINSTAY_PROCESS", process_mark(identity_, {}, 0)},
+                                         {"MAINSTAY_FORMER_FAILURE", daemon_.trouble},
                                          {"MAINSTAY_NAMED_AFTER_HOST", options_.named_after_host ? "yes" : "no"}},
                          .give = theirs.get()});
     if (!child) {

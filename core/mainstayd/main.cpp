@@ -25,9 +25,10 @@ int run(int argc, char** argv) {
         all.add_options()(name, po::value(&value)->default_value(value), help);
     };
     chosen.node = mainstay::machine::host_name();
-    // This is no option, because the daemon of a former version would refuse it after a downgrade.
+    // These are no options, because the daemon of a former version would refuse them after a downgrade.
     const char* named_after_host = std::getenv("MAINSTAY_NAMED_AFTER_HOST");
     chosen.named_after_host = named_after_host != nullptr && std::string(named_after_host) == "yes";
+    if (const char* failure = std::getenv("MAINSTAY_FORMER_FAILURE")) chosen.former_failure = failure;
     chosen.plugin_dir = mainstay::runtime::usual_plugin_dir();
     chosen.plugin_host = mainstay::runtime::usual_plugin_host();
     add("config-dir", chosen.config_dir, "key, cluster.conf");

@@ -202,6 +202,7 @@ private:
         start_machine_watch();
         start_node();
         tell_of_reset(*kernel);
+        tell_of_former_failure();
         if (auto listens = open_admin_socket(); !listens) return listens;
         watch_signals();
         look_after_parts();  // last: its first question tells the guard that this daemon is ready
@@ -494,6 +495,12 @@ private:
             .event = "self_reset",
             .severity = "warning",
             .details = {{"at", when}, {"said", note->reason}, {"at_us", std::to_string(note->when_us)}}});
+    }
+
+    void tell_of_former_failure() {
+        if (options_.former_failure.empty() || !node_->state().formed()) return;
+        feed(node::plugin_event{
+            .event = "daemon_failed", .severity = "warning", .details = {{"said", options_.former_failure}}});
     }
 
     // Nothing else tells a node that is in no cluster yet where the others are.

@@ -14,6 +14,7 @@ struct options {
     std::string plugin_host;        // program; empty = beside the daemon
     std::string node;               // own name
     bool named_after_host = false;  // the next guard will take the host name again
+    std::string former_failure;     // how the daemon before this one has failed, or empty
     int guard_fd = -1;              // socket to mainstay-guard
     // The same settings as the guard's. If the guard dies, the daemon resets the node itself (D9).
     std::string reset_command;

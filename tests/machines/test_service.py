@@ -42,6 +42,12 @@ class Service(MachinesCase):
         self.until("node1", "hactl history", "attach")
         self.until("node1", "hactl status | grep -c detached", "0")
 
+    def test_the_history_has_each_crash_of_the_daemon_and_no_reload(self):
+        self.boot(1)
+        self.on("node1", f"{INSTALL}; hactl cluster init one; pkill -KILL mainstayd")
+        self.until("node1", "hactl history", "was started again: mainstayd failed: signal 9")
+        self.assertEqual(self.on("node1", "systemctl reload mainstay; hactl history").count("was started again"), 1)
+
     def make_the_daemon_slow(self, node):
         """Its start takes longer than member_timeout."""
         self.on(node, "mv /usr/sbin/mainstayd /usr/sbin/mainstayd.new")

@@ -258,6 +258,10 @@ void describe(story& told, const cluster_event& body) {
                         "node " + detail_of(body, "target") + ": " + detail_of(body, "said"));
     if (body.event == "failed" && body.source.starts_with("watchdog of ") && body.severity != "alarm")
         return told.say(body.event, body.severity, "the " + body.source + " works again");
+    if (body.event == "daemon_failed" && body.source.empty())
+        return told.say(
+            body.event, body.severity,
+            "the daemon of node " + told.node(body.node) + " was started again: " + detail_of(body, "said"));
     if (body.event == "self_reset")
         return told.say(body.event, body.severity,
                         "node " + told.node(body.node) + " began to reset itself at " + detail_of(body, "at") + ": " +
