@@ -311,7 +311,7 @@ void describe(story& told, const cluster_admin& body) {
 }
 
 verdict done(const waiting& now, const cluster_admin& asked) {
-    if (asked.run) return verdict::done("the cluster runs packages");
+    if (asked.run) return verdict::done("the cluster may run packages again; hactl status shows whether they start");
     if (!now.state.halted)
         return verdict::failed("the halt of the cluster was taken back by " + now.state.halted_by.actor);
     if (auto why = why_unproven_on(now, {}); !why.empty())
