@@ -37,7 +37,11 @@ struct loss_window {
             first = std::min(first, second);
         }
         double wanted = static_cast<double>(current - first) * 1e6 / static_cast<double>(period.count());
-        return wanted < 1 ? 0 : std::clamp(100 * (1 - got / wanted), 0.0, 100.0);
+        // A beat at either edge of the window may have fallen just outside of it.
+        constexpr double at_the_edges = 2;
+        return wanted < 1 || (got > 0 && got + at_the_edges > wanted)
+                   ? 0
+                   : std::clamp(100 * (1 - got / wanted), 0.0, 100.0);
     }
 };
 
