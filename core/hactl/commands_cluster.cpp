@@ -112,6 +112,8 @@ json check_without_daemon(const context& c, const std::vector<named_text>& files
 }
 
 std::vector<named_text> read_files(const context& c, const std::vector<std::string>& names) {
+    for (const auto& file : names.empty() ? runtime::misnamed_files(c.around.config_dir) : std::vector<std::string>())
+        c.to.err("hactl: " + file + " is not read, because its name does not end in .conf\n");
     auto out = names.empty() ? runtime::read_own_files(c.around.config_dir) : std::vector<named_text>();
     std::transform(names.begin(), names.end(), std::back_inserter(out), runtime::read_text);
     return out;

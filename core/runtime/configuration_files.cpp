@@ -34,6 +34,7 @@ void require(const plugin_instance& item, const std::string& plugin_dir, const s
         reason != broken.end() ? reason->second : "there is no plugin " + item.plugin + " in " + plugin_dir;
     std::vector<std::string_view> words(known.begin(), known.end());
     missing.nearest = nearest_word(item.plugin, words);
+    if (missing.nearest.empty() && reason == broken.end()) missing.message += ": see hactl plugin list";
     found.push_back(std::move(missing));
 }
 

@@ -65,6 +65,16 @@ std::vector<named_text> read_own_files(const std::string& config_dir) {
     return out;
 }
 
+std::vector<std::string> misnamed_files(const std::string& config_dir) {
+    std::vector<std::string> found;
+    std::error_code problem;
+    for (std::filesystem::directory_iterator at(config_dir + "/packages", problem), end; at != end;
+         at.increment(problem))
+        for (const char* ending : {".cfg", ".cnf", ".config", ".ascii"})
+            if (at->path().extension() == ending) found.push_back(at->path().string());
+    return found;
+}
+
 std::string against_own_file(const std::string& path) {
     auto who = guard::other_writer(path);
     if (who.empty()) return {};

@@ -20,6 +20,8 @@ using guard::unique_fd;
 // cluster.conf, then packages/*.conf in the order of their names. A file that a user may change counts as unreadable,
 // so no word of it gets into a request or into a file of root's.
 [[nodiscard]] std::vector<named_text> read_own_files(const std::string& config_dir);
+// Files that look like those of packages, but are not read.
+[[nodiscard]] std::vector<std::string> misnamed_files(const std::string& config_dir);
 // For a file that no command has named: returns an error text if a user other than root may change it; else empty.
 [[nodiscard]] std::string against_own_file(const std::string& path);
 // Nobody knows which chapters such a file holds. So no file is updated while there is one. Returns why, or empty.
