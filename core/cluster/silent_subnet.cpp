@@ -3,15 +3,17 @@
 #include <algorithm>
 
 #include "model/address.hpp"
+#include "model/relocatable_addresses.hpp"
 
 namespace mainstay::cluster {
 
 std::string silent_link_of(const state& current, const package_config& package, node_id node) {
-    if (current.alarms.empty() || package.addresses.empty()) return {};
+    if (current.alarms.empty() || (package.addresses.empty() && package.resources.empty())) return {};
     const auto name = current.node_name(node);
     const auto end = link_alarm("", name);
     auto is_about_a_link = [&end](const auto& item) { return item.first.ends_with(end); };
     if (std::none_of(current.alarms.begin(), current.alarms.end(), is_about_a_link)) return {};
+    const auto addresses = relocatable_addresses(current.config.cluster, package);
     for (const auto& link : effective_links(current.config.cluster)) {
         auto own = link.node_params.find(name);
         if (own == link.node_params.end() || !current.alarms.contains(link_alarm(link.name, name))) continue;
@@ -21,7 +23,7 @@ std::string silent_link_of(const state& current, const package_config& package, 
                 auto subnet = parse_subnet(item.subnet);
                 return address && subnet && contains(*subnet, *address);
             };
-            if (std::any_of(package.addresses.begin(), package.addresses.end(), shares)) return link.name;
+            if (std::any_of(addresses.begin(), addresses.end(), shares)) return link.name;
         }
     }
     return {};

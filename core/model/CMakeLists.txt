@@ -12,6 +12,7 @@ mainstay_library(model
   partial_start.cpp
   parts.cpp
   problem.cpp
+  relocatable_addresses.cpp
   secrets.cpp
   timing.cpp
   toolkit.cpp

@@ -8,6 +8,7 @@
 #include "cluster/service_warnings.hpp"
 #include "cluster/unfit_node.hpp"
 #include "consensus/voters.hpp"
+#include "model/relocatable_addresses.hpp"
 #include "model/syntax/changes.hpp"
 #include "policy/explain.hpp"
 #include "policy/forecaster.hpp"
@@ -327,7 +328,7 @@ void forecaster::follow_services() {
         // The node may still run the package, but no client reaches an address on a link that has failed.
         bool cut = cut_off_.contains(item.owner);
         if (const auto* config = cut || !subnets_lost_.empty() ? state_.find_package(name) : nullptr)
-            for (const auto& address : config->addresses)
+            for (const auto& address : relocatable_addresses(state_.config.cluster, *config))
                 serving = serving && !subnets_lost_.contains({item.owner, address.subnet}) &&
                           !(cut && subnets_gone(item.owner).contains(address.subnet));
         if (serving == own.serving) continue;

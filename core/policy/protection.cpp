@@ -4,6 +4,7 @@
 
 #include "cluster/apply.hpp"
 #include "cluster/staying.hpp"
+#include "model/relocatable_addresses.hpp"
 #include "model/syntax/print.hpp"
 #include "model/timing.hpp"
 #include "policy/examiner.hpp"
@@ -85,7 +86,7 @@ void examiner::links() {
 void examiner::subnets() {
     std::set<std::string> all(state_.config.cluster.subnets.begin(), state_.config.cluster.subnets.end());
     for (const auto& package : state_.config.packages)
-        for (const auto& address : package.addresses) all.insert(address.subnet);
+        for (const auto& address : relocatable_addresses(state_.config.cluster, package)) all.insert(address.subnet);
     for (const auto& text : all)
         if (auto why = of_links_.contains(text) ? "" : why_unserved(text); !why.empty())
             add(fault::kind::subnet, text, why);

@@ -7,6 +7,7 @@
 #include "cluster/unfit_node.hpp"
 #include "model/mount_path.hpp"
 #include "model/parts.hpp"
+#include "model/relocatable_addresses.hpp"
 #include "policy/examiner.hpp"
 #include "policy/restarts.hpp"
 #include "policy/start_in_doubt.hpp"
@@ -50,12 +51,10 @@ std::string examiner::why_unserved(const std::string& text) const {
     for (const auto& [name, item] : state_.packages) {
         const auto* config = item.active() && subnet ? state_.find_package(name) : nullptr;
         if (config == nullptr) continue;
-        std::vector<std::string> addresses;
-        for (const auto& one : config->addresses) addresses.push_back(one.address);
-        for (const auto& one : config->resources) addresses.push_back(address_of(one));
-        for (const auto& one : addresses)
-            if (auto address = parse_address(one); address && mainstay::contains(*subnet, *address))
-                return std::string("clients could not reach ").append(name).append(" at ") += one;
+        for (const auto& one : relocatable_addresses(state_.config.cluster, *config))
+            if (auto address = parse_address(one.address);
+                one.subnet == text || (address && mainstay::contains(*subnet, *address)))
+                return std::string("clients could not reach ").append(name).append(" at ") += one.address;
         for (const auto& one : config->monitored_subnets)
             if (one.subnet == text)
                 return std::string(name).append(" monitors ").append(text) += " and would be halted";
@@ -232,7 +231,7 @@ void examiner::cut_subnets(cluster::state& after, const std::set<node_id>& left,
 std::string examiner::why_unreachable(const plan& made) const {
     for (const auto& item : made.all()) {
         if (!item.where || item.config == nullptr) continue;
-        for (const auto& address : item.config->addresses) {
+        for (const auto& address : relocatable_addresses(state_.config.cluster, *item.config)) {
             if (!cut(item.where, address.subnet)) continue;
             auto text = std::string(item.name()).append(" could not be reached at ").append(address.address);
             bool watched = std::any_of(item.config->monitored_subnets.begin(), item.config->monitored_subnets.end(),

@@ -1,4 +1,5 @@
 #include "runtime/host_addresses.hpp"
+#include "model/relocatable_addresses.hpp"
 
 #include <ifaddrs.h>
 #include <netinet/in.h>
@@ -29,8 +30,8 @@ bool has_begun(const std::map<std::string, node::runner>& runners, const ip_addr
     return std::any_of(runners.begin(), runners.end(), [&](const auto& item) {
         const auto& parts = item.second.parts();
         return std::any_of(parts.begin(), parts.end(), [&](const auto& held) {
-            bool is_address = held.what.kind == part_kind::address || held.what.kind == part_kind::script_address;
-            return is_address && is_it(held.what.name);
+            const bool by_script = held.what.kind == part_kind::script_address;
+            return is_it(by_script ? held.what.name : address_of(item.second.config(), held.what));
         });
     });
 }

@@ -18,6 +18,7 @@
 #include "guard/writers.hpp"
 #include "machine/mount_line.hpp"
 #include "model/mount_path.hpp"
+#include "model/relocatable_addresses.hpp"
 #include "model/rules/check.hpp"
 #include "model/rules/programs.hpp"
 #include "model/rules/unit_lacks.hpp"
@@ -110,7 +111,7 @@ std::map<std::string, std::string> stray_parts(const configuration& config, cons
     std::map<std::string, std::string> found;
     for (const auto& package : config.packages) {
         if (package.everywhere() || begun.contains(package.name)) continue;
-        for (const auto& item : package.addresses) {
+        for (const auto& item : relocatable_addresses(config.cluster, package)) {
             auto wanted = parse_address(item.address);
             auto here = std::find_if(addresses.begin(), addresses.end(), [&](const auto& each) {
                 return wanted && each.address == *wanted && !is_of_package(each);
@@ -131,10 +132,10 @@ std::vector<std::string> lost_addresses(const configuration& config, const std::
     for (const auto& item : addresses) here.insert(item.address);
     std::vector<std::string> lost;
     for (const auto& package : config.packages)
-        for (const auto& item : package.addresses) {
+        for (const auto& item : relocatable_addresses(config.cluster, package)) {
             auto wanted = parse_address(item.address);
             if (running.contains(package.name) && wanted && !here.contains(*wanted))
-                lost.push_back(package.name + "/address " + item.address);
+                lost.push_back(package.name + '/' + item.part_name);
         }
     return lost;
 }

@@ -1,5 +1,6 @@
 """Commands that are harmless on a good network, given while a node gets no log, or is heard only through another."""
 from case import MachinesCase
+from machines import sh
 from page import Page
 
 
@@ -48,3 +49,18 @@ class BadNetwork(MachinesCase):
             self.until("node1", f"hactl node {command} node2 --plan", "only through node2")
         self.on("node3", "ip route del blackhole 10.77.0.1")
         self.until("node1", "hactl node detach node2 && echo accepted", "accepted")
+
+    def test_a_floating_address_outlasts_the_switch_of_its_clients(self):
+        self.form_as_the_readme_says(networks=2)
+        self.machines.write("node1", "/etc/mainstay/packages/fl.cfg",
+                            "package_name fl\nresource_name r\nresource_plugin relocatable-ip\n"
+                            "resource_param address 203.0.113.7\nresource_param subnet 203.0.113.7/32\n"
+                            "resource_param interface eth1\nresource_check_interval 1\n")
+        self.assertIn("fl.cfg is not read", self.on("node1", "hactl cluster check"))
+        self.on("node1", "hactl package add /etc/mainstay/packages/fl.cfg; ip address del 203.0.113.7/32 dev eth1")
+        self.until("node1", "hactl history", "203.0.113.7; has a network manager removed it?")
+        for cables, state in (("down", "fl is down"), ("up", "fl runs on")):
+            for node in self.machines.names:
+                sh("ip", "-n", self.machines.hub, "link", "set", f"{node}-eth1", cables)
+            self.until("node1", "hactl explain fl", state)
+        self.assertNotIn("service_failed", self.on("node1", "hactl history"))

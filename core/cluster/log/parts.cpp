@@ -6,6 +6,7 @@
 #include "base/halt_words.hpp"
 #include "cluster/log/fold.hpp"
 #include "cluster/service_warnings.hpp"
+#include "model/relocatable_addresses.hpp"
 #include "model/secrets.hpp"
 
 namespace mainstay::cluster {
@@ -150,7 +151,9 @@ std::string address_conflict(const state& current, const std::string& instance) 
         return {};
     for (const auto& part : parts_warned_of(current, instance, "resource_in_doubt"))
         if (const auto& text = current.alarms.at(part_alarm(instance) + part).text;
-            part.starts_with("address ") && text.ends_with(has_address_too))
+            text.ends_with(has_address_too) &&
+            (part.starts_with("address ") ||
+             !address_of(*current.find_package(instance), {part_kind::resource, part}).empty()))
             return text;
     return {};
 }
@@ -201,7 +204,9 @@ std::string waits_for_address(const state& current, const std::string& instance)
     if (found == current.packages.end() || found->second.phase != package_phase::starting) return {};
     auto alarm = current.alarms.lower_bound(part_alarm(instance) + "address ");
     bool about = alarm != current.alarms.end() && alarm->first.starts_with(part_alarm(instance) + "address ");
-    return about ? alarm->second.text : std::string();
+    if (about) return alarm->second.text;
+    const auto resources = parts_warned_of(current, instance, "address_not_added");
+    return resources.empty() ? std::string() : current.alarms.at(part_alarm(instance) + resources.front()).text;
 }
 
 std::string service_warning(const state& current, const std::string& instance, const std::string& service) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/limits.hpp"
+#include "model/relocatable_addresses.hpp"
 #include "model/rules/check.hpp"
 #include "model/weight.hpp"
 
@@ -360,6 +361,19 @@ void warn_of_strangers(const configuration& config, const package_config& packag
                         ": the package can't run there, unless monitored_subnet_access partial follows");
 }
 
+void warn_of_unmonitored_resources(const cluster_config& cluster, const package_config& package, problems& found) {
+    for (const auto& item : relocatable_addresses(cluster, package))
+        if (item.keyword == std::string_view("resource_plugin") && package.monitored_subnets.empty() &&
+            package.resource_restart &&
+            (package.addresses_unwatched ||
+             std::count(cluster.subnets.begin(), cluster.subnets.end(), item.subnet) == 0))
+            add_warning(found, item.where, item.keyword,
+                        "the network of " + item.address +
+                            " is not monitored. If its switch fails, the package fails on each node, and stays down "
+                            "until you enable it. Give its interface a stationary_ip on each node, and the package a "
+                            "monitored_subnet");
+}
+
 void check_subnets(const configuration& config, const package_config& package, problems& found) {
     if (config.cluster.name.empty()) return;
     if (package.addresses_unwatched && package.monitored_subnets.empty() && !package.addresses.empty()) {
@@ -367,6 +381,7 @@ void check_subnets(const configuration& config, const package_config& package, p
                     "none: package " + package.name +
                         " stays on a node whose cable to its clients is cut, where nobody can reach it");
     }
+    warn_of_unmonitored_resources(config.cluster, package, found);
     for (const auto& item : package.monitored_subnets) {
         const auto& subnet = item.subnet;
         const auto& known = config.cluster.subnets;

@@ -99,7 +99,8 @@ void judge_init_scripts(const std::vector<named_program>& programs, const progra
                         const std::map<std::string, const named_program*>& owners, problems& found) {
     constexpr std::string_view folder = "/etc/init.d/";
     for (const auto& item : programs) {
-        if (item.keyword != "resource_param" || !item.path.starts_with(folder)) continue;
+        const bool starts_it = item.keyword == "resource_param" || item.keyword.ends_with("_script");
+        if (!starts_it || item.goes || !item.path.starts_with(folder)) continue;
         const auto unit = item.path.substr(folder.size()) + ".service";
         auto owner = owners.find(unit);
         // /etc/init.d/postgresql starts postgresql@15-main.service too.

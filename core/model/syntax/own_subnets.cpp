@@ -3,15 +3,17 @@
 // which.
 #include <algorithm>
 
+#include "model/relocatable_addresses.hpp"
 #include "model/syntax/parse.hpp"
 
 namespace mainstay {
 
 namespace {
 
-void watch(package_config& package, const std::vector<std::string>& known) {
+void watch(package_config& package, const cluster_config& cluster) {
+    const auto& known = cluster.subnets;
     auto& list = package.monitored_subnets;
-    for (const auto& address : package.addresses) {
+    for (const auto& address : relocatable_addresses(cluster, package)) {
         bool listed = std::any_of(list.begin(), list.end(),
                                   [&address](const auto& item) { return item.subnet == address.subnet; });
         // Of one that no node has an address on nobody could say whether it is up.
@@ -37,7 +39,7 @@ std::vector<ip_subnet> networks_of(const configuration& config) {
 parse_outcome parse_files(std::span<const named_text> files, std::span<const ip_subnet> here) {
     auto parsed = parse_translated(files, here);
     for (auto& package : parsed.config.packages)
-        if (!package.addresses_unwatched) watch(package, parsed.config.cluster.subnets);
+        if (!package.addresses_unwatched) watch(package, parsed.config.cluster);
     return parsed;
 }
 

@@ -5,6 +5,7 @@
 #include "base/disk_words.hpp"
 #include "base/unit_name.hpp"
 #include "cluster/unfit_node.hpp"
+#include "model/relocatable_addresses.hpp"
 #include "node/requests.hpp"
 
 namespace mainstay::node {
@@ -176,8 +177,23 @@ void conditions::keep_event_sources(turn& now) {
     now.out.add(run_event_sources{std::move(mine)});
 }
 
-bool conditions::has_subnet_down(const package_config& config) const {
-    return std::any_of(config.addresses.begin(), config.addresses.end(), [&](const auto& item) {
+namespace {
+
+// If the package does not monitor the subnet, only its failure keeps it away from this node.
+std::vector<relocatable_address> monitored_addresses(const view& now, const package_config& config) {
+    auto all = relocatable_addresses(now.state.config.cluster, config);
+    std::erase_if(all, [&watched = config.monitored_subnets](const auto& item) {
+        return std::none_of(watched.begin(), watched.end(),
+                            [&item](const auto& one) { return one.subnet == item.subnet; });
+    });
+    return all;
+}
+
+}  // namespace
+
+bool conditions::has_subnet_down(const view& now, const package_config& config) const {
+    const auto all = monitored_addresses(now, config);
+    return std::any_of(all.begin(), all.end(), [&](const auto& item) {
         auto seen = subnets_.find(item.subnet);
         return seen != subnets_.end() && !seen->second.is_up();
     });
@@ -192,9 +208,10 @@ bool conditions::keeps_loss_back(const view& now, const package_config& config) 
 }
 
 bool conditions::went_with_subnet(const view& now, const package_config& config, const std::string& failure) const {
-    return std::any_of(config.addresses.begin(), config.addresses.end(), [&](const auto& item) {
+    const auto all = monitored_addresses(now, config);
+    return std::any_of(all.begin(), all.end(), [&](const auto& item) {
         auto seen = subnets_.find(item.subnet);
-        return failure.starts_with("address " + item.address + ' ') && seen != subnets_.end() &&
+        return failure.starts_with(item.part_name + ' ') && seen != subnets_.end() &&
                seen->second.was_down_lately(now.at);
     });
 }

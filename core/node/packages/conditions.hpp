@@ -23,7 +23,7 @@ public:
     [[nodiscard]] std::set<std::string> subnets_down() const;
     [[nodiscard]] time_point deadline(time_point at) const;
     // A subnet of its addresses is down here.
-    [[nodiscard]] bool has_subnet_down(const package_config& config) const;
+    [[nodiscard]] bool has_subnet_down(const view& now, const package_config& config) const;
     // A subnet of the package is down, and this node does not report that yet.
     [[nodiscard]] bool keeps_loss_back(const view& now, const package_config& config) const;
     // The package has failed because a restart of the network took one of its addresses along.

@@ -8,6 +8,7 @@
 #include "base/mutation.hpp"
 #include "base/unit_name.hpp"
 #include "cluster/service_warnings.hpp"
+#include "model/relocatable_addresses.hpp"
 #include "model/secrets.hpp"
 #include "node/packages/exit_text.hpp"
 
@@ -25,6 +26,12 @@ std::span<const plugin_instance> resources_before(const situation& now, const he
     const auto& all = now.config.resources;
     return {all.begin(),
             std::find_if(all.begin(), all.end(), [&held](const auto& item) { return item.name == held.what.name; })};
+}
+
+// A restart gives an address no carrier. So each restart that it may have only gives it more time.
+bool is_broken_for_long(const situation& now, const held_part& held, std::int64_t looks) {
+    if (looks < broken_max || address_of(now.config, held.what).empty()) return looks >= broken_max;
+    return now.config.resource_restart && looks / broken_max > *now.config.resource_restart;
 }
 
 }  // namespace
@@ -81,7 +88,7 @@ repair health::seen_repair(const situation& now) const {
     auto most = repair::none;
     for (const auto& held : now.parts) {
         if (held.restarting) return repair::under_way;
-        if (held.what.kind == part_kind::address)
+        if (!address_of(now.config, held.what).empty())
             if (auto known = seen_.find(name_of(held.what)); known != seen_.end() && known->second.gone)
                 most = repair::likely;
         auto found = held.what.kind == part_kind::resource ? seen_.find(held.what.name) : seen_.end();
@@ -103,8 +110,8 @@ void health::look_at_addresses_soon(time_point at) {
 void health::look_at_addresses(situation& now, effects& out) {
     look_at_addresses_ = never;
     for (const auto& held : now.parts)
-        if ((held.what.kind == part_kind::address || held.what.kind == part_kind::script_address) && may_look(held) &&
-            !seen_[name_of(held.what)].gone)
+        if ((!address_of(now.config, held.what).empty() || held.what.kind == part_kind::script_address) &&
+            may_look(held) && !seen_[name_of(held.what)].gone)
             looks_[now.call(held, "status", out)] = name_of(held.what);
 }
 
@@ -144,10 +151,12 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     if (!broken && !gone) seen.judged_at = never;
     if (gone && !gone_again) return look_soon(), std::nullopt;
     bool dead = gone_again && !mutated(mutation::dead_server_runs);
-    if (!now.maintained && (dead || seen.broken >= broken_max)) {
-        if (held->what.kind == part_kind::address && put_back(*held)) return std::nullopt;
+    if (!now.maintained && (dead || is_broken_for_long(now, *held, seen.broken))) {
+        const bool is_address = !address_of(now.config, held->what).empty();
+        if (is_address && dead && put_back(*held)) return std::nullopt;
         auto what = name + (dead ? " is gone" : " runs and does not work");
-        if (restart(now, *held, what + (answer.text.empty() ? "" : ": " + answer.text), busy, out)) return std::nullopt;
+        if (!is_address && restart(now, *held, what + (answer.text.empty() ? "" : ": " + answer.text), busy, out))
+            return std::nullopt;
         now.hurried = now.hurried || !dead;
         return words_of(what, answer.text);
     }
@@ -188,6 +197,7 @@ bool health::put_back(held_part& held) {
     if (looked_at_ >= std::exchange(seen.put_back, looked_at_) + calm_time) seen.restarts = 0;
     if (!std::exchange(seen.tries_again, false) && ++seen.restarts > times_max) return false;
     seen.gone = false;
+    seen.note_restart(looked_at_);
     held.restarting = held.check_first = true;  // somebody may have given it to another machine
     return true;
 }

@@ -10,6 +10,7 @@
 #include "cluster/plan_id.hpp"
 #include "model/address.hpp"
 #include "model/events.hpp"
+#include "model/relocatable_addresses.hpp"
 #include "model/rules/validations.hpp"
 #include "node/packages/lease.hpp"
 #include "node/peers/hearing.hpp"
@@ -430,11 +431,8 @@ void packages::begin_generation(turn& now, const std::string& name, const cluste
     // whose programs hang. So there is no probe; this node announces the address again and again.
     bool still_answered =
         item.proof == cluster::proof_kind::assumed || item.proof == cluster::proof_kind::lease_expired;
-    for (const auto& address : config->addresses)
+    for (const auto& address : relocatable_addresses(now.state.config.cluster, *config))
         if (!was_free(now, address.address) && !still_answered) runners_.at(name).probe_before_start(address.address);
-    for (const auto& resource : config->resources)
-        if (auto address = address_of(resource); !address.empty() && !still_answered)
-            runners_.at(name).probe_before_start(address);
     now.disk.record().packages[name] = record_of(now, runners_.at(name), runner_phase::starting);
     now.disk.write_record_after_log();
     unbegun_.insert(name);
@@ -514,7 +512,7 @@ void packages::runner_says(turn& now, const std::string& name, runner& item) {
         auto what = *news.report;
         if (what == report::halted && is_over(name, item.generation())) what = report::lease_ended;
         // The address failed because its network is down here. This node may run the package again when that is back.
-        if (what == report::start_exit_2 && conditions_.has_subnet_down(item.config())) what = report::halted;
+        if (what == report::start_exit_2 && conditions_.has_subnet_down(now, item.config())) what = report::halted;
         // A restart of the network takes the addresses along. That is no reason to avoid this node.
         if (what == report::service_failed && conditions_.went_with_subnet(now, item.config(), news.detail))
             what = report::subnet_down;
@@ -684,7 +682,7 @@ std::string packages::against_address(const view& now, script_call& asked) const
                     if (auto own = parse_subnet(text); own && own->network == *address)
                         return asked.name + " is an address of node " + each.name;
     for (const auto& package : now.state.config.packages)
-        for (const auto& item : package.addresses)
+        for (const auto& item : relocatable_addresses(now.state.config.cluster, package))
             if (parse_address(item.address) == address)
                 return asked.name + " is an ip_address of package " + package.name;
     for (const auto& [name, item] : runners_)

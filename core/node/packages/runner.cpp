@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "cluster/service_warnings.hpp"
+#include "model/relocatable_addresses.hpp"
 #include "model/syntax/changes.hpp"
 #include "policy/start_in_doubt.hpp"
 
@@ -69,11 +70,8 @@ void runner::take_only(std::vector<part_kind> kinds) {
 }
 
 void runner::probe_before_start(const std::string& address) {
-    if (auto* held = now_.parts.find(part_kind::address, address)) held->check_first = true;
-    for (const auto& resource : now_.config.resources)
-        if (auto* held = now_.parts.find(part_kind::resource, resource.name);
-            held != nullptr && address_of(resource) == address)
-            held->check_first = true;
+    for (auto& held : now_.parts)
+        if (address_of(now_.config, held.what) == address) held.check_first = true;
 }
 
 // ---- the loop ------------------------------------------------------------------------------------

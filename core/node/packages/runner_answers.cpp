@@ -5,6 +5,7 @@
 #include "base/mutation.hpp"
 #include "cluster/fail_fast.hpp"
 #include "model/mount_path.hpp"
+#include "model/relocatable_addresses.hpp"
 #include "node/packages/exit_text.hpp"
 #include "node/packages/runner.hpp"
 
@@ -138,7 +139,7 @@ void runner::step_ended(request_id request, const outcome& end, effects& out) {
     bool probe = done.to == verb::check && done.what.kind != part_kind::file_system;
     if (!end.how.empty() && !probe)
         now_.log_step(called(done.what, done.to == verb::start) + ' ' + word_for(done.to) + ": " + end.how, out);
-    if (done.online && held.restarting && done.what.kind == part_kind::address)
+    if (done.online && held.restarting && !address_of(now_.config, done.what).empty())
         return putting_back_went_on(held, done.to, end, out);
     if (done.to == verb::check) return checked(held, end, out);
     if (done.to == verb::ask_if_up) return seen_after_start(held, end, out);
@@ -355,7 +356,9 @@ void runner::putting_back_went_on(held_part& held, verb done, const outcome& end
     held.stage = part_stage::up;  // so that a halt stops it, and no change adds it
     if (!now_.runs()) return;
     const auto gone = name_of(held.what) + " is gone";
-    if (end.ok) return now_.tell("address_put_back", held.what.name + "; has a network manager removed it?");
+    if (end.ok)
+        return now_.tell("address_put_back",
+                         address_of(now_.config, held.what) + "; has a network manager removed it?");
     if (done == verb::start && health_.tries_address_again(name_of(held.what))) return;
     if (!now_.maintained && held.wanted)
         fail(report::service_failed, words_of(gone + " and can't be put back", end.said), false, out);

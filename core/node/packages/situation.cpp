@@ -6,6 +6,7 @@
 #include "base/mutation.hpp"
 #include "cluster/state.hpp"
 #include "model/events.hpp"
+#include "model/relocatable_addresses.hpp"
 #include "model/toolkit.hpp"
 
 namespace mainstay::node {
@@ -80,7 +81,7 @@ request_id situation::call(const held_part& held, std::string_view verb, effects
         arguments.emplace_back("subnet", what.detail);
     }
     return out.call(asker::package, plugin_instance_of(what), std::string(verb), std::move(arguments),
-                    limit_of(*this, what.kind, verb));
+                    limit_of(*this, address_of(config, what).empty() ? what.kind : part_kind::address, verb));
 }
 
 const std::string& situation::path_of(const part& script, bool start) const {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "model/mount_path.hpp"
+#include "model/relocatable_addresses.hpp"
 
 namespace mainstay::node {
 namespace {
@@ -63,8 +64,9 @@ std::optional<step> storage_to_add(const situation& now) {
 
 std::optional<step> next_of_change(const situation& now, const stuck_parts& stuck) {
     for (const auto& held : now.parts) {
-        bool is_down = held.stage == part_stage::idle || held.what.kind == part_kind::address;
-        if (held.restarting) return is_down ? start_of(held) : stop_of(held);
+        if (!held.restarting) continue;
+        bool is_down = held.stage == part_stage::idle || !address_of(now.config, held.what).empty();
+        return is_down ? start_of(held) : stop_of(held);
     }
     if (auto storage = storage_to_add(now)) return storage;
     for (auto held = now.parts.end(); held != now.parts.begin();) {

@@ -12,6 +12,7 @@
 #include "model/mount_path.hpp"
 #include "model/node_changes.hpp"
 #include "model/parts.hpp"
+#include "model/relocatable_addresses.hpp"
 #include "model/rules/check.hpp"
 #include "model/rules/service_copies.hpp"
 #include "model/syntax/changes.hpp"
@@ -107,6 +108,10 @@ void refuse_other_variables_before_stop(const cluster::state& now, const std::st
 // The command of a service, or the path of a script. Else empty.
 std::string program_of(const package_config& package, const part& item) {
     if (item.kind == part_kind::service) return item.detail;
+    for (const auto& resource : package.resources)
+        if (auto where = resource.where;
+            item.kind == part_kind::resource && resource.name == item.name && resource.plugin == "init-script")
+            return plain_path(init_script_of(resource, where));
     return is_script(item.kind) ? plain_path(item.kind == part_kind::control_script ? package.run_script : item.name)
                                 : "";
 }
@@ -119,6 +124,43 @@ void refuse_ending_script(const cluster::state& now, const package_config& packa
                 is_script(row.kind) ? cluster::still_there(now, package.name, std::string(row.label) + path) : "";
             !text.empty())
             return checking::add_error(found, package.where, "package_name", std::move(text));
+}
+
+// The log refuses this for an ip_address line, but not for a resource.
+void refuse_address_as_resource(const cluster::state& now, const package_config& package, problems& found) {
+    for (const auto& resource : package.resources) {
+        const auto address = address_of(resource);
+        if (address.empty()) continue;
+        auto text = cluster::still_there(now, package.name, cluster::address_part(address));
+        for (const auto& [name, item] : now.packages)
+            for (const auto& had : now.find_package(name)->addresses)
+                if (item.active() && name != package.name && had.address == address)
+                    text = fmt::format("package {} still has address {}: take it out in a change of its own", name,
+                                       address);
+        if (!text.empty()) checking::add_error(found, resource.where, "resource_plugin", std::move(text));
+    }
+}
+
+// A script may choose its server by the name of its package, so this is a warning.
+void warn_of_shared_init_scripts(const configuration& in_force, const configuration& wanted, problems& found) {
+    std::map<std::string, const package_config*> as_resource;
+    for (const auto& package : wanted.packages)
+        for (const auto& item : package.resources)
+            as_resource.emplace(program_of(package, {part_kind::resource, item.name}), &package);
+    as_resource.erase("");
+    if (as_resource.empty()) return;
+    auto is_changed = [&in_force](const package_config& package) {
+        const auto* before = find_package(in_force, package.name);
+        return before == nullptr || parts_of(*before) != parts_of(package);
+    };
+    for (const auto& package : wanted.packages)
+        for (const auto& item : parts_of(package))
+            if (const auto other = as_resource.find(program_of(package, item));
+                is_script(item.kind) && other != as_resource.end() && other->second != &package &&
+                (is_changed(package) || is_changed(*other->second)))
+                checking::add_warning(found, package.where, "package_name",
+                                      fmt::format("packages {} and {} both run {}, so its server may run twice",
+                                                  package.name, other->second->name, other->first));
 }
 
 void warn_of_short_limit(const package_config& package, const char* keyword, std::optional<duration> limit,
@@ -237,16 +279,21 @@ problems against_handing_over(const cluster::state& now, const configuration& wa
         for (const auto& going : parts_only_in(*before, *after)) given_up[program_of(*before, going)] = after->name;
     }
     given_up.erase("");
+    for (const auto& package : wanted.packages) refuse_address_as_resource(now, package, found);
     const auto changing = packages_with_slow_change(now);
     if (given_up.empty() && now.leaving.empty() && changing.empty()) return found;
     for (const auto& package : wanted.packages) {
         const auto* known = now.find_package(package.name);
         const auto before = known == nullptr ? package_config() : *known;
         const auto had = parts_of(before);
-        for (const auto& coming : parts_only_in(package, before)) {
-            if (is_script(coming.kind)) refuse_ending_script(now, package, program_of(package, coming), found);
+        for (const auto& coming : parts_of(package)) {
+            // A resource may keep its name, and get another script.
+            const auto program = program_of(package, coming);
+            if (std::count(had.begin(), had.end(), coming) > 0 && program_of(before, coming) == program) continue;
+            if (coming.kind != part_kind::service && !program.empty())
+                refuse_ending_script(now, package, program, found);
             if (coming.kind == part_kind::service) warn_of_ending_services(now, package, coming, changing, found);
-            auto from = given_up.find(program_of(package, coming));
+            auto from = given_up.find(program);
             auto is_same = [&](const part& item) { return program_of(before, item) == from->first; };
             if (from == given_up.end() || std::any_of(had.begin(), had.end(), is_same)) continue;
             checking::add_error(found, package.where, "package_name",
@@ -315,9 +362,9 @@ problems against_change_beside_links(const cluster::state& now, const configurat
     refuse_without_way_back(former, wanted, found);
     const auto in_use = heartbeat_addresses_in(former);
     for (const auto& package : wanted.packages)
-        for (const auto& item : package.addresses)
+        for (const auto& item : relocatable_addresses(cluster, package))
             if (auto address = parse_address(item.address); address && in_use.contains(*address))
-                checking::add_error(found, item.where, "ip_address",
+                checking::add_error(found, item.where, item.keyword,
                                     item.address + " is a heartbeat address until the former links are closed",
                                     "two steps: change the links, then give the address to the package");
     if (now.former_links && found.empty() &&
@@ -388,6 +435,7 @@ problems about_new_commands(const configuration& in_force, const configuration& 
         for (const auto& service : package.services)
             if (known.contains({package.name, service.command})) runs.emplace(service.command, &package);
     problems found;
+    warn_of_shared_init_scripts(in_force, wanted, found);
     for (const auto& package : wanted.packages)
         for (const auto& service : package.services) {
             if (known.contains({package.name, service.command})) continue;

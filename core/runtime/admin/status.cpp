@@ -8,6 +8,7 @@
 #include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
+#include "model/relocatable_addresses.hpp"
 #include "model/timing.hpp"
 #include "model/value.hpp"
 #include "node/peers/audience.hpp"
@@ -427,7 +428,8 @@ private:
             out["no_standby"] = true;
         out["next"] = next ? json(state_.node_name(next)) : json(nullptr);
         out["addresses"] = json::array();
-        for (const auto& address : config.addresses) out["addresses"].push_back(address.address);
+        for (const auto& address : relocatable_addresses(state_.config.cluster, config))
+            out["addresses"].push_back(address.address);
         for (auto& part : cluster::parts_not_added(state_, instance)) out["not_added"].push_back(std::move(part));
         if (cluster::awaits_a_part(state_, instance)) out["awaits_part"] = true;
         if (cluster::is_away(state_, instance)) out["node_is_away"] = true;

@@ -173,3 +173,23 @@ TEST_CASE("a new command must stay in the foreground, and gets a warning if anot
     CHECK_THAT(said_of("/opt/job&"), Catch::Contains("error: service_cmd: with &"));
     CHECK_THAT(said_of("/opt/job"), Catch::Contains("warning: service_cmd: package a has the same command"));
 }
+
+TEST_CASE("a part does not get around these rules as a resource") {
+    const auto head = small::configuration_text() + "package_name a\n";
+    const std::string parts = "external_script /opt/s\nip_subnet 10.77.0.0/24\nip_address 10.77.0.103\n";
+    const std::string other = "package_name b\nresource_name r\nresource_plugin ";
+    const auto script = other + "init-script\nresource_param script /opt/s\n";
+    const auto address =
+        other + "relocatable-ip\nresource_param address 10.77.0.103\nresource_param subnet 10.77.0.0/24\n";
+    small::cluster_lab lab(head + parts);
+    lab.run("a", small::n1);
+    auto with = [&head](const std::string& lines) { return cluster::parse_canonical(head + lines).value(); };
+    CHECK_THAT(to_text(runtime::about_new_commands(lab.state.config, with(parts + script)).at(0)),
+               Catch::Contains("both run /opt/s"));
+    for (const auto& lines : {script, address})
+        CHECK(has_errors(runtime::against_handing_over(lab.state, with(lines))));
+    REQUIRE(lab.say(cluster::configure{head, {}}).accepted);
+    for (const auto& lines : {script, address})
+        CHECK_THAT(to_text(runtime::against_handing_over(lab.state, with(lines)).at(0)),
+                   Catch::Contains("may still be there"));
+}
