@@ -8,6 +8,7 @@
 #include <cctype>
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <numeric>
 #include <set>
 #include <sstream>
@@ -62,13 +63,46 @@ std::vector<std::filesystem::path> entries_of(const std::filesystem::path& folde
     return out;
 }
 
-// The entries of "nginx.service.d" and the like, from all of systemd's folders. Those of its template count too.
+// The names under which systemd looks for the settings of a unit: "service", "a-.service", "a-b@.service", its own.
+std::vector<std::string> names_with_settings(const std::string& unit) {
+    const auto type = std::filesystem::path(unit).extension().string();
+    if (type.empty()) return {unit};
+    std::vector<std::string> names{type.substr(1)};
+    for (auto dash = unit.find('-', 1); dash < unit.find('@'); dash = unit.find('-', dash + 1))
+        names.push_back(unit.substr(0, dash + 1) + type);
+    if (auto pattern = template_of(unit); !pattern.empty()) names.push_back(std::move(pattern));
+    names.push_back(unit);
+    return names;
+}
+
+// The entries of "nginx.service.d" and the like, from all of systemd's folders. Of two with one name, only the one that
+// systemd reads.
 std::vector<std::filesystem::path> entries_in(const std::string& unit, const char* ending) {
-    auto pattern = template_of(unit);
-    auto out = pattern.empty() ? std::vector<std::filesystem::path>() : entries_in(pattern, ending);
-    for (std::filesystem::path folder : unit_folders)
-        for (auto& entry : entries_of(folder / (unit + ending))) out.push_back(std::move(entry));
+    const auto names = names_with_settings(unit);
+    std::map<std::string, std::filesystem::path> by_name;
+    auto add = [&](const std::filesystem::path& folder, const std::string& name) {
+        for (const auto& entry : entries_of(folder / (name + ending))) by_name.emplace(entry.filename(), entry);
+    };
+    for (auto folder : unit_folders)
+        for (auto name = names.rbegin(); name + 1 != names.rend(); ++name) add(folder, *name);
+    for (auto folder : unit_folders) add(folder, names.front());
+    std::vector<std::filesystem::path> out;
+    out.reserve(by_name.size());
+    for (auto& [name, entry] : by_name) out.push_back(std::move(entry));
     return out;
+}
+
+// Adds the aliases that have drop-ins of an administrator. These apply to the unit too.
+std::set<std::string> with_aliases(std::set<std::string> units) {
+    std::set<std::string> links;
+    std::error_code wrong;
+    for (std::filesystem::path folder : unit_folders)
+        for (std::filesystem::directory_iterator at(folder, wrong), end; !wrong && at != end; at.increment(wrong))
+            if (at->is_symlink(wrong)) links.insert(at->path().filename());
+    for (const auto& entry : entries_of(unit_folders.front()))
+        if (entry.extension() == ".d" && links.contains(entry.stem()) && units.contains(real_name(entry.stem())))
+            units.insert(entry.stem());
+    return units;
 }
 
 // Replaces the specifiers that stand for the name of the unit, or for a piece of it.
@@ -201,7 +235,7 @@ std::string started_with(const std::string& unit) {
     std::vector<std::string> units{unit};
     for (std::size_t i = 0; i < units.size() && text.size() < bytes_max; ++i) {
         auto name = real_name(units[i]);
-        if (!seen.insert(name).second || name == "sysinit.target") continue;
+        if (!seen.insert(name).second || (i > 0 && name == "sysinit.target")) continue;
         text += name + ' ';
         for (auto& other : units_pulled_in_by(name)) units.push_back(std::move(other));
         for (auto& other : implied_by(name)) units.push_back(std::move(other));
@@ -259,18 +293,6 @@ std::set<std::string> family_in_files(const std::string& own, const std::string&
     return family;
 }
 
-// The names under which systemd looks for settings of these units: also "a@.service", "a-.service" and "service".
-std::set<std::string> names_with_settings(const std::set<std::string>& units) {
-    std::set<std::string> names;
-    for (const auto& unit : units) {
-        auto type = std::filesystem::path(unit).extension().string();
-        names.insert({unit, template_of(unit), type.empty() ? type : type.substr(1)});
-        for (auto dash = unit.find('-'); dash != std::string::npos; dash = unit.find('-', dash + 1))
-            names.insert(unit.substr(0, dash + 1) + type);
-    }
-    return names;
-}
-
 bool may_user_change(const std::filesystem::path& file) {
     std::error_code none;
     if (std::filesystem::canonical(file, none) != "/dev/null") return !guard::other_writer(file).empty();
@@ -292,7 +314,9 @@ bool has_other_writer(const std::string& unit, const std::string& started_units)
         units.insert(name);
         if (name.ends_with(".socket")) units.insert(name.substr(0, name.rfind('.')) + "@.service");  // Accept=yes
     }
-    const auto names = names_with_settings(units);
+    std::set<std::string> names;
+    for (const auto& each : units)
+        for (auto& name : names_with_settings(each)) names.insert(std::move(name));
     std::vector<std::filesystem::path> folders{"/etc/systemd/system.control", "/run/systemd/system.control"};
     folders.insert(folders.end(), unit_folders.begin(), unit_folders.end());
     std::set<std::string> links;  // only these names can be aliases
@@ -323,7 +347,7 @@ bool is_active(const std::string& unit) {
 
 // The lines by which a halt or a start reaches across the border of the family. A former build takes these words for
 // the names of units that no package has.
-std::string ties_of(const std::set<std::string>& family) {
+std::string ties_of(const std::set<std::string>& family, const std::string& started) {
     constexpr std::size_t units_max = 1024;
     std::vector<std::string> required(family.begin(), family.end());  // with the units that these require
     for (std::size_t i = 0; i < std::min(required.size(), units_max); ++i)
@@ -337,6 +361,12 @@ std::string ties_of(const std::set<std::string>& family) {
                 if (!family.contains(real_name(other)) &&
                     (family.contains(name) || std::string_view(key) != "PropagatesStopTo"))
                     ties.insert(key + ('=' + real_name(other)) + ' ');
+    // A unit that is only wanted does not take the family along when it stops. But its start ends its rivals.
+    std::istringstream names(started);
+    for (std::string name; names >> name;)
+        for (const auto& other : named_by(name, {"Conflicts"}))
+            if (!other.ends_with(".target") && !units::is_of_the_machine(name) && !family.contains(real_name(other)))
+                ties.insert("Conflicts=" + real_name(other) + ' ');
     return std::accumulate(ties.begin(), ties.end(), std::string());
 }
 
@@ -466,13 +496,14 @@ program_seen look_at_unit(const std::string& unit, std::set<std::string> family)
     out.script = !running.empty();
     out.at_boot = !out.writer.empty();
     if (!out.at_boot && running != own) out.writer = running;
-    out.digest = cut_to_fit(out.digest, unit_names_max) + cut_to_fit(ties_of(family), unit_names_max / 4);
+    const auto names = with_aliases(family);
+    out.digest = cut_to_fit(out.digest, unit_names_max) + cut_to_fit(ties_of(names, started), unit_names_max / 4);
     out.digest += disk_among(family, started) + loose_units_of(family);
     for (const char* key : {"RefuseManualStart", "RefuseManualStop", "Persistent"})
         if (auto words = named_by(own, {key}); !words.empty() && is_yes(words.back()))
             out.digest.append(key).append("=yes ");
-    if (std::any_of(family.begin(), family.end(), is_tied_to_mainstay)) out.digest += "TiedToMainstay=yes ";
-    if (std::any_of(family.begin(), family.end(), undoes_its_lock)) out.digest += "UndoesLock=yes ";
+    if (std::any_of(names.begin(), names.end(), is_tied_to_mainstay)) out.digest += "TiedToMainstay=yes ";
+    if (std::any_of(names.begin(), names.end(), undoes_its_lock)) out.digest += "UndoesLock=yes ";
     if (has_other_writer(unit, started))
         out.digest.append(unit_has_other_writer) += ' ';
     else if (auto other = any_unit_of_a_user(); !other.empty())

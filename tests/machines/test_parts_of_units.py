@@ -182,3 +182,17 @@ class PartsOfUnits(MachinesCase):
         self.until("node1", f"ls {NOTES}/oneshot", "late.service")
         self.on("node1", "systemctl mask --now late")
         self.until("node1", STATUS, "can't run the stop command of late.service")
+
+    def test_the_check_reads_the_drop_ins_of_prefixes_aliases_and_helpers(self):
+        self.add("db", "ExecStart=/bin/sleep 4444\n", as_part=False)
+        etc = "/etc/systemd/system"
+        for unit, head in (("a-b", "[Unit]\nWants=helper.service\n"), ("helper", "")):
+            self.machines.write("node1", f"{etc}/{unit}.service", head + "[Service]\nExecStart=/bin/sleep 3333\n")
+        self.on("node1", f"ln -s a-b.service {etc}/alias.service; sed -i s/db/a-b/ p.conf")
+        for name, line, wanted in (("a-", "ConditionPathExists=", "undoes"), ("a-", "PartOf=db.service", "fails"),
+                                   ("alias", "ConditionPathExists=", "undoes"),
+                                   ("helper", "Conflicts=db.service", "fails")):
+            self.machines.write("node1", f"{etc}/{name}.service.d/zz-site.conf", f"[Unit]\n{line}\n")
+            self.assertIn(wanted, self.refused("node1", "hactl package add p.conf"))
+            self.on("node1", f"rm {etc}/{name}.service.d/zz-site.conf")
+        self.on("node1", "hactl package add p.conf")

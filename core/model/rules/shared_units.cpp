@@ -59,11 +59,30 @@ void judge_tie(const configuration& config, const named_program& item, const std
     if (by_halt && findings::always_runs_beside(config, victim, cause)) return;
     findings::report(
         found, item, item.new_on == item.nodes || owner.new_on == owner.nodes,
-        fmt::format("{0} has {1} (itself, or in a unit that it needs), so {2} of package {3} on the same node "
+        fmt::format("{0} has {1} (itself, or in a unit that it starts), so {2} of package {3} on the same node "
                     "fails package {4}{6}: give {4} a dependency with "
                     "dependency_condition {3} = {5}, or take that line out of the unit",
                     item.path.substr(unit_prefix.size()), tie, by_halt ? "a halt" : "a start", cause, victim,
-                    by_halt ? "UP" : "DOWN", by_halt ? "" : ", and the other way round"));
+                    by_halt ? "UP" : "DOWN", by_halt ? "" : ", or the other way round"));
+}
+
+// `item` stops a helper that belongs to no package, and that `other` starts. It may only want it, so this is a warning.
+void judge_ties_to_helpers(const configuration& config, const named_program& item, const unit_names& own,
+                           const named_program& other, const unit_names& others,
+                           const std::map<std::string, const named_program*>& owners, problems& found) {
+    for (const auto& tie : own.all) {
+        const bool by_halt = tie.starts_with("PropagatesStopTo=");
+        if ((!by_halt && !tie.starts_with("Conflicts=")) || tie.ends_with(".target")) continue;
+        const auto helper = tie.substr(tie.find('=') + 1);
+        if (owners.contains(helper) || !others.all.contains(helper) || never_meet(config, item, other)) continue;
+        if (by_halt && findings::always_runs_beside(config, other.package, item.package)) continue;
+        checking::add_warning(
+            found, item.where, item.keyword,
+            fmt::format(
+                "{} or a unit that it starts has {}, and package {} uses that unit. A {} of package {} on the same "
+                "node may fail it: take that line out of the unit",
+                item.path.substr(unit_prefix.size()), tie, other.package, by_halt ? "halt" : "start", item.package));
+    }
 }
 
 void judge_alias(const named_program& item, const unit_names& names, problems& found) {
@@ -159,6 +178,10 @@ void judge_shared_units(const configuration& config, const std::vector<named_pro
     for (const auto& [item, names] : units)
         if (find_package(config, item->package)->type == package_config::kind::failover)
             judge_loose_units(*item, names, looks, owners, found);
+    for (const auto& [item, own] : units)
+        for (const auto& [other, others] : units)
+            if (item->package != other->package)
+                judge_ties_to_helpers(config, *item, own, *other, others, owners, found);
     judge_init_scripts(programs, looks, owners, found);
     judge_equal_init_scripts(programs, looks, found);
     for (const auto& [item, names] : units)

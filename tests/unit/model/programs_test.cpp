@@ -563,3 +563,13 @@ TEST_CASE("a new unit that would end with the unit of another package is refused
     spare_unchanged(all.programs, parsed(with_unit("db", "")), all.config);
     CHECK_THAT(all.judged().at(0), Catch::Contains("error: resource_param: web.service has PartOf=db.service"));
 }
+
+TEST_CASE("a unit that stops the helper of another package is named") {
+    const std::string key = GENERATE("Conflicts", "PropagatesStopTo");
+    lab all(with_unit("web", "") + with_unit("db", ""));
+    for (auto& [node, look] : all.looks) {
+        look.seen["unit:web.service"] = good("web.service " + key + "=helper.service ", false);
+        look.seen["unit:db.service"] = good("db.service helper.service ", false);
+    }
+    CHECK_THAT(all.judged().at(0), Catch::Contains("package db uses that unit"));
+}
