@@ -247,6 +247,8 @@ std::string forecast_json(const cluster::state& before, const policy::forecast& 
                  {"outage", nullptr},
                  {"reason", item.reason}};
         if (item.outage) one["outage"] = span_json(*item.outage);
+        if (item.after && seen.after.packages.at(item.name).phase == cluster::package_phase::starting)
+            one["starting"] = true;
         out["packages"].push_back(std::move(one));
     }
     out["stopped"] = seen.stopped.empty() ? json(nullptr) : json(seen.stopped);
