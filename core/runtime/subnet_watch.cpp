@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
@@ -18,8 +19,11 @@
 #include <cerrno>
 #include <chrono>
 #include <cstring>
+#include <fstream>
+#include <map>
 #include <optional>
 
+#include "base/routed_interface.hpp"
 #include "model/address.hpp"
 #include "runtime/beside.hpp"
 
@@ -56,6 +60,35 @@ int open_events() {
     return -1;
 }
 
+bool avoids_routes_without_carrier(const std::string& interface) {
+    for (const auto& name : {std::string("all"), interface})
+        if (int on = 0;
+            std::ifstream("/proc/sys/net/ipv4/conf/" + name + "/ignore_routes_with_linkdown") >> on && on != 0)
+            return true;
+    return false;
+}
+
+bool is_reached(const ip_subnet& subnet, const ifaddrs* all) {
+    std::map<std::string, bool> works;
+    for (const auto* item = all; item != nullptr; item = item->ifa_next) {
+        const auto address = address_of(item->ifa_addr);
+        if (!address || !contains(subnet, *address)) continue;
+        const std::string label = item->ifa_name;
+        // The kernel's word for carrier, and what a bond or a bridge makes of its parts.
+        const bool has_carrier = (item->ifa_flags & IFF_UP) != 0 && (item->ifa_flags & IFF_RUNNING) != 0;
+        works[label.substr(0, label.find(':'))] = has_carrier;
+        // A package may serve there by a routing rule of its own.
+        if (has_carrier && label.ends_with(":ms") && label != "lo:ms") return true;
+    }
+    if (works.size() > 1) works.erase("lo");
+    if (works.size() > 1 && !subnet.network.v6) {
+        std::ifstream routes(routes_file);
+        const auto routed = works.find(routed_interface(routes, subnet.network.octets.data(), subnet.prefix));
+        if (routed != works.end() && !avoids_routes_without_carrier(routed->first)) return routed->second;
+    }
+    return std::any_of(works.begin(), works.end(), [](const auto& item) { return item.second; });
+}
+
 }  // namespace
 
 std::optional<subnet_view> look_at_subnets(const std::vector<std::string>& subnets) {
@@ -65,14 +98,7 @@ std::optional<subnet_view> look_at_subnets(const std::vector<std::string>& subne
     if (::getifaddrs(&all) != 0) return std::nullopt;
     for (const auto& text : subnets) {
         auto subnet = parse_subnet(text);
-        bool up = false;
-        for (const auto* item = all; item != nullptr && subnet && !up; item = item->ifa_next) {
-            auto address = address_of(item->ifa_addr);
-            // The kernel's word for carrier, and what a bond or a bridge makes of its parts.
-            bool works = (item->ifa_flags & IFF_UP) != 0 && (item->ifa_flags & IFF_RUNNING) != 0;
-            up = works && address && contains(*subnet, *address);
-        }
-        seen.emplace_back(text, up);
+        seen.emplace_back(text, subnet && is_reached(*subnet, all));
     }
     if (all != nullptr) ::freeifaddrs(all);
     return seen;
@@ -119,16 +145,21 @@ struct subnet_watch::inside {
         if (!looks) looked(std::nullopt);
     }
 
+    void look_later() {
+        again.expires_after(std::chrono::seconds(1));
+        again.async_wait([this](boost::system::error_code failed) {
+            if (!failed) look();
+        });
+    }
+
     void looked(const std::optional<subnet_view>& seen) {
         if (!seen) {
             // Not having looked is no word about them: what was told last holds.
             log("error", "the interfaces can't be read");
-            again.expires_after(std::chrono::seconds(1));
-            again.async_wait([this](boost::system::error_code failed) {
-                if (!failed) look();
-            });
-            return;
+            return look_later();
         }
+        // A subnet may also come back by a change of the routes, and those are too many to listen to.
+        if (std::any_of(seen->begin(), seen->end(), [](const auto& item) { return !item.second; })) look_later();
         if (*seen == told) return;
         told = *seen;
         changed(*seen);

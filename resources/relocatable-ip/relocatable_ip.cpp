@@ -9,12 +9,14 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
+#include <fstream>
 #include <optional>
 #include <string>
 
 #include "address.hpp"
 #include "announcer.hpp"
 #include "base/address_words.hpp"
+#include "base/routed_interface.hpp"
 #include "former_addresses.hpp"
 #include "kernel.hpp"
 #include "probe.hpp"
@@ -206,9 +208,16 @@ private:
         return ip::to_string(*owner);
     }
 
-    // The named interface, or the one that has another address in the subnet; with carrier first.
+    [[nodiscard]] bool has_the_route(const ip::link& link) const {
+        std::ifstream routes(mainstay::routes_file);
+        return address_.family == AF_INET &&
+               mainstay::routed_interface(routes, subnet_.network.octets.data(), subnet_.prefix) == link.name;
+    }
+
+    // The named interface, or the one that has another address in the subnet: with carrier first, then by the route.
     std::optional<ip::link> find_link(std::string& problem) {
         std::optional<ip::link> best;
+        const auto there = find_address();
         auto addresses = kernel_.addresses(address_.family);
         std::erase_if(addresses, [this](const auto& a) { return !subnet_.contains(a.local) || a.local == address_; });
         // An address that an administrator has set counts more than one that a router has announced.
@@ -219,7 +228,9 @@ private:
             const bool fits = interface_.empty()
                                   ? !link.loopback && std::any_of(addresses.begin(), addresses.end(), in_subnet)
                                   : link.name == interface_;
-            if (fits && (!best || (!best->carrier && link.carrier))) best = std::move(link);
+            if (fits && there && there->link_index == link.index) return link;
+            if (fits && (!best || (best->carrier == link.carrier ? has_the_route(link) : link.carrier)))
+                best = std::move(link);
         }
         if (!best)
             problem = interface_.empty() ? "has no interface here: none has an address in " + params_.text("subnet") +

@@ -64,3 +64,13 @@ class BadNetwork(MachinesCase):
                 sh("ip", "-n", self.machines.hub, "link", "set", f"{node}-eth1", cables)
             self.until("node1", "hactl explain fl", state)
         self.assertNotIn("service_failed", self.on("node1", "hactl history"))
+
+    def test_other_addresses_in_the_subnet_do_not_hide_a_cut_cable(self):
+        self.form_as_the_readme_says(networks=2)
+        self.on("node1", "ip address add 10.77.1.77/32 dev lo; ip address add 10.77.1.51/24 dev eth0 metric 900")
+        self.machines.write("node1", "/root/p.conf", "package_name p\nnode_name node1\nnode_name node2\n"
+                                                     "ip_subnet 10.77.1.0/24\nip_address 10.77.1.100\n")
+        self.on("node1", "hactl package add p.conf")
+        self.assertIn("10.77.1.100", self.on("node1", "ip address show eth1"))
+        sh("ip", "-n", self.machines.hub, "link", "set", "node1-eth1", "down")
+        self.runs_on("node2", "p")
