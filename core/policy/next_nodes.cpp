@@ -10,6 +10,7 @@
 #include "cluster/fence_test.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
+#include "cluster/stray_words.hpp"
 #include "cluster/unfit_node.hpp"
 #include "policy/nested_mounts.hpp"
 #include "policy/restarts.hpp"
@@ -188,8 +189,9 @@ std::string against_second_copy(const cluster::state& state, const cluster::comm
         if (alarm == state.alarms.end() || node.status != cluster::node_status::up) continue;
         const bool takes_over =
             start != nullptr && start->node == node.name && copy_of_service_on(state, found->first, id).empty();
-        if (alarm->second.text.ends_with(cluster::stray_blocks_start) || takes_over) continue;
-        return "a start would make a second copy: " + alarm->second.text + ". The node sees that within 30 s";
+        const auto& text = alarm->second.text;
+        if (text.ends_with(cluster::stray_blocks_start) ? !cluster::tells_of_server_too(text) : takes_over) continue;
+        return "a start would make a second copy: " + text + ". The node sees that within 30 s";
     }
     return {};
 }

@@ -9,6 +9,7 @@
 #include <memory>
 #include <utility>
 
+#include "cluster/stray_words.hpp"
 #include "runtime/key_change.hpp"
 #include "runtime/plugin/loader.hpp"
 #include "runtime/store.hpp"
@@ -185,10 +186,15 @@ void machine_watch::look_for_strays(const std::vector<host_address>& here, const
     auto now = stray_parts(config, own, here, mounted);
     auto both = now;
     std::erase_if(both, [this](const auto& item) { return !strays_.contains(item.first); });
+    // Whoever adds the address or the disk by hand has most likely started the server too.
+    for (const auto& [package, words] : now) servers_.suspect(package);
     strays_ = std::move(now);
     ask_about_servers(begun);
-    both.merge(servers_.found());
-    both.insert(copies_.begin(), copies_.end());
+    auto servers = servers_.found();
+    servers.insert(copies_.begin(), copies_.end());
+    for (const auto& [package, words] : servers)
+        if (auto [part, is_alone] = both.emplace(package, words); !is_alone)
+            part->second.append(cluster::and_its_server).append(words) += ')';
     tell({std::move(both)});
     look_for_stray_services(own);
 }

@@ -119,6 +119,11 @@ bool stray_servers::answered(const node::plugin_answer& item) {
     return false;
 }
 
+void stray_servers::suspect(const std::string& package) {
+    for (auto& [instance, item] : servers_)
+        if (item.package == package && !item.is_group) item.looks_left = 0;
+}
+
 void stray_servers::forget(const std::string& package) {
     std::erase_if(servers_, [&package](const auto& item) { return item.second.package == package; });
 }

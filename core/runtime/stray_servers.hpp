@@ -27,6 +27,8 @@ public:
     // The next look() asks only about servers that were never asked about, or were seen once. It does not count as a
     // look for the others.
     void hurry() { hurries_ = true; }
+    // The next look() asks about the servers of this package.
+    void suspect(const std::string& package);
     // True when it is the answer to one of these calls.
     bool answered(const node::plugin_answer& item);
     // The package has been halted here, so what was seen of it before is over.

@@ -142,6 +142,12 @@ class SecondCopies(MachinesCase):
         self.on("node1", "echo '#!/bin/sh' >/opt/job; hactl package halt job")
         self.until("node1", "hactl history", "has a part of package web by itself")
         self.assertIn("A package would be down", self.refused("node1", "hactl node halt node1"))
+        with self.subTest("an address does not hide a server"):
+            self.on("node2", "hactl package halt web; ip address add 10.77.0.100/24 dev eth0")
+            self.until("node1", "hactl history", "node2 has a part of package web by itself")
+            self.on("node2", "setsid nginx >/dev/null 2>&1")
+            self.until("node1", "hactl history", "first stop its server")
+            self.assertIn("second copy", self.refused("node1", "hactl package enable web"))
 
     def test_a_node_that_is_taken_out_of_the_list(self):
         self.form_as_the_readme_says()

@@ -4,6 +4,7 @@
 
 #include "base/disk_words.hpp"
 #include "base/unit_name.hpp"
+#include "cluster/stray_words.hpp"
 #include "cluster/unfit_node.hpp"
 #include "model/relocatable_addresses.hpp"
 #include "node/requests.hpp"
@@ -149,6 +150,9 @@ void conditions::report_of_package(turn& now, const std::string& package, const 
         const bool is_server = said.starts_with("resource ");
         const bool is_disk = !is_server && said.find(stray_mount) != std::string::npos;
         is_outdated = is_copy(said) != is_copy(alarm->second.text) ||
+                      (cluster::tells_of_server_too(said)
+                           ? !cluster::tells_of_server_too(alarm->second.text)
+                           : strays_.complete && cluster::tells_of_server_too(alarm->second.text)) ||
                       is_disk != cluster::tells_of_stray_disk(alarm->second.text) ||
                       (is_server && alarm->second.text.ends_with(cluster::stray_blocks_start));
     }
