@@ -67,10 +67,10 @@ def check_plugin(name, number, line):
     # What an arbitrator may say has to be written once: its plugins do nothing but its I/O.
     also = ("arbitrator/",) if name.startswith("plugins/arbitrator-") else ()
     # So have the rules for the paths, ports and sessions that root may trust, for the names of units, for exit code 2,
-    # and the words about disks and addresses that the cluster acts on.
+    # for the interface of a subnet, and the words about disks and addresses that the cluster acts on.
     also += ("guard/writers.hpp", "guard/own_path.hpp", "machine/", "base/unit_name.hpp", "units/",
              "base/broken_script.hpp", "base/disk_words.hpp", "base/address_words.hpp", "base/su_session.hpp",
-             "base/halt_words.hpp")
+             "base/halt_words.hpp", "base/routed_interface.hpp")
     if hit and "/" in hit.group(1) and not hit.group(1).startswith(("mainstay/", "common/", *also)):
         yield f"{name}:{number}: a plugin includes the SDK, plugins/common and its own folder alone, not {hit.group(1)}"
 
