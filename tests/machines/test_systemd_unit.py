@@ -267,7 +267,7 @@ class SystemdUnit(MachinesCase):
             for name, text in units.items():
                 self.machines.write(node, f"/etc/systemd/system/{name}", text)
         self.machines.write("node1", "/root/db.conf", DB.replace("postgresql@15-main", "farm.target"))
-        self.assertIn("Requisite=nginx.service", self.on("node1", "hactl package add db.conf --wait 100s"))
+        self.add_db_only_without("Requisite=nginx.service", "job.service")
         self.wait_for_the_lock("node2", workers[-1])
         # systemd would load the whole target again for each question about one part.
         self.on("node2", "systemctl log-level debug; hactl cluster check; systemctl log-level info; journalctl --sync")
@@ -308,9 +308,7 @@ class SystemdUnit(MachinesCase):
             for name, text in units.items():
                 self.machines.write(node, f"/etc/systemd/system/{name}", text)
         self.machines.write("node1", "/root/db.conf", DB.replace("postgresql@15-main", "all.target"))
-        added = self.on("node1", "hactl package add db.conf")
-        with self.subTest("a tie of a unit that it requires"):
-            self.assertIn("PartOf=nginx.service", added)
+        self.add_db_only_without("PartOf=nginx.service", "aid.service")
         with self.subTest("the locks"):
             for unit in ("inner", "by-prefix"):
                 self.wait_for_the_lock("node2", unit)
@@ -321,6 +319,12 @@ class SystemdUnit(MachinesCase):
         self.on("node2", "chmod 755 /usr/local/bin/nap")
         self.on("node1", "rm /etc/systemd/system/inner.service; systemctl daemon-reload; hactl node halt node1 --yes")
         self.refused("node1", "pgrep -x 'sleep|nap'")
+
+    def add_db_only_without(self, tie, unit):
+        self.assertIn(tie, self.refused("node1", "hactl package add db.conf"))
+        for node in self.machines.names:
+            self.on(node, f"sed -i /{tie}/d /etc/systemd/system/{unit}; systemctl daemon-reload")
+        self.on("node1", "hactl package add db.conf --wait 100s")
 
     def add_unit(self, unit, files, package=None):
         """A package for the unit, on node1. It is named like the unit, unless a name is given.
