@@ -23,6 +23,7 @@ function(mainstay_plugin name)
   add_library(${name} MODULE ${arg_UNPARSED_ARGUMENTS})
   target_link_libraries(${name} PRIVATE mainstay_sdk ${arg_LINK})
   mainstay_small(${name})
+  target_compile_options(${name} PRIVATE -ffunction-sections -fdata-sections)
   set_target_properties(${name} PROPERTIES PREFIX ""
     CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON
     LIBRARY_OUTPUT_DIRECTORY ${MAINSTAY_PLUGIN_OUTPUT_DIR})

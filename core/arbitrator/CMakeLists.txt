@@ -8,4 +8,5 @@ mainstay_library(arbitrator
   sectors.cpp
   service.cpp
   LINK mainstay_consensus mainstay_secret PkgConfig::SODIUM)
+mainstay_small(mainstay_arbitrator)
 mainstay_program(mainstay-arbitrator main.cpp LINK mainstay_arbitrator COMPONENT arbitrator)

@@ -14,3 +14,4 @@ mainstay_library(plugin
 mainstay_small(mainstay_plugin)
 mainstay_program(mainstay-plugin-host host.cpp host_main.cpp
   LINK mainstay_plugin Threads::Threads)
+mainstay_small(mainstay-plugin-host)
