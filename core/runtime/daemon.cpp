@@ -162,7 +162,8 @@ public:
         if (!machine_->plugin_or_store_trouble().empty()) return machine_->plugin_or_store_trouble();
         if (!machine_->is_store_removed()) return machine_->key_trouble();
         return "the store in " + options_.state_dir +
-               " was removed or emptied, and no new daemon could go on here: reboot this machine";
+               " was removed, replaced or emptied, and no new daemon could go on here: reboot this machine. If several "
+               "nodes say this, first put the original back";
     }
     [[nodiscard]] std::string key_warning() const override {
         auto unfinished = unfinished_key_change(options_.config_dir);

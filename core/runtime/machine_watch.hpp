@@ -77,6 +77,7 @@ private:
     beside process_reader_;
     beside program_reader_;
     beside service_reader_;
+    std::string store_identity_;  // of the file that the daemon has opened. A copy in its place gets none of its writes
     std::uint64_t looks_ = 0;
     int early_looks_ = 0;
     bool reads_programs_ = false;
