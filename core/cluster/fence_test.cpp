@@ -238,6 +238,26 @@ bool has_failed_its_test(const state& now, const std::string& device, node_id ta
            fence.request.reason.starts_with(asked_for);
 }
 
+std::string overtaken_device(const state& now, node_id target) {
+    const auto* fence = confirmed_fence(now, target);
+    const auto at = fence == nullptr ? std::string::npos : fence->request.reason.find(with_device);
+    if (at == std::string::npos) return {};
+    auto name = fence->request.reason.substr(at + with_device.size());
+    if (is_blind(fence->request)) name.erase(name.size() - not_heard.size());
+    return names_device(fence->result, name) ? "" : name;
+}
+
+bool needs_another_test(const state& now, const std::string& device, node_id target) {
+    return has_failed_its_test(now, device, target) || overtaken_device(now, target) == device;
+}
+
+std::string overtaken_text(const state& now, node_id target) {
+    return fmt::format(
+        "fencing device {0} did not confirm in time that {1} is off, so {2} was used too. This verifies neither. "
+        "Check how {0} reports off, then: hactl node fence {1} --device {0}",
+        overtaken_device(now, target), now.node_name(target), now.fences.at(target).result.device);
+}
+
 // The device may have switched another machine. So this one must have booted since. If it had failed before the fence,
 // that boot says something only where the device has switched it on.
 bool has_hit(const state& now, node_id target) {

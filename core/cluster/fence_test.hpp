@@ -46,6 +46,13 @@ void keep_failed_tests(state& now, node_id target);
 // Call this when the last fence has switched the node off.
 void end_failed_tests(state& now, node_id target);
 
+// The last fence of this node was the test of the returned device, but another one has confirmed it, to break a tie.
+// Nobody knows which of them has switched the machine, so it verifies neither. Else this returns empty.
+[[nodiscard]] std::string overtaken_device(const state& now, node_id target);
+[[nodiscard]] std::string overtaken_text(const state& now, node_id target);
+// It has failed its test, or was overtaken in it. The fold must not ask this, because former versions don't.
+[[nodiscard]] bool needs_another_test(const state& now, const std::string& device, node_id target);
+
 // The last fence of this node has shown that the device switches this very machine.
 [[nodiscard]] bool has_hit(const state& now, node_id target);
 

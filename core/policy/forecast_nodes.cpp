@@ -189,7 +189,7 @@ std::vector<const stonith_device*> forecaster::working_level(node_id target, nod
     for (auto& level : levels) {
         bool fails = std::any_of(level.begin(), level.end(), [&](const auto* device) {
             return cluster::fences_in_vain(state_, *device) ||
-                   cluster::has_failed_its_test(state_, device->name, target) ||
+                   cluster::needs_another_test(state_, device->name, target) ||
                    cluster::device_fails(state_, device->name, state_.node_name(from), name);
         });
         if (!fails) return level;

@@ -115,7 +115,7 @@ bool examiner::is_doubted_for_another(const std::string& node) const {
 
 // As far as we know, a remaining node can use the device. A node that can't use it has reported that.
 bool examiner::works_against(const stonith_device& device, node_id target) const {
-    if (has_failed(device) || cluster::has_failed_its_test(state_, device.name, target)) return false;
+    if (has_failed(device) || cluster::needs_another_test(state_, device.name, target)) return false;
     return std::any_of(now_.present.begin(), now_.present.end(), [&](node_id id) {
         if (id == target || (id == now_.self && now_.devices_unseen.contains(device.name))) return false;
         return !cluster::device_fails(state_, device.name, state_.node_name(id), state_.node_name(target));

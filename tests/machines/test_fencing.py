@@ -117,3 +117,20 @@ class Fencing(MachinesCase):
         self.on("node2", "systemctl stop mainstay")
         self.until("node1", "hactl status", "eth0 hears nobody")
         self.assertIn("systemctl start mainstay", self.refused("node1", "hactl node run node2"))
+
+    def test_a_tie_does_not_let_another_device_pass_the_test(self):
+        self.form_as_the_readme_says()
+        for node in self.machines.names:
+            # It is slow, and with /run/mute it never says "off".
+            self.machines.write(node, "/opt/pdu", '#!/bin/sh\n/usr/local/sbin/power "$@"; code=$?\n'
+                                "[ -e /run/mute ] && exit\n[ $2 != off ] || sleep 5\nexit $code\n", 0o755)
+        self.on("node1", "hactl stonith add pdu stonith-exec 'command=/opt/pdu %n %a'; touch /run/mute")
+        test = "hactl node fence node2 --device pdu --yes"
+        self.assertIn("verifies neither", self.refused("node1", test))
+        self.until("node1", "hactl status", "2/2 nodes")
+        status = self.on("node1", "hactl status --json")
+        self.assertIn("verifies neither", status)
+        self.assertIn("node2", json.loads(status)["fencing"]["untested"])
+        self.until("node1", "hactl status", "any one of 2 nodes")
+        self.assertNotIn("bmc", self.on("node1", "rm /run/mute; " + test))
+        self.until("node1", "hactl status --json | tr -d ' \\n'", '"verified_with":["pdu"]')

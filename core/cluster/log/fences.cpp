@@ -217,11 +217,13 @@ verdict done(const waiting& now, const fence_node& asked) {
                       ? "the fencing device says that node " + asked.node +
                             " is off. The node was silent or being stopped before, so this is no test of the device"
                       : "node " + asked.node + " was switched off";
-    if (found->second.status == node_status::fenced) return verdict::done(is_off);
+    auto end = overtaken_device(now.state, id).empty() ? verdict::done(is_off)
+                                                       : verdict::failed(overtaken_text(now.state, id));
+    if (found->second.status == node_status::fenced) return end;
     if (!found->second.fence_asked_by.empty()) return {};
     bool off = fence != now.state.fences.end() && fence->second.done &&
                fence->second.result.outcome == fence_outcome::off_confirmed;
-    if (off) return verdict::done(is_off);
+    if (off) return end;
     if (fence != now.state.fences.end() && fence->second.request.boot.machine < found->second.boot.machine &&
         !fence->second.done)
         return verdict::done("node " + asked.node + " has booted again; hactl history shows what the device says");

@@ -36,7 +36,7 @@ std::string names_of(const std::vector<std::string>& level) {
 
 }  // namespace
 
-void fencer::begin(const cluster::state& state, const cluster::fence_request& request, effects& out) {
+void fencer::begin(const cluster::state& state, const cluster::fence_request& request, effects& out, bool has_time) {
     auto number = next_job_++;
     auto& item = jobs_[number];
     item.request = request;
@@ -47,8 +47,10 @@ void fencer::begin(const cluster::state& state, const cluster::fence_request& re
         return finish(number, fence_outcome::failed, "",
                       cluster::failed_fence_test_text(state, request.node, target) + " Switch it on by hand");
     // A tie is broken with any device that works.
-    auto levels = request.id == 0 ? fence_levels(state.config.cluster, state.node_name(request.node))
-                                  : cluster::levels_to_use(state, request.node);
+    const auto asked = cluster::levels_to_use(state, request.node);
+    auto is_asked = [&asked](const auto& level) { return std::count(asked.begin(), asked.end(), level) > 0; };
+    auto levels = request.id == 0 ? fence_levels(state.config.cluster, state.node_name(request.node)) : asked;
+    if (has_time) std::stable_partition(levels.begin(), levels.end(), is_asked);
     std::string wrong;
     for (const auto& level : levels) {
         std::vector<std::string> names;
@@ -56,7 +58,7 @@ void fencer::begin(const cluster::state& state, const cluster::fence_request& re
         for (const auto* found : level) names.push_back(found->name);
         auto distrusted = std::find_if(names.begin(), names.end(),
                                        [&state](const auto& name) { return cluster::is_distrusted(state, name); });
-        if (distrusted == names.end() || tried) {
+        if (distrusted == names.end() || (tried && is_asked(level))) {
             item.levels.push_back(std::move(names));
         } else {
             wrong = *distrusted;

@@ -31,7 +31,8 @@ public:
     using still_wanted = std::function<bool(const cluster::fence_request&)>;
 
     // A request for us was committed; or, with id 0, a tied candidate's own (R3).
-    void begin(const cluster::state& state, const cluster::fence_request& request, effects& out);
+    // The test of a device may cause a tie. With `has_time` that device goes first, so that no other one ends the test.
+    void begin(const cluster::state& state, const cluster::fence_request& request, effects& out, bool has_time = false);
     // Switches a fenced node on again when the node that fenced it is gone (`fence_action cycle`). It asks the devices
     // that switched the node off.
     void switch_on(const cluster::state& state, node_id target, time_point now, effects& out);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/staying.hpp"
+#include "node/packages/lease.hpp"
 #include "node/peers/hearing.hpp"
 #include "node/peers/own_links.hpp"
 #include "node/replica.hpp"
@@ -11,7 +12,7 @@ namespace mainstay::node {
 
 std::vector<cluster::fence_request> fencing::pursue_ties(turn& now, const conditions& seen) {
     auto fences = ties_.pursue(now, devices_, seen);
-    for (const auto& request : fences) fencer_.begin(now.state, request, now.out);
+    for (const auto& request : fences) fencer_.begin(now.state, request, now.out, lease_is_endless(now));
     return fences;
 }
 

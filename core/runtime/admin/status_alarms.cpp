@@ -88,12 +88,14 @@ private:
     void add_failed_fence_tests(json& alarms) const {
         for (const auto& device : state_.config.cluster.stonith)
             for (const auto& [id, item] : state_.nodes)
-                if (cluster::has_failed_its_test(state_, device.name, id) &&
+                if (cluster::needs_another_test(state_, device.name, id) &&
                     !state_.alarms.contains(cluster::failed_test_alarm(device.name, item.name)) &&
                     !state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::fence_failed, item.name)))
                     alarms.push_back({{"severity", "warning"},
                                       {"since", state_.fences.at(id).confirmed.us},
-                                      {"text", cluster::failed_test_text(device.name, item.name)}});
+                                      {"text", cluster::overtaken_device(state_, id) == device.name
+                                                   ? cluster::overtaken_text(state_, id)
+                                                   : cluster::failed_test_text(device.name, item.name)}});
     }
 
     [[nodiscard]] bool has_subnet_down(node_id id) const {

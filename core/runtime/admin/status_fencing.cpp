@@ -25,7 +25,7 @@ public:
         bool failed = !unfenced_in_tie().empty();
         for (const auto& [target, fence] : state_.fences) {
             if (!fence.done) continue;
-            if (cluster::has_hit(state_, target)) verified.us = std::max(verified.us, fence.confirmed.us);
+            if (is_verified(target)) verified.us = std::max(verified.us, fence.confirmed.us);
             bool bad = fence.result.outcome == cluster::fence_outcome::failed ||
                        fence.result.outcome == cluster::fence_outcome::unknown;
             bad = bad && !(is_fresh() && cluster::failed_by_executor(state_, target));
@@ -79,7 +79,7 @@ public:
         auto seen = core_.devices().all().find(device.name);
         bool newer = seen != core_.devices().all().end() && seen->second.works &&
                      (out["checked_at"].is_null() || seen->second.when.us > out["checked_at"]);
-        if (unfenced_in_tie().contains(id) || cluster::has_failed_its_test(state_, device.name, id)) {
+        if (unfenced_in_tie().contains(id) || cluster::needs_another_test(state_, device.name, id)) {
             out["state"] = "failed";
         } else if (cluster::fences_in_vain(state_, device) || fails_about(device, name)) {
             if (auto from = fails_only_from(device, name); !from.empty() && (newer || out["state"] != "failed"))
@@ -95,6 +95,9 @@ public:
 
 private:
     [[nodiscard]] bool is_fresh() const { return is_led(core_.look(now_)); }
+    [[nodiscard]] bool is_verified(node_id target) const {
+        return cluster::has_hit(state_, target) && cluster::overtaken_device(state_, target).empty();
+    }
 
     // No device could switch these nodes off just now. Without a leader the log can't say so.
     [[nodiscard]] std::set<node_id> unfenced_in_tie() const {
@@ -109,8 +112,7 @@ private:
         std::vector<std::string> names;
         for (const auto& device : state_.config.cluster.stonith)
             if (std::any_of(state_.fences.begin(), state_.fences.end(), [&](const auto& item) {
-                    return cluster::has_hit(state_, item.first) &&
-                           cluster::names_device(item.second.result, device.name);
+                    return is_verified(item.first) && cluster::names_device(item.second.result, device.name);
                 }))
                 names.push_back(device.name);
         return names.size() < state_.config.cluster.stonith.size() ? names : std::vector<std::string>();
@@ -173,7 +175,7 @@ private:
     [[nodiscard]] std::vector<std::string> never_switched() const {
         std::vector<std::string> names;
         for (const auto& [id, item] : state_.nodes)
-            if (!cluster::has_hit(state_, id)) names.push_back(item.name);
+            if (!is_verified(id)) names.push_back(item.name);
         return names;
     }
 
