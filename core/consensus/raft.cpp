@@ -96,11 +96,7 @@ void raft::tick(time_point now) {
     if (now >= stand_at_) {
         stand(true, false, now);
     } else if (role_ != role::follower && now >= resend_at_) {
-        resend_at_ = now + times_.resend;
-        vote_request request{standing_for_, role_ == role::pre_candidate, last_index(), log_.last_term(), now,
-                             transferred_};
-        for (node_id peer : voter_peers())
-            if (!votes_.contains(peer)) send(peer, request);
+        ask_for_votes(now);
     }
 }
 

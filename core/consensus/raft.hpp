@@ -27,11 +27,12 @@ namespace mainstay::consensus {
 
 // All durations > 0. See architecture.md section 4.
 struct timing {
-    duration member_timeout;  // T
-    duration rank_step;       // each node in line waits this much longer than the one before it stands for election
-    duration resend;          // an unanswered append or vote request is repeated after this
-    duration tie_patience;    // how long a voter leaves a tie to a candidate that is before it in line
-    MAINSTAY_FIELDS(member_timeout, rank_step, resend, tie_patience)
+    duration member_timeout;    // T
+    duration rank_step;         // each node in line waits this much longer than the one before it stands for election
+    duration resend;            // an unanswered append or vote request is repeated after this
+    duration tie_patience;      // how long a voter leaves a tie to a candidate that is before it in line
+    duration narrow_resend{1};  // a serial cable needs this long for a request and its answer
+    MAINSTAY_FIELDS(member_timeout, rank_step, resend, tie_patience, narrow_resend)
 };
 
 // What a beat says about consensus.
@@ -208,6 +209,7 @@ private:
     // raft_election.cpp
     void become_follower(const mainstay::term& term, node_id leader, time_point now);
     void stand(bool pre, bool transfer, time_point now);
+    void ask_for_votes(time_point now);
     void count_votes(time_point now);
     void lead(bool limited, std::optional<death_proof> proof, bool by_certificate, time_point now);
     void append_tie_set(std::optional<death_proof> proof, bool by_certificate, time_point now);

@@ -40,6 +40,8 @@ std::int64_t raft::rank() const {
 // two candidates that collide once do not collide for ever.
 duration raft::patience() {
     auto wait = times_.member_timeout + rank() * times_.rank_step;
+    // A new term would throw away the votes that wait in the queue of a serial cable.
+    if (role_ == role::candidate && !narrow_.empty()) wait += times_.member_timeout;
     if (failed_tries_ > 0) {
         auto span = (times_.member_timeout / 2 * std::min(failed_tries_, 4U)).count();
         wait +=
@@ -132,7 +134,6 @@ void raft::stand(bool pre, bool transfer, time_point now) {
     progress_.clear();
     leader_ = node_id{};
     limited_ = false;
-    resend_at_ = now + times_.resend;
     if (pre) {
         role_ = role::pre_candidate;
         votes_[self_.node] = {self_.store, settled_};
@@ -143,9 +144,18 @@ void raft::stand(bool pre, bool transfer, time_point now) {
         note_write();
     }
     rearm(now);
-    vote_request request{standing_for_, pre, last_index(), log_.last_term(), now, transfer};
-    for (node_id peer : voter_peers()) send(peer, request);
+    ask_for_votes(now);
     if (pre) count_votes(now);
+}
+
+// Quick repetitions would fill the queue of a serial cable. Then each answer would come after the candidate has given
+// up, and no election would ever end.
+void raft::ask_for_votes(time_point now) {
+    resend_at_ = now + (narrow_.empty() ? times_.resend : std::max(times_.resend, times_.narrow_resend));
+    vote_request request{standing_for_, role_ == role::pre_candidate, last_index(), log_.last_term(), now,
+                         transferred_};
+    for (node_id peer : voter_peers())
+        if (!votes_.contains(peer)) send(peer, request);
 }
 
 // R2 and R3: every active set needs its majority, or exactly half of it and a tie-break.

@@ -98,6 +98,7 @@ void raft::replicate(node_id to, time_point now) {
     std::size_t size = 0;
     bool narrow = is_narrow(to);
     bool again = narrow && known.large >= known.next && known.large_from == known.next;
+    if (again && now < known.large_until) return;  // the last copy is still on its way
     for (auto i = known.next; i <= (again ? known.large : last_index()); i.value += 1) {
         const auto& item = at(i);
         auto room = narrow ? narrow_bytes_max : append_bytes_max;
@@ -115,6 +116,7 @@ void raft::replicate(node_id to, time_point now) {
         if (!again) known.large_commit = commit_;
         known.large = last;
         known.large_from = known.next;
+        known.large_until = now + times_.narrow_resend;
         request.sent = known.large_first;
         request.commit = known.large_commit;
         return send_now(to, std::move(request));
@@ -252,7 +254,7 @@ void raft::handle(node_id from, const append_answer& answer, time_point now) {
     if (answer.ok && answer.match >= known.large) known.large_until = time_point::min();
     if (!answer.ok) {
         // A later request has overtaken a large entry that is still on its way.
-        if (now < known.large_until && answer.match < known.large) return;
+        if (now < known.large_until && answer.match < known.large && !is_narrow(from)) return;
         known.next = log_index{std::max(known.match.value + 1, std::min(answer.match, last_index()).value + 1)};
         replicate(from, now);
         return;

@@ -42,7 +42,8 @@ wall_time node_clock::wall_clock_of(node_id other) const {
 }
 
 consensus::timing node_clock::of_raft() const {
-    return {times.member_timeout, times.rank_step, std::max(pace(), duration{20'000}), times.tie_break_timeout};
+    return {times.member_timeout, times.rank_step, std::max(pace(), duration{20'000}), times.tie_break_timeout,
+            times.round_trip / 2};
 }
 
 }  // namespace mainstay::node

@@ -45,9 +45,23 @@ void links::worker::put(link& on, const std::string& peer, send_kind kind, const
     for (auto end : ends_of(on, peer)) put(on, end, kind, sealed);
 }
 
+// A network that works in both directions brings the beats of the other end, and its answers to our pings.
+bool links::worker::has_room(link& slow, const std::string& to, std::size_t size) const {
+    const auto& other_end = slow.names.front() == name ? slow.names.back() : slow.names.front();
+    if ((!to.empty() && to != other_end) || size > slow.transport.mtu()) return true;  // this puts no load on it
+    const auto now = boot_now();
+    const bool is_copy = std::any_of(list.begin(), list.end(), [&](const auto& on) {
+        const auto peer = on->peers.find(other_end);
+        return !on->slow && peer != on->peers.end() && peer->second.unanswered <= 1 &&
+               peer->second.beat >= now - node::line_load::beats_missed * beat_period;
+    });
+    return slow.load.admits(now, slow.transport.frame_time(size), is_copy);
+}
+
 void links::worker::everywhere(const std::string& to, frame_kind frame, bytes body) {
     auto sealed = sealing.seal(frame, std::move(body), to);
     for (auto& item : list) {
+        if (item->slow && frame == frame_kind::data && !has_room(*item, to, short_form(sealed).size())) continue;
         if (to.empty()) {
             put(*item, plugin::heartbeat_link::all_peers, send_kind::log, sealed);
         } else {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "model/links_in_use.hpp"
+#include "node/peers/line_load.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/link_share.hpp"
 #include "runtime/links.hpp"
@@ -84,6 +85,7 @@ struct links::link {
     bool dead = false;
     time_point rests_until = time_point::min();
     link_share share;
+    node::line_load load;  // of a slow link
     time_point in_vain_since = time_point{};
     int in_vain = 0;  // it woke the thread so often since then, and gave nothing
     bool told_in_vain = false;
@@ -137,6 +139,7 @@ struct links::worker {
     static std::vector<std::uint32_t> ends_of(const link& on, const std::string& peer);
     static void give(link& on, std::uint32_t peer, send_kind kind, const bytes& datagram);
     static void put(link& on, std::uint32_t peer, send_kind kind, const bytes& sealed);
+    [[nodiscard]] bool has_room(link& slow, const std::string& to, std::size_t size) const;
     void everywhere(const std::string& to, frame_kind frame, bytes body);
     void greet_on_fast_links(const std::string& to, const bytes& datagram);
     void beats_every(duration period, time_point now);

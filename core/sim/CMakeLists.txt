@@ -1,6 +1,7 @@
 mainstay_library(sim
   actors.cpp
   answers.cpp
+  cable.cpp
   certifier.cpp
   changes.cpp
   checks.cpp

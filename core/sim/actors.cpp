@@ -18,7 +18,8 @@ void world::perform(machine& where, node::output item) {
 
 // ---- network -----------------------------------------------------------------------------------------
 
-void world::transmit(machine& from, machine& to, const bytes& data) {
+void world::transmit(machine& from, machine& to, const bytes& data, bool is_beat) {
+    if (!cables_.empty()) send_by_cable(from, to, data, is_beat);
     if (from.links_down || to.links_down || (!cuts_.empty() && cuts_.contains({from.name, to.name}))) {
         count("fault_cut_datagram");
         return;
@@ -65,7 +66,7 @@ void world::note_hearing(machine& where, const machine& from) {
 void world::act(machine& where, const node::send& item) {
     for (auto& [name, other] : machines_) {
         if (name == where.name || (!item.to.empty() && item.to != name)) continue;
-        transmit(where, *other, item.data);
+        transmit(where, *other, item.data, false);
     }
 }
 
@@ -99,7 +100,7 @@ void world::send_beat(machine& where) {
     bool to_all = !audience || machines_.size() <= limits::all_hear_all;
     for (auto& [name, other] : machines_)
         if (name != where.name && (to_all || std::count(audience->begin(), audience->end(), name) > 0))
-            transmit(where, *other, data);
+            transmit(where, *other, data, true);
 }
 
 // ---- disk --------------------------------------------------------------------------------------------

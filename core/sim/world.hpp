@@ -16,6 +16,7 @@
 
 #include "consensus/arbiter.hpp"
 #include "node/node.hpp"
+#include "sim/cable.hpp"
 #include "sim/dice.hpp"
 
 namespace mainstay::sim {
@@ -86,6 +87,8 @@ public:
     // A virtual machine that is paused or moved: nothing of it runs, and its clock does not count the time.
     void pause_guest(const std::string& name, duration how_long);
     void cut(const std::string& from, const std::string& to, bool cut);  // one way
+    // The last heartbeat link of the configuration is a serial cable between these two. cut() leaves it alone.
+    void lay_cable(const std::string& one, const std::string& other);
     // The datagrams of this node wait in a queue, and each receiver gets the oldest one at every `pace`.
     void hold_back(const std::string& from, duration pace);
     void let_through(const std::string& from);  // all that waits, at once
@@ -261,7 +264,9 @@ private:
     void guard_checks(machine& where, std::uint64_t life);
     void look_at_lease(machine& where);
     void guest_goes_on(machine& where, duration paused);
-    void transmit(machine& from, machine& to, const bytes& data);
+    void transmit(machine& from, machine& to, const bytes& data, bool is_beat);
+    void send_by_cable(machine& from, machine& to, const bytes& data, bool is_beat);
+    void send_next_frame(machine& from, machine& to);
     void pass_one(const std::string& from, duration pace);
     void process_ends(machine& where, request_id request, std::int32_t code, bool timed_out);
     void keep(machine& where, const node::store& item);  // the write has reached the disk
@@ -300,6 +305,7 @@ private:
     std::uint64_t order_ = 0;
     duration now_{0};
     std::set<std::pair<std::string, std::string>> cuts_;
+    std::map<std::pair<std::string, std::string>, cable> cables_;                // by sender and receiver
     std::map<std::string, std::map<std::string, std::deque<bytes>>> held_back_;  // by sender and receiver
     std::map<std::pair<const machine*, const machine*>, bool> ways_;   // a cache: does a heartbeat link lead there?
     std::map<std::uint64_t, bytes> snapshots_;                         // the state after an entry, the same everywhere

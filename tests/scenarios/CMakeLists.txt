@@ -1,4 +1,5 @@
 add_executable(test_scenarios
+  cable_test.cpp
   forecast.cpp
   interpreter.cpp
   scenarios_test.cpp)

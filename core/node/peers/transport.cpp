@@ -314,7 +314,9 @@ bool asks_in_vain(const view& now, node_id from, const consensus::message& said)
     if (!std::holds_alternative<consensus::vote_request>(said) || known == nullptr) return false;
     auto echoed = now.heard.echoed(from, now.self.id, now.self.boot);
     bool told = echoed != time_point::min() && known->has_told(now.at, now.times.member_timeout / 2);
-    return told && now.at - echoed > now.times.member_timeout / 2;
+    // Over a serial cable, an echo may be older than T/2 although no beat is lost.
+    const auto half = now.times.member_timeout / 2;
+    return told && now.at - echoed > (is_narrow_within(now, from, half) ? 2 * half : half);
 }
 
 // A node that a majority hears gets its messages relayed, and is not fenced (D5). A relay is one hop. It carries only
