@@ -153,7 +153,7 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     bool dead = gone_again && !mutated(mutation::dead_server_runs);
     if (!now.maintained && (dead || is_broken_for_long(now, *held, seen.broken))) {
         const bool is_address = !address_of(now.config, held->what).empty();
-        if (is_address && dead && put_back(*held)) return std::nullopt;
+        if (is_address && dead && put_back(now, *held)) return std::nullopt;
         auto what = name + (dead ? " is gone" : " runs and does not work");
         if (!is_address && restart(now, *held, what + (answer.text.empty() ? "" : ": " + answer.text), busy, out))
             return std::nullopt;
@@ -190,8 +190,10 @@ bool health::seen_part::is_news(const char* event, const std::string& text, time
 
 // A network manager removes the addresses that it does not know at each of its restarts. That is no reason to halt a
 // server. False if the address goes again and again.
-bool health::put_back(held_part& held) {
-    constexpr std::uint32_t times_max = 3;
+bool health::put_back(const situation& now, held_part& held) {
+    std::uint32_t times_max = 3;
+    if (held.what.kind == part_kind::resource)
+        times_max = std::max(times_max, now.config.resource_restart.value_or(UINT32_MAX));
     constexpr duration calm_time{120'000'000};
     auto& seen = seen_[name_of(held.what)];
     if (looked_at_ >= std::exchange(seen.put_back, looked_at_) + calm_time) seen.restarts = 0;

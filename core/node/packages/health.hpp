@@ -86,7 +86,7 @@ private:
     bool awaits_look_at_needed(const situation& now, const held_part& held);
     [[nodiscard]] repair earlier_repair(const situation& now, const held_part& held);
     [[nodiscard]] bool is_unsteady_for_long(const seen_part& seen) const;
-    bool put_back(held_part& held);
+    bool put_back(const situation& now, held_part& held);
 
     std::map<request_id, std::string> looks_;  // calls of `status` under way, and their parts
     std::map<std::string, seen_part> seen_;

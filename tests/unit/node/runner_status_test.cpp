@@ -89,6 +89,23 @@ TEST_CASE("an address is put back, unless it goes again and again") {
     CHECK(lab.news() == words{"service_failed"});
 }
 
+TEST_CASE("an address resource is put back as often as resource_restart allows") {
+    auto config = web_package();
+    config.resources[0].plugin = "relocatable-ip";
+    config.resources[0].params = {{"address", "10.77.0.101"}};
+    config.resource_restart = 5;
+    status_lab lab(config);
+    lab.up();
+    for (int loss = 1; loss <= 6; ++loss) {
+        for (int look = 0; look < 2; ++look) lab.look_with("status nginx", call_outcome::not_running);
+        if (loss == 6) break;
+        CHECK(lab.answer("prepare nginx", call_outcome::ok) == words{"start nginx"});
+        lab.answer("start nginx", call_outcome::ok);
+        CHECK(lab.told().starts_with("address_put_back"));
+    }
+    CHECK(lab.news() == words{"service_failed"});
+}
+
 TEST_CASE("a single not_running does not fail the package") {
     status_lab lab;
     lab.up();
