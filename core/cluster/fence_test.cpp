@@ -197,8 +197,12 @@ bool failed_by_executor(const state& now, node_id target) {
 
 bool was_test_of_another(const state& now, const std::string& device, node_id target) {
     auto found = now.fences.find(target);
-    return found != now.fences.end() && found->second.request.reason.find(with_device) != std::string::npos &&
-           !found->second.result.device.empty() && !names_device(found->second.result, device);
+    if (found == now.fences.end() || found->second.request.reason.find(with_device) == std::string::npos) return false;
+    // The result names no device if the executor went down in the test.
+    if (found->second.result.device.empty())
+        return !is_blind(found->second.request) &&
+               !found->second.request.reason.ends_with(actor_with_device("", device));
+    return !names_device(found->second.result, device);
 }
 
 std::string failed_test_alarm(const std::string& device, const std::string& node) {

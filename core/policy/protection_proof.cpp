@@ -140,14 +140,15 @@ bool examiner::can_switch_off(const std::string& name) const {
     bool failing = tried != state_.fences.end() && tried->second.done &&
                    tried->second.result.outcome != cluster::fence_outcome::off_confirmed &&
                    tried->second.result.outcome != cluster::fence_outcome::cancelled;
-    if (failing && !cluster::failed_by_executor(state_, id) && !seen_since(name, tried->second.confirmed)) return false;
+    failing = failing && !cluster::failed_by_executor(state_, id) && !seen_since(name, tried->second.confirmed);
     auto levels = fence_levels(cluster, name);
     return std::any_of(levels.begin(), levels.end(), [&](const auto& level) {
         return std::none_of(level.begin(), level.end(), [&](const auto* device) {
             auto goes_with_it = [&](const auto& other) {
                 return other.name == without_.stonith && have_one_host(other, *device, name);
             };
-            return without_.takes(*device, without_.stonith) ||
+            return (failing && !cluster::was_test_of_another(state_, device->name, id)) ||
+                   without_.takes(*device, without_.stonith) ||
                    std::any_of(cluster.stonith.begin(), cluster.stonith.end(), goes_with_it) ||
                    !works_against(*device, id);
         });

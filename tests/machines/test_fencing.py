@@ -134,3 +134,18 @@ class Fencing(MachinesCase):
         self.until("node1", "hactl status", "any one of 2 nodes")
         self.assertNotIn("bmc", self.on("node1", "rm /run/mute; " + test))
         self.until("node1", "hactl status --json | tr -d ' \\n'", '"verified_with":["pdu"]')
+
+    def test_a_verified_bmc_is_used_when_the_test_of_a_swapped_device_hits_the_wrong_node(self):
+        self.form_as_the_readme_says()
+        for node in self.machines.names:
+            self.machines.write(node, "/opt/pdu",
+                                "#!/bin/sh\nexec /usr/local/sbin/power $(echo $1 | tr 12 21) $2\n", 0o755)
+        self.on("node1", "hactl stonith add pdu stonith-exec 'command=/opt/pdu %n %a'")
+        self.on("node2", "hactl node fence node1 --device bmc --yes")
+        self.until("node2", "hactl status", "any one of 2 nodes")
+        self.on("node2", "hactl package move web node1; touch /run/same-boot")
+        self.on("node1", "hactl node fence node2 --device pdu --yes", check=False)
+        self.until("node2", "hactl status --json", "Fencing device pdu fences nobody")
+        self.runs_on("node2")
+        self.until("node2", "hactl status", "any one of 2 nodes")
+        self.assertNotIn("bmc fences nobody", self.on("node2", "test -e /run/same-boot && hactl status --json"))

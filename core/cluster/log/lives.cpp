@@ -76,6 +76,7 @@ bool runs_something(const state& current, node_id node) {
 }
 
 void apply_voters(state& current, const consensus::voter_set& body, log_index index, applied& outcome) {
+    if (body.proof) fail_fence_test_of(current, body.proof->node, body.when);
     if (body.proof) note_tie_fence(current, body);
     if (body.proof)
         proven_dead(current, outcome, body.proof->node, body.proof->boot, proof_kind::fenced,
@@ -121,11 +122,11 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
             if (names_device(fence->second.result, device.name))
                 for (const auto& about : {node.name, std::string()})
                     current.alarms.erase(wrong_device_alarm(device.name, about));
+    if (new_machine) fail_fence_test_of(current, body.node, body.when);
     // Nobody was left to carry out an administrator's fence. It must not strike now, long after he has asked.
     for (auto& [id, other] : current.nodes)
         if (id != body.node && other.status == node_status::up && !is_another_up(current, id))
             other.fence_asked_by.clear();
-    if (new_machine) fail_fence_test_of(current, body.node, body.when);
     if (new_machine) doubt_fences_side_by_side(current, body.node);
     bool first = !node.boot;
     node.boot = body.boot;

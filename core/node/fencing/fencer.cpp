@@ -34,6 +34,19 @@ std::string names_of(const std::vector<std::string>& level) {
     return text;
 }
 
+// The executor went down in its test of the target, so the tested devices would hit the target now. Another device may
+// have the same mistake, unless it was seen to switch the executor off.
+bool is_safe_after_test(const cluster::state& state, const std::vector<const stonith_device*>& level, node_id executor,
+                        node_id target) {
+    const auto tested = cluster::levels_to_use(state, target);
+    return cluster::has_hit(state, executor) && cluster::overtaken_device(state, executor).empty() &&
+           std::all_of(level.begin(), level.end(), [&](const auto* device) {
+               auto has_it = [device](const auto& other) { return std::count(other.begin(), other.end(), device) > 0; };
+               return cluster::names_device(state.fences.at(executor).result, device->name) &&
+                      std::none_of(tested.begin(), tested.end(), has_it);
+           });
+}
+
 }  // namespace
 
 void fencer::begin(const cluster::state& state, const cluster::fence_request& request, effects& out, bool has_time) {
@@ -43,14 +56,18 @@ void fencer::begin(const cluster::state& state, const cluster::fence_request& re
     // A fence that an administrator asks for is still made: the administrator watches which machine goes off.
     auto victim = state.nodes.find(request.node);
     bool tried = victim != state.nodes.end() && !victim->second.fence_asked_by.empty();
-    if (auto target = cluster::fence_test_of(state, request.node); target && !tried)
-        return finish(number, fence_outcome::failed, "",
-                      cluster::failed_fence_test_text(state, request.node, target) + " Switch it on by hand");
     // A tie is broken with any device that works.
     const auto asked = cluster::levels_to_use(state, request.node);
     auto is_asked = [&asked](const auto& level) { return std::count(asked.begin(), asked.end(), level) > 0; };
     auto levels = request.id == 0 ? fence_levels(state.config.cluster, state.node_name(request.node)) : asked;
     if (has_time) std::stable_partition(levels.begin(), levels.end(), is_asked);
+    if (auto target = cluster::fence_test_of(state, request.node); target && !tried) {
+        std::erase_if(levels,
+                      [&](const auto& level) { return !is_safe_after_test(state, level, request.node, target); });
+        if (levels.empty())
+            return finish(number, fence_outcome::failed, "",
+                          cluster::failed_fence_test_text(state, request.node, target) + " Switch it on by hand");
+    }
     std::string wrong;
     for (const auto& level : levels) {
         std::vector<std::string> names;
