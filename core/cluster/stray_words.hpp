@@ -3,6 +3,8 @@
 
 #include <string>
 
+#include "cluster/unfit_node.hpp"
+
 namespace mainstay::cluster {
 
 // Stands between the words about the address or disk, and those about the server.
@@ -10,6 +12,18 @@ inline constexpr const char* and_its_server = " (but first stop its server: ";
 
 [[nodiscard]] inline bool tells_of_server_too(const std::string& alarm) {
     return alarm.find(and_its_server) != std::string::npos;
+}
+
+[[nodiscard]] inline bool tells_of_stray_server(const std::string& alarm) {
+    return !alarm.ends_with(stray_blocks_start) || tells_of_server_too(alarm);
+}
+
+// Follows the alarm of a node that is not up.
+[[nodiscard]] inline std::string stray_as_last_heard(const std::string& node) {
+    return ". That was the last report of " + node +
+           ". It counts until Mainstay runs there again. If the machine is off: "
+           "hactl cluster run --certify-down " +
+           node;
 }
 
 }  // namespace mainstay::cluster

@@ -186,12 +186,14 @@ std::string against_second_copy(const cluster::state& state, const cluster::comm
     if (found == state.packages.end() || found->second.active()) return {};
     for (const auto& [id, node] : state.nodes) {
         auto alarm = state.alarms.find(found->first + ' ' + cluster::stray_event + ' ' + node.name);
-        if (alarm == state.alarms.end() || node.status != cluster::node_status::up) continue;
-        const bool takes_over =
-            start != nullptr && start->node == node.name && copy_of_service_on(state, found->first, id).empty();
+        if (alarm == state.alarms.end()) continue;
+        const bool is_up = node.status == cluster::node_status::up;
+        const bool takes_over = is_up && start != nullptr && start->node == node.name &&
+                                copy_of_service_on(state, found->first, id).empty();
         const auto& text = alarm->second.text;
         if (text.ends_with(cluster::stray_blocks_start) ? !cluster::tells_of_server_too(text) : takes_over) continue;
-        return "a start would make a second copy: " + text + ". The node sees that within 30 s";
+        return "a start would make a second copy: " + text +
+               (is_up ? ". The node sees that within 30 s" : cluster::stray_as_last_heard(node.name));
     }
     return {};
 }

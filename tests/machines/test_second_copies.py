@@ -148,6 +148,13 @@ class SecondCopies(MachinesCase):
             self.on("node2", "setsid nginx >/dev/null 2>&1")
             self.until("node1", "hactl history", "first stop its server")
             self.assertIn("second copy", self.refused("node1", "hactl package enable web"))
+        with self.subTest("the server is not forgotten when Mainstay stops there"):
+            self.on("node2", "systemctl stop mainstay")
+            self.until("node1", "hactl status --json", "the last report of node2")
+            self.assertIn("second copy", self.refused("node1", "hactl package enable web"))
+            self.machines.cut_power("node2")
+            self.on("node1", "hactl cluster run --certify-down node2")
+            self.assertNotIn("first stop its server", self.on("node1", "hactl status --json"))
 
     def test_a_node_that_is_taken_out_of_the_list(self):
         self.form_as_the_readme_says()

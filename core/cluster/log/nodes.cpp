@@ -7,6 +7,7 @@
 #include "cluster/log/fold.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
+#include "cluster/stray_words.hpp"
 #include "cluster/unfit_node.hpp"
 
 namespace mainstay::cluster {
@@ -123,11 +124,15 @@ void apply(fold& at, const node_lost& body) {
     node->status = node_status::lost;
     node->status_by = at.by(body.reason);
     for (auto& [source, nodes] : at.state.blind) nodes.erase(body.node);
-    // A machine that is not heard may still have its disks mounted.
-    auto disks = at.state.alarms;
-    std::erase_if(disks, [](const auto& item) { return !tells_of_stray_disk(item.second.text); });
+    // A machine that is not heard may still have its disks mounted, and its servers running.
+    auto strays = at.state.alarms;
+    std::erase_if(strays, [&](const auto& item) {
+        const auto& text = item.second.text;
+        return !item.first.ends_with(stray_alarm("", node->name)) ||
+               (!tells_of_stray_disk(text) && !tells_of_stray_server(text));
+    });
     forget_words_of(at.state, node->name);
-    at.state.alarms.merge(disks);
+    at.state.alarms.merge(strays);
     touch_packages_of(at, body.node);
     if (!has_left(at.state, body.node)) fail_fence_test_of(at.state, body.node, at.entry.when);
     // A failed halt was to be tried again. The node may have left before it heard of that, with the parts still up.

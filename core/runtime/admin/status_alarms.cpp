@@ -6,6 +6,7 @@
 #include "cluster/fence_test.hpp"
 #include "cluster/silent_subnet.hpp"
 #include "cluster/staying.hpp"
+#include "cluster/stray_words.hpp"
 #include "cluster/unfit_node.hpp"
 #include "runtime/admin/standing.hpp"
 #include "runtime/admin/status_hints.hpp"
@@ -31,7 +32,7 @@ public:
             if (is_of_the_absent(subject) || subject.ends_with(" package_down")) continue;
             alarms.push_back({{"severity", cluster::is_critical(subject, item) ? "critical" : "warning"},
                               {"since", item.since.us},
-                              {"text", item.text + either_end(subject)}});
+                              {"text", item.text + either_end(subject) + as_last_heard(subject)}});
             for (const auto& device : state_.config.cluster.stonith)
                 if (cluster::is_wrong_device_alarm(subject, device.name)) alarms.back()["wrong_device"] = device.name;
         }
@@ -108,6 +109,13 @@ private:
     [[nodiscard]] const char* either_end(const std::string& alarm) const {
         bool is_link = alarm.find(cluster::link_alarm("", "")) != std::string::npos;
         return is_link && cluster::nodes_up(state_) == 2 ? ". With two nodes, the fault may be at either end" : "";
+    }
+
+    [[nodiscard]] std::string as_last_heard(const std::string& alarm) const {
+        for (const auto& [id, node] : state_.nodes)
+            if (node.status != node_status::up && alarm.ends_with(cluster::stray_alarm("", node.name)))
+                return cluster::stray_as_last_heard(node.name);
+        return {};
     }
 
     void add_unreached_packages(json& alarms) const {
