@@ -14,15 +14,9 @@ std::string value_among(const std::vector<parameter>& params, std::string_view n
     return {};
 }
 
-std::string interface_named_for(const plugin_instance& resource, const std::string& node) {
-    const auto own = resource.node_params.find(node);
-    auto name = own == resource.node_params.end() ? "" : value_among(own->second, "interface");
-    return name.empty() ? value_among(resource.params, "interface") : name;
-}
-
 std::string subnet_of_clients(const cluster_config& cluster, const package_config& package,
                               const plugin_instance& resource) {
-    const auto parsed = parse_subnet(value_among(resource.params, "subnet"));
+    const auto parsed = parse_subnet(subnet_named_by(resource));
     if (!parsed) return {};
     auto own = to_string(network_of(*parsed));
     auto is_everywhere = [&](const std::string& subnet) {
@@ -40,6 +34,14 @@ std::string subnet_of_clients(const cluster_config& cluster, const package_confi
 }
 
 }  // namespace
+
+std::string interface_named_for(const plugin_instance& resource, const std::string& node) {
+    const auto own = resource.node_params.find(node);
+    auto name = own == resource.node_params.end() ? "" : value_among(own->second, "interface");
+    return name.empty() ? value_among(resource.params, "interface") : name;
+}
+
+std::string subnet_named_by(const plugin_instance& resource) { return value_among(resource.params, "subnet"); }
 
 std::vector<relocatable_address> relocatable_addresses(const cluster_config& cluster, const package_config& package) {
     std::vector<relocatable_address> all;

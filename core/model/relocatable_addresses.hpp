@@ -22,6 +22,10 @@ struct relocatable_address {
 [[nodiscard]] std::vector<relocatable_address> relocatable_addresses(const cluster_config& cluster,
                                                                      const package_config& package);
 
+// The parameters of such a resource; empty if not given.
+[[nodiscard]] std::string interface_named_for(const plugin_instance& resource, const std::string& node);
+[[nodiscard]] std::string subnet_named_by(const plugin_instance& resource);
+
 // The address of a part of either kind; else empty.
 [[nodiscard]] std::string address_of(const package_config& package, const part& item);
 

@@ -8,6 +8,7 @@
 #include "model/address.hpp"
 #include "model/mount_path.hpp"
 #include "model/parts.hpp"
+#include "model/relocatable_addresses.hpp"
 #include "model/rules/check.hpp"
 #include "model/rules/programs.hpp"
 #include "model/rules/root_commands.hpp"
@@ -100,14 +101,43 @@ void check_owner(const package_config& package, const std::string& text, const s
               "an address that nobody else has");
 }
 
+// The address brings a route for its whole subnet. On the wrong interface, that cuts the node off.
+void check_address_resource(const cluster_config& cluster, const package_config& package,
+                            const plugin_instance& resource, problems& found) {
+    const auto plain = parse_address(address_of(resource));
+    const auto subnet = parse_subnet(subnet_named_by(resource));
+    if (!plain || !subnet || subnet->prefix >= (plain->v6 ? 127U : 31U)) return;
+    if (contains(*subnet, *plain) && is_reserved_in(*subnet, *plain))
+        add_error(found, resource.where, "resource_param", to_string(*plain) + " names the subnet, not a host in it",
+                  "an address inside " + to_string(*subnet));
+    for (const auto& node : cluster.nodes)
+        for (const auto& text : cluster.subnets) {
+            const auto own = parse_subnet(text);
+            const auto* usual = interface_on(node, text);
+            const auto named = interface_named_for(resource, node.name);
+            if (!package.may_run_on(node.name) || !own || usual == nullptr || named.empty() || named == usual->name)
+                continue;
+            const bool is_inside = contains(*own, subnet->network);
+            const auto words = "on " + named + ", " + to_string(*subnet) + " takes traffic for " + text +
+                               " away from " + usual->name + ". That may cut " + node.name + " off";
+            if (named == "lo" && (is_inside || contains(*subnet, own->network)))
+                return add_error(found, resource.where, "resource_param", words,
+                                 "another interface, or a subnet of this one address");
+            if (is_inside && subnet->prefix > own->prefix)
+                return add_warning(found, resource.where, "resource_param", words);
+        }
+}
+
 void check_package_addresses(const configuration& config, const package_config& package, address_book& book,
                              problems& found) {
     for (const auto& address : package.addresses) {
         check_subnet_of(config.cluster, package, address, found);
         check_owner(package, address.address, address.where, "ip_address", book, found);
     }
-    for (const auto& resource : package.resources)
+    for (const auto& resource : package.resources) {
         check_owner(package, address_of(resource), resource.where, "resource_plugin", book, found);
+        check_address_resource(config.cluster, package, resource, found);
+    }
 }
 
 void check_script(const package_config& package, const std::string& path, const char* keyword, problems& found) {
