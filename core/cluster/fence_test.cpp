@@ -70,6 +70,36 @@ bool has_hit_wrong_machine(const state& now, const std::string& device) {
     });
 }
 
+// A new name does not correct a device. Returns its former name, if it was wrong about this node; or empty.
+std::string distrusted_as(const state& now, const stonith_device& wanted, const std::string& node) {
+    const auto& devices = now.config.cluster.stonith;
+    if (!wanted.covers(node) ||
+        std::any_of(devices.begin(), devices.end(), [&wanted](const auto& item) { return item.name == wanted.name; }))
+        return {};
+    auto target_of = [&node](stonith_device device) {
+        device.node_params.try_emplace(node);
+        return settings_for(device, node);
+    };
+    for (const auto& former : devices)
+        if (now.alarms.contains(wrong_device_alarm(former.name, node)) && former.plugin == wanted.plugin &&
+            target_of(former) == target_of(wanted))
+            return former.name;
+    return {};
+}
+
+std::string renamed_text(const state& now, const std::string& former, const std::string& device,
+                         const std::string& node) {
+    const auto& said = now.alarms.at(wrong_device_alarm(former, node)).text;
+    // against_swapped_test() needs that first sentence.
+    const auto fault = said.starts_with(these_settings)
+                           ? said.substr(0, said.find(". "))
+                           : fmt::format("{} has the settings with which {} was wrong about {}", device, former, node);
+    return fmt::format(
+        "{0}. So fencing device {1} fences nobody by itself until you correct them (hactl edit), or test them "
+        "(hactl node fence {2} --device {1}). That test may switch another machine off",
+        fault, device, node);
+}
+
 // The node that has the lines now which `wanted` gives to `node`, and that gets other ones; or empty.
 std::string former_holder(const state& now, const stonith_device& wanted, const std::string& node) {
     const auto settings = settings_for(wanted, node);
@@ -103,6 +133,11 @@ std::string command_to_test(const state& now, const std::string& device, const s
 
 std::vector<swapped_target> swapped_targets(const state& now, const cluster_config& wanted) {
     std::vector<swapped_target> found;
+    for (const auto& device : wanted.stonith)
+        for (const auto& node : wanted.nodes)
+            if (const auto former = distrusted_as(now, device, node.name); !former.empty())
+                found.push_back(
+                    {device.name, node.name, device.where, renamed_text(now, former, device.name, node.name)});
     for (const auto& device : wanted.stonith)
         for (const auto& [node, own] : device.node_params) {
             const auto settings = settings_for(device, node);

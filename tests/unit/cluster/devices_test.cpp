@@ -90,6 +90,15 @@ TEST_CASE_METHOD(device_lab, "the correction of cables that were swapped after a
     CHECK_FALSE(cluster::is_distrusted(state, "strip"));
 }
 
+TEST_CASE_METHOD(device_lab, "a new name does not correct a device that has switched the wrong machine") {
+    const bool is_corrected = GENERATE(false, true);
+    state.alarms[cluster::wrong_device_alarm("strip", "n3")] = {"it said that n3 is off, and it was not", {}};
+    auto text = with_outlets("1", is_corrected ? "4" : "3");
+    configure(text.replace(text.find("stonith_name strip"), 18, "stonith_name pdu"));
+    CHECK_FALSE(cluster::is_distrusted(state, "strip"));
+    CHECK(cluster::is_distrusted(state, "pdu") != is_corrected);
+}
+
 TEST_CASE_METHOD(device_lab, "two failovers side by side verify no outlet, because the two may be swapped") {
     fail_over_from(n1);
     fail_over_from(n3);
