@@ -101,10 +101,19 @@ std::string forecaster::fail_link(const link_fails& item) {
     out_.happenings.back() = item.link.empty() ? "all heartbeat links of node " + name + " fail"
                                                : "heartbeat link " + item.link + " of node " + name + " fails";
     if (!alive(item.node)) return "node " + name + " is not in the cluster";
+    const bool is_alone = std::none_of(state_.nodes.begin(), state_.nodes.end(), [&](const auto& other) {
+        return other.first != item.node && alive(other.first);
+    });
     std::string left;
     for (const auto& link : effective_links(state_.config.cluster)) {
         bool here = link.nodes.empty() || std::count(link.nodes.begin(), link.nodes.end(), name) > 0;
         if (here && (item.link.empty() || link.name == item.link)) links_gone_[item.node].insert(link.name);
+        // A link that is down at all its other ends leads nowhere.
+        auto has_it = [&](const auto& other) {
+            return other.first != item.node && alive(other.first) && !links_gone_[other.first].contains(link.name) &&
+                   (link.nodes.empty() || std::count(link.nodes.begin(), link.nodes.end(), other.second.name) > 0);
+        };
+        here = here && (is_alone || std::any_of(state_.nodes.begin(), state_.nodes.end(), has_it));
         if (here && !links_gone_[item.node].contains(link.name)) left += (left.empty() ? "" : ", ") + link.name;
     }
     if (!item.link.empty() && !links_gone_[item.node].contains(item.link))

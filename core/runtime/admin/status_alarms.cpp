@@ -99,10 +99,13 @@ private:
                                                    : cluster::failed_test_text(device.name, item.name)}});
     }
 
-    [[nodiscard]] bool has_subnet_down(node_id id) const {
-        auto seen = state_.subnets.find(id);
-        return seen != state_.subnets.end() &&
-               std::any_of(seen->second.begin(), seen->second.end(), [](const auto& item) { return !item.second.up; });
+    [[nodiscard]] bool has_subnet_down(const package_config& config, node_id id) const {
+        const auto seen = state_.subnets.find(id);
+        if (seen == state_.subnets.end()) return false;
+        return std::any_of(config.monitored_subnets.begin(), config.monitored_subnets.end(), [&seen](const auto& item) {
+            const auto found = seen->second.find(item.subnet);
+            return found != seen->second.end() && !found->second.up;
+        });
     }
 
     // The node that hears nothing raises the alarm about a link. But the other one may be unable to send.
@@ -124,11 +127,14 @@ private:
             auto item = state_.packages.find(config.name);
             if (item == state_.packages.end() || item->second.phase != package_phase::running) continue;
             std::string link;
-            for (const auto& [id, node] : state_.nodes)
-                if (link.empty() &&
-                    (id == item->second.owner || (cluster::nodes_up(state_) == 2 && !has_subnet_down(id))))
-                    link = cluster::silent_link_of(state_, config, id);
-            if (link.empty()) continue;
+            bool is_fault_of_other = false;  // of two nodes, both hear nothing if one has lost its carrier
+            for (const auto& [id, node] : state_.nodes) {
+                const bool is_other = id != item->second.owner;
+                if (is_other && (cluster::nodes_up(state_) != 2 || node.status != node_status::up)) continue;
+                is_fault_of_other = is_fault_of_other || (is_other && has_subnet_down(config, id));
+                if (link.empty()) link = cluster::silent_link_of(state_, config, id);
+            }
+            if (link.empty() || is_fault_of_other) continue;
             alarms.push_back(
                 {{"severity", "warning"},
                  {"since", nullptr},

@@ -108,6 +108,8 @@ TEST_CASE("a link that is down already counts when another one fails") {
     CHECK(timeline(lab.see({fails})).find("node n2 is heard over eth1 alone") != std::string::npos);
     lab.from.links_gone[n2] = {"eth1"};
     CHECK(timeline(lab.see({fails})).find("node n2 is heard no more") != std::string::npos);
+    lab.from.links_gone = {{n1, {"eth1"}}, {n3, {"eth1"}}};  // it is down at the other ends
+    CHECK(timeline(lab.see({fails})).find("node n2 is heard no more") != std::string::npos);
 }
 
 TEST_CASE("a refusal is that of the command itself") {
