@@ -28,6 +28,7 @@ mainstay_library(node
   lead/members.cpp
   lead/notices.cpp
   lead/on_its_way.cpp
+  lead/second_chance.cpp
   packages/conditions.cpp
   packages/exit_text.cpp
   packages/health.cpp

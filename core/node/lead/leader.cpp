@@ -7,6 +7,7 @@
 #include "base/text.hpp"
 #include "cluster/staying.hpp"
 #include "node/lead/members.hpp"
+#include "node/lead/second_chance.hpp"
 #include "node/packages/lease.hpp"
 #include "node/peers/audience.hpp"
 #include "node/peers/hearing.hpp"
@@ -104,6 +105,7 @@ void leader::lead(turn& now, arbitrators& arbiters, fencing& fences, stall_watch
     raise_feature_level(now);
     stalls.report(now);
     decide(now, stalls);
+    give_second_chances(now);
     tend_members(now, arbiters, acknowledges_since_);
     switch_on_again(now, fences);
     auto has_asked = [&](node_id id) {
