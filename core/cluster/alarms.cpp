@@ -26,6 +26,7 @@ constexpr std::array alarm_rows{
     alarm_row{alarm_kind::maintenance_overdue, "", " maintenance_overdue", alarm_about::package, urgency::warning},
     alarm_row{alarm_kind::failed_start, "failed start of ", "", alarm_about::other, urgency::warning},
     alarm_row{alarm_kind::fence_failed, "fence ", "", alarm_about::node, urgency::critical},
+    alarm_row{alarm_kind::fence_given_up, "fence_given_up ", "", alarm_about::node, urgency::warning},
     alarm_row{alarm_kind::failed_test, "failed test of ", "", alarm_about::other, urgency::warning},
     alarm_row{alarm_kind::lived_on, "lived_on ", "", alarm_about::node, urgency::critical},
     alarm_row{alarm_kind::power_on_failed, "power_on_failed ", "", alarm_about::node, urgency::warning},

@@ -17,6 +17,7 @@ enum class alarm_kind : std::uint8_t {
     maintenance_overdue,
     failed_start,
     fence_failed,
+    fence_given_up,
     failed_test,
     lived_on,
     power_on_failed,

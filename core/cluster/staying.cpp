@@ -36,10 +36,14 @@ std::ptrdiff_t nodes_up(const state& now) {
                          [](const auto& item) { return item.second.status == node_status::up; });
 }
 
+bool may_still_lose_power(const state& now, node_id node) {
+    return !now.alarms.empty() && now.alarms.contains(subject_of(alarm_kind::fence_given_up, now.node_name(node)));
+}
+
 bool awaits_its_fence(const state& now, node_id node) {
     auto found = now.nodes.find(node);
     return found != now.nodes.end() && found->second.status == node_status::up &&
-           (!found->second.fence_asked_by.empty() || now.being_fenced(node));
+           (!found->second.fence_asked_by.empty() || now.being_fenced(node) || may_still_lose_power(now, node));
 }
 
 stay stay_of(const state& now, node_id node) {

@@ -21,9 +21,8 @@ inline constexpr const char* and_its_server = " (but first stop its server: ";
 // Follows the alarm of a node that is not up.
 [[nodiscard]] inline std::string stray_as_last_heard(const std::string& node) {
     return ". That was the last report of " + node +
-           ". It counts until Mainstay runs there again. If the machine is off: "
-           "hactl cluster run --certify-down " +
-           node;
+           ". It counts until Mainstay runs there again. Else: hactl node fence " + node +
+           ", or if it is off: hactl cluster run --certify-down " + node;
 }
 
 }  // namespace mainstay::cluster

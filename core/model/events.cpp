@@ -49,7 +49,11 @@ constexpr std::array kinds{
                "half of the voters were not heard, and a node failed to switch one of them off"},
     event_kind{"tie_fence_late", severity::warning,
                "a node was switched off to break a tie, but the tie had already ended when the device finished"},
-    event_kind{"fence_cancelled", severity::warning, "a node was not switched off: it was heard again"},
+    event_kind{"fence_cancelled", severity::warning,
+               "a fence was ended without a result, because the node was heard again"},
+    event_kind{"fence_given_up", severity::alarm,
+               "a fence was cancelled, but its device was asked already and may still switch the node off. For 15 s "
+               "the node gets no move and no failback"},
     event_kind{"fencing_device_fails", severity::alarm, "a node has asked a fencing device for a status, and got none"},
     event_kind{"fence_limit", severity::alarm, "too many nodes were switched off in a short time, so fencing pauses"},
     event_kind{"powered_on", severity::info, "a fencing device has switched a node on again"},

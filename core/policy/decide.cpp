@@ -37,6 +37,7 @@ public:
         power();
         for (const auto& [id, node] : state_.nodes) fence(id, node);
         tell_of_fence_limit();
+        for (const auto& [id, node] : state_.nodes) end_fear_of_late_fence(id, node);
         for (const auto& [name, pin] : state_.pins) end_pin(name, pin);
         for (auto& value : values_to_take_back(state_)) add(std::move(value));
         if (brake()) return std::move(out_);
@@ -159,6 +160,21 @@ private:
         if (pause && (stands || fence_held_back_)) at(seen_.now + *pause);
         if (stands && !pause) add(cluster::cluster_event{seen_.self, "", "fence_limit", "info", {}});
         if (!stands && fence_held_back_) add(cluster::cluster_event{seen_.self, "", "fence_limit", "alarm", {}});
+    }
+
+    // This is shorter than the time for which the stop of another node waits.
+    void end_fear_of_late_fence(node_id id, const cluster::node_state& node) {
+        constexpr duration patience{15'000'000};
+        if (!cluster::may_still_lose_power(state_, id)) return;
+        const auto since = state_.alarms.at(cluster::subject_of(cluster::alarm_kind::fence_given_up, node.name)).since;
+        const auto left = patience - duration{seen_.wall.us - since.us};
+        // A time far in the future is from a clock that was wrong.
+        if (left.count() > 0 && left <= 2 * patience) return at(seen_.now + left);
+        add(cluster::cluster_event{seen_.self,
+                                   "",
+                                   "fence_given_up",
+                                   "info",
+                                   {{"target", node.name}, {"said", "the wait for its cancelled fence is over"}}});
     }
 
     [[nodiscard]] bool executor_lives(const cluster::fence_request& request) const {

@@ -144,12 +144,19 @@ bool may_move_others(const cluster::command_body& asked) {
            std::holds_alternative<cluster::package_start_asked>(asked);
 }
 
+std::string words_of_coming_fence(const cluster::state& state, node_id node) {
+    return "node " + state.node_name(node) +
+           (cluster::may_still_lose_power(state, node)
+                ? " may still be switched off by a fence that was cancelled. Try again in 15 s"
+                : " is about to be fenced");
+}
+
 std::string against_unable_node(const cluster::state& state, const cluster::package_move& move) {
     auto found = state.packages.find(move.package);
     if (found == state.packages.end() || !found->second.active()) return {};
     auto owner = found->second.owner;
     auto node = move.node.empty() ? plan(state).without(owner).find(move.package)->where : state.find_node(move.node);
-    if (cluster::awaits_its_fence(state, node)) return "node " + state.node_name(node) + " is about to be fenced";
+    if (cluster::awaits_its_fence(state, node)) return words_of_coming_fence(state, node);
     if (auto script = cluster::why_halt_fails(state, move.package); node != owner && !script.empty())
         return script + ". The halt would fail, and the package could start nowhere";
     if (node != owner && cluster::gets_no_log(state, node))
@@ -211,7 +218,9 @@ std::string against_running_beside_strays(const cluster::state& state) {
 // A detached node breaks no tie, and it can't let go of a package in the middle of a step.
 std::string against_detaching_now(const cluster::state& state, const cluster::node_detach& asked) {
     for (const auto& [id, node] : state.nodes)
-        if (cluster::awaits_its_fence(state, id)) return "node " + node.name + " is about to be fenced";
+        // An upgrade needs the detach, and a leader of an earlier build never ends the wait for a cancelled fence.
+        if (cluster::awaits_its_fence(state, id) && (!node.fence_asked_by.empty() || state.being_fenced(id)))
+            return words_of_coming_fence(state, id);
     for (const auto& [name, item] : state.packages)
         if ((asked.node.empty() || state.node_name(item.owner) == asked.node) &&
             !cluster::parts_warned_of(state, name, "change_takes_long").empty())

@@ -482,6 +482,7 @@ bool plan::may_fail_back(std::size_t index) const {
     if (item.pinned != nullptr || strays(item, item.of->list.front())) return false;
     if (!cluster::silent_link_of(*state_, *item.config, item.of->list.front()).empty()) return false;
     if (cluster::gets_no_log(*state_, item.of->list.front())) return false;
+    if (cluster::may_still_lose_power(*state_, item.of->list.front())) return false;
     // A package that serves is not halted for a start that is known to fail, or at the cost of another package.
     if (item.here && item.here != item.of->list.front() &&
         (is_likely_to_fail_on(*state_, item.name(), item.of->list.front()) ||

@@ -148,6 +148,14 @@ void fencing::tell_of_device(turn& now, const std::string& device, const std::st
 
 void fencing::collect_results(turn& now) {
     for (auto& news : fencer_.take_news()) {
+        if (news.device_was_asked && now.state.nodes.contains(news.node))
+            now.submit(cluster::cluster_event{
+                now.self.id,
+                "",
+                "fence_given_up",
+                "alarm",
+                {{"target", now.state.node_name(news.node)},
+                 {"said", "its fence was cancelled, but the device may still switch it off in the next seconds"}}});
         if (news.result.id == 0 && !news.power_on) {
             // A device that has failed is asked for its status anew.
             bool failed = news.result.outcome != cluster::fence_outcome::cancelled &&
