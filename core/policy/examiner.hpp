@@ -79,6 +79,7 @@ private:
     [[nodiscard]] std::string why_not_without(const std::string& name, const std::vector<plugin_instance>& all) const;
     [[nodiscard]] std::vector<plugin_instance> counting(std::vector<plugin_instance> links) const;
     [[nodiscard]] std::string why_waits_without_carrier(node_id node) const;
+    [[nodiscard]] bool loses_the_tie(const std::set<node_id>& part, const std::vector<plugin_instance>& links) const;
     [[nodiscard]] std::string why_split(const std::vector<plugin_instance>& links) const;
 
     const cluster::state& state_;

@@ -1,6 +1,7 @@
 // After a fault, would the nodes still hear each other?
 #include <algorithm>
 
+#include "cluster/tie_preference.hpp"
 #include "model/timing.hpp"
 #include "policy/examiner.hpp"
 
@@ -93,6 +94,19 @@ std::string examiner::why_waits_without_carrier(node_id node) const {
     return {};
 }
 
+// Both halves could break the tie, and the other one need not wait.
+bool examiner::loses_the_tie(const std::set<node_id>& part, const std::vector<plugin_instance>& links) const {
+    auto rest = now_.present;
+    std::erase_if(rest, [&part](node_id id) { return part.contains(id); });
+    if (rest.empty() || !without_.network_switch.empty() || reached_from(*rest.begin(), links, rest) != rest)
+        return false;
+    std::vector<node_id> ours;
+    std::vector<node_id> theirs;
+    for (node_id id : now_.voters) (part.contains(id) ? ours : theirs).push_back(id);
+    return why_no_quorum(part).empty() && why_no_quorum(rest).empty() &&
+           cluster::preferred_in_tie(state_, theirs, ours);
+}
+
 // Returns why no group of nodes could go on with only these links; empty = one group can.
 std::string examiner::why_split(const std::vector<plugin_instance>& links) const {
     std::string why;
@@ -102,6 +116,7 @@ std::string examiner::why_split(const std::vector<plugin_instance>& links) const
         auto part = reached_from(node, links, now_.present);
         seen.insert(part.begin(), part.end());
         if (part == now_.present && without_.network_switch.empty()) return {};
+        if (loses_the_tie(part, links)) continue;
         auto found = why_not_with(part);
         if (found.empty() && part.size() == 1) found = why_waits_without_carrier(node);
         if (found.empty()) return {};

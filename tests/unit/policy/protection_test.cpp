@@ -675,3 +675,15 @@ TEST_CASE("a package on another node that needs a lost one has to be able to sta
     REQUIRE(s.lab.say(cluster::package_switching{"app", GENERATE("", "n3"), false}).accepted);
     CHECK_THAT(s.told(), Catch::StartsWith("n1: app would be halted too, and stay down\nn2 ok\n"));
 }
+
+TEST_CASE("the loss of the last link is judged by the half that wins the tie") {
+    situation s(text(two_strips) + "package_name bound\n  node_name n2\n  run_script /bin/true\n");
+    s.gone(n3);
+    s.now.voters = {n1, n2};
+    s.now.tie = cluster_config::tie::proof;
+    s.now.heard_on["eth1"].erase(n2);
+    s.lab.run("bound", n2);
+    for (auto& [name, item] : s.lab.state.packages)
+        if (name != "bound") item.owner = n1;
+    CHECK_THAT(s.told(), Catch::Contains("eth0: the only one that joins the nodes: bound has nowhere to go"));
+}
