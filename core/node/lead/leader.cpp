@@ -105,7 +105,11 @@ void leader::lead(turn& now, arbitrators& arbiters, fencing& fences, stall_watch
     raise_feature_level(now);
     stalls.report(now);
     decide(now, stalls);
-    give_second_chances(now);
+    if (now.at >= next_chances_) {
+        constexpr duration period{1'000'000};  // it may have to plan all packages
+        next_chances_ = now.at + period;
+        give_second_chances(now);
+    }
     tend_members(now, arbiters, acknowledges_since_);
     switch_on_again(now, fences);
     auto has_asked = [&](node_id id) {

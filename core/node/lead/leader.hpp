@@ -37,7 +37,7 @@ public:
     void fence_ended(const view& now, const cluster::fence_result& result);
 
     MAINSTAY_FIELDS(term_, accepted_, boots_proposed_, fence_tries_, fence_again_, fence_asked_at_, on_again_,
-                    acknowledged_at_, acknowledges_since_, look_again_)
+                    acknowledged_at_, acknowledges_since_, look_again_, next_chances_)
 
 private:
     void take_over(turn& now);
@@ -57,6 +57,7 @@ private:
     std::map<node_id, time_point> acknowledged_at_;
     time_point acknowledges_since_ = never;  // without a break
     time_point look_again_ = never;
+    time_point next_chances_ = time_point::min();
     std::optional<nothing_to_decide> decided_;  // derived
     policy::planner planner_;                   // derived
 };

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <set>
 
-#include "base/disk_words.hpp"
 #include "cluster/alarms.hpp"
 #include "node/replica.hpp"
 #include "node/requests.hpp"
@@ -15,7 +14,7 @@ namespace mainstay::node {
 namespace {
 
 // The history may show the trouble of the needed package this long before and after the failure of its client.
-constexpr std::chrono::seconds trouble_before{30};
+constexpr std::chrono::seconds trouble_before{60};
 constexpr std::chrono::minutes trouble_after{5};
 constexpr std::chrono::seconds time_to_recover{5};
 // A server may be restarted twice a minute for ever. A client that is really broken must come to rest all the same.
@@ -45,11 +44,15 @@ bool tells_of_outage(const happened& item) {
            item.event == "address_put_back";
 }
 
-// The flag that a mounted disk has set keeps all other nodes from mounting it too.
-bool may_be_for_lack_of_server(const std::string& reason) {
-    return reason.starts_with(to_string(cluster::report::service_failed)) ||
-           (reason.starts_with(to_string(cluster::report::start_exit_2)) &&
-            reason.find(mounted_outside) == std::string::npos);
+// A guess must not cost another package its place.
+bool is_harmless(const cluster::state& state, const cluster::package_switching& enable) {
+    // Whether it would take a package along shows only when that one has its place.
+    for (const auto& link : state.find_package(enable.package)->dependencies)
+        if (const auto needed = state.packages.find(link.package);
+            link.up && link.location == dependency_config::place::same_node && needed != state.packages.end() &&
+            needed->second.phase != cluster::package_phase::running)
+            return false;
+    return policy::against_sending(state, enable).empty() && policy::side_effects(state, enable).empty();
 }
 
 // Returns the needed package whose trouble explains this failure; or empty.
@@ -87,10 +90,12 @@ void give_second_chances(turn& now) {
             continue;
         for (const auto& [id, off] : item.node_off) {
             const auto node = now.state.node_name(id);
-            if (!config.may_run_on(node) || !may_be_for_lack_of_server(off.reason)) continue;
+            // A failed start keeps its flag, because it may show a fault of that node.
+            if (!config.may_run_on(node) || !off.reason.starts_with(to_string(cluster::report::service_failed)))
+                continue;
             const auto needed = excuse_of(now, config, node, off.when);
             const cluster::package_switching enable{name, node, true};
-            if (!needed.empty() && policy::against_sending(now.state, enable).empty())
+            if (!needed.empty() && is_harmless(now.state, enable))
                 now.ask.submit(now, enable, std::string(now.self.name).append(because_of).append(needed));
         }
     }
