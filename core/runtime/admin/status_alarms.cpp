@@ -115,6 +115,8 @@ private:
     }
 
     [[nodiscard]] std::string as_last_heard(const std::string& alarm) const {
+        if (alarm.starts_with(cluster::subject_of(cluster::alarm_kind::notifier_fails)))
+            return ". That was its last try. A repair shows at its next event, or when you change the notifier";
         for (const auto& [id, node] : state_.nodes)
             if (node.status != node_status::up && alarm.ends_with(cluster::stray_alarm("", node.name)))
                 return cluster::stray_as_last_heard(node.name);
