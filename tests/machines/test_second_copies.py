@@ -153,7 +153,7 @@ class SecondCopies(MachinesCase):
             self.until("node1", "hactl status --json", "the last report of node2")
             self.assertIn("second copy", self.refused("node1", "hactl package enable web"))
             self.machines.cut_power("node2")
-            self.on("node1", "hactl cluster run --certify-down node2")
+            self.on("node1", "echo node2 | hactl cluster run --certify-down node2")
             self.assertNotIn("first stop its server", self.on("node1", "hactl status --json"))
 
     def test_a_node_that_is_taken_out_of_the_list(self):
