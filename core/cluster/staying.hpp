@@ -30,7 +30,7 @@ enum class stay : std::uint8_t {
 // Only decisions may depend on this, not the outcome of other entries: an earlier build does not note it.
 void note_that_it_stops(state& now, node_id node, boot_id life);
 [[nodiscard]] std::ptrdiff_t nodes_up(const state& now);
-// A fence was cancelled a moment ago, but its device may have got the command.
+// A fence has ended without a result a moment ago, but its device may have got the command.
 [[nodiscard]] bool may_still_lose_power(const state& now, node_id node);
 // The node is up, but a fence of it is asked for or under way, or may still arrive.
 [[nodiscard]] bool awaits_its_fence(const state& now, node_id node);

@@ -52,8 +52,8 @@ constexpr std::array kinds{
     event_kind{"fence_cancelled", severity::warning,
                "a fence was ended without a result, because the node was heard again"},
     event_kind{"fence_given_up", severity::alarm,
-               "a fence was cancelled, but its device was asked already and may still switch the node off. For 15 s "
-               "the node gets no move and no failback"},
+               "a fence has ended without a result, and its device may still switch the node off. For 15 s the node "
+               "gets no move or failback, and a failover avoids it where that is easy"},
     event_kind{"fencing_device_fails", severity::alarm, "a node has asked a fencing device for a status, and got none"},
     event_kind{"fence_limit", severity::alarm, "too many nodes were switched off in a short time, so fencing pauses"},
     event_kind{"powered_on", severity::info, "a fencing device has switched a node on again"},

@@ -24,6 +24,9 @@ using cluster::package_state;
 
 namespace {
 
+// This is shorter than the time for which the stop of another node waits.
+constexpr duration late_fence_time{15'000'000};
+
 class decider {
 public:
     decider(planner& with, const cluster::state& state, const view& seen)
@@ -67,6 +70,7 @@ private:
             add(cluster::node_lost{id, node.boot,
                                    deaf ? "it is heard and hears nobody" : "not heard for member_timeout"});
         } else if (node.status == node_status::lost && is_set(seen_.heard_again, id)) {
+            warn_of_unknown_fence(id, node);
             add(cluster::node_back{id, node.boot});
         } else if (node.status == node_status::fenced && is_set(seen_.heard_dead, id)) {
             add(cluster::proof_broken{id, node.boot});
@@ -162,19 +166,33 @@ private:
         if (!stands && fence_held_back_) add(cluster::cluster_event{seen_.self, "", "fence_limit", "alarm", {}});
     }
 
-    // This is shorter than the time for which the stop of another node waits.
+    // The device has run out of time, but it may have got the command. An executor that cancels a fence says that
+    // itself.
+    void warn_of_unknown_fence(node_id id, const cluster::node_state& node) {
+        const auto fence = state_.fences.find(id);
+        if (fence != state_.fences.end() && fence->second.done &&
+            fence->second.result.outcome == cluster::fence_outcome::unknown &&
+            duration{seen_.wall.us - fence->second.confirmed.us} < late_fence_time)
+            add(cluster::cluster_event{
+                seen_.self,
+                "",
+                "fence_given_up",
+                "alarm",
+                {{"target", node.name},
+                 {"said", "its fence had no result, and the device may still switch it off in the next seconds"}}});
+    }
+
     void end_fear_of_late_fence(node_id id, const cluster::node_state& node) {
-        constexpr duration patience{15'000'000};
         if (!cluster::may_still_lose_power(state_, id)) return;
         const auto since = state_.alarms.at(cluster::subject_of(cluster::alarm_kind::fence_given_up, node.name)).since;
-        const auto left = patience - duration{seen_.wall.us - since.us};
+        const auto left = late_fence_time - duration{seen_.wall.us - since.us};
         // A time far in the future is from a clock that was wrong.
-        if (left.count() > 0 && left <= 2 * patience) return at(seen_.now + left);
+        if (left.count() > 0 && left <= 2 * late_fence_time) return at(seen_.now + left);
         add(cluster::cluster_event{seen_.self,
                                    "",
                                    "fence_given_up",
                                    "info",
-                                   {{"target", node.name}, {"said", "the wait for its cancelled fence is over"}}});
+                                   {{"target", node.name}, {"said", "the wait for a late fence is over"}}});
     }
 
     [[nodiscard]] bool executor_lives(const cluster::fence_request& request) const {
@@ -405,19 +423,34 @@ private:
         auto dead = when(seen_.dead_after, item.now->owner, time_point::min());
         if (item.now->proof == cluster::proof_kind::fenced && dead > seen_.now) return at(dead);
         if (auto off = when(seen_.dead_after, item.where, time_point::min()); off > seen_.now) return at(off);
-        if (!state_.being_fenced(item.where)) {
-            (void)start_on(item, item.where, plan_->reason(item));
-            return;
-        }
         // A device is still switching that node off, though the node has booted meanwhile: a package that starts there
-        // would lose its power. It starts on another node if nothing has to make room for it, else it waits. The plan
-        // does not know of this place, so nothing else starts in the same turn.
-        if (starts_ > 0) return;
+        // would lose its power. If a fence has only ended without a result, the risk is not worth a wait.
+        const bool goes_off = state_.being_fenced(item.where);
+        if (goes_off || should_avoid_late_fence(item)) {
+            if (starts_ > 0 || start_elsewhere(item, goes_off) || goes_off) return;
+        }
+        (void)start_on(item, item.where, plan_->reason(item));
+    }
+
+    // A package that others need stays with the plan, because they may not be able to follow it.
+    [[nodiscard]] bool should_avoid_late_fence(const subject& item) const {
+        return cluster::may_still_lose_power(state_, item.where) && !item.now->wish.to_run() &&
+               item.of->dependents.empty();
+    }
+
+    // Only if nothing has to make room for it. The plan does not know of this place, so nothing else starts in the same
+    // turn.
+    bool start_elsewhere(const subject& item, bool goes_off) {
         auto without = plan_->without(item.where);
         const auto* other = without.find(item.name());
-        if (other->where && may_send(item, other->where) && !cluster::gets_no_log(state_, other->where))
-            detours_ = start_on(item, other->where,
-                                state_.node_name(item.where) + ", where it should be, is just being switched off");
+        if (!other->where || !may_send(item, other->where) || cluster::gets_no_log(state_, other->where)) return false;
+        if (!goes_off && (cluster::awaits_its_fence(state_, other->where) || other->where == item.now->owner ||
+                          cluster::is_unfit(state_, item.name(), other->where)))
+            return false;
+        detours_ = start_on(item, other->where,
+                            state_.node_name(item.where) + ", where it should be, " +
+                                (goes_off ? "is just being switched off" : "may still be switched off"));
+        return detours_;
     }
 
     [[nodiscard]] bool is_met_only_on_unheard_node(const need& link, node_id node) const {

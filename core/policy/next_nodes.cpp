@@ -147,7 +147,7 @@ bool may_move_others(const cluster::command_body& asked) {
 std::string words_of_coming_fence(const cluster::state& state, node_id node) {
     return "node " + state.node_name(node) +
            (cluster::may_still_lose_power(state, node)
-                ? " may still be switched off by a fence that was cancelled. Try again in 15 s"
+                ? " may still be switched off by a fence that had no result. Try again in 15 s"
                 : " is about to be fenced");
 }
 
@@ -215,12 +215,19 @@ std::string against_running_beside_strays(const cluster::state& state) {
     return {};
 }
 
+// If two nodes went off together, the rest might have no quorum.
+std::string against_fencing(const cluster::state& state, const std::string& target) {
+    const auto found = state.nodes.find(state.find_node(target));
+    if (found != state.nodes.end() && found->second.status == cluster::node_status::up)
+        for (const auto& [id, node] : state.nodes)
+            if (id != found->first && cluster::may_still_lose_power(state, id)) return words_of_coming_fence(state, id);
+    return cluster::against_swapped_test(state, target);
+}
+
 // A detached node breaks no tie, and it can't let go of a package in the middle of a step.
 std::string against_detaching_now(const cluster::state& state, const cluster::node_detach& asked) {
     for (const auto& [id, node] : state.nodes)
-        // An upgrade needs the detach, and a leader of an earlier build never ends the wait for a cancelled fence.
-        if (cluster::awaits_its_fence(state, id) && (!node.fence_asked_by.empty() || state.being_fenced(id)))
-            return words_of_coming_fence(state, id);
+        if (cluster::awaits_its_fence(state, id)) return words_of_coming_fence(state, id);
     for (const auto& [name, item] : state.packages)
         if ((asked.node.empty() || state.node_name(item.owner) == asked.node) &&
             !cluster::parts_warned_of(state, name, "change_takes_long").empty())
@@ -395,8 +402,7 @@ std::string against_sending(const cluster::state& state, const cluster::command_
         return against_running_beside_strays(state);
     if (const auto* detach = std::get_if<cluster::node_detach>(&asked)) return against_detaching_now(state, *detach);
     if (const auto* work = std::get_if<cluster::package_maintenance>(&asked)) return against_letting_go(state, *work);
-    if (const auto* fence = std::get_if<cluster::fence_node>(&asked))
-        return cluster::against_swapped_test(state, fence->node);
+    if (const auto* fence = std::get_if<cluster::fence_node>(&asked)) return against_fencing(state, fence->node);
     const auto* move = std::get_if<cluster::package_move>(&asked);
     for (auto* against : {against_moving, against_harming_others})
         if (auto wrong = move == nullptr ? std::string() : against(state, *move); !wrong.empty()) return wrong;
