@@ -124,6 +124,25 @@ void warn_of_exchanged_lines(const state& now, const stonith_device& device, pro
                             node, other, command_to_test(now, device.name, node)));
 }
 
+// An old file may bring back an address that has failed its test. Only the last fence is remembered, so this can't
+// tell.
+void warn_of_lost_test(const state& now, const stonith_device& device, problems& found) {
+    for (auto former : now.config.cluster.stonith) {
+        if (former.name != device.name || is_distrusted(now, device.name)) continue;
+        former.params = device.params;
+        for (const auto& [node, own] : device.node_params)
+            if (const auto id = now.find_node(node); !own.empty() && has_hit(now, id) &&
+                                                     names_device(now.fences.at(id).result, device.name) &&
+                                                     settings_for(former, node) != settings_for(device, node))
+                checking::add_warning(
+                    found, own.front().where, "stonith_node_param",
+                    fmt::format("this replaces the settings that were seen to switch {} off. Is the file an old one? "
+                                "With a wrong "
+                                "address or outlet, packages can run twice. If the change is right, test it: {}",
+                                node, command_to_test(now, device.name, node)));
+    }
+}
+
 }  // namespace
 
 std::string command_to_test(const state& now, const std::string& device, const std::string& node) {
@@ -162,6 +181,8 @@ problems against_swapped_targets(const state& now, const cluster_config& wanted)
         checking::add_warning(found, item.where, "stonith_node_param", std::move(item.text));
     if (!found.empty()) return found;
     for (const auto& device : wanted.stonith) warn_of_exchanged_lines(now, device, found);
+    if (!found.empty()) return found;
+    for (const auto& device : wanted.stonith) warn_of_lost_test(now, device, found);
     return found;
 }
 

@@ -34,7 +34,7 @@ constexpr std::array foreign_words{
     foreign_word{"package log", "history --package PACKAGE"},
     foreign_word{"package run", "package start"},
     foreign_word{"package stop", "package halt"},
-    foreign_word{"package restart", "package halt, then hactl package enable"},
+    foreign_word{"package restart", "package halt, then hactl package start, then hactl package enable"},
     foreign_word{"package edit", "edit PACKAGE"},
     foreign_word{"cluster edit", "edit"},
     foreign_word{"stonith remove", "edit"},

@@ -69,6 +69,13 @@ TEST_CASE_METHOD(device_lab, "outlets that change places get a warning, also if 
     CHECK(warnings("7", "8").empty());
     REQUIRE(warnings("3", "1").size() == 2);
     CHECK_THAT(to_text(warnings("3", "1").front()), Catch::Contains("a fence of n1 will switch n3 off"));
+    SECTION("so does any other outlet in the place of a verified one") {
+        fail_over_from(n1);
+        boot(n1, {2, 2});
+        CHECK(warnings("1", "8").empty());
+        REQUIRE(warnings("7", "3").size() == 1);
+        CHECK_THAT(to_text(warnings("7", "3").front()), Catch::Contains("Is the file an old one?"));
+    }
 }
 
 TEST_CASE_METHOD(device_lab, "a wrong correction of swapped settings raises the alarm again") {
