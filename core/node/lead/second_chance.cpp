@@ -46,19 +46,20 @@ bool tells_of_outage(const happened& item) {
 
 // A guess must not cost another package its place.
 bool is_harmless(const cluster::state& state, const cluster::package_switching& enable) {
-    // Whether it would take a package along shows only when that one has its place.
-    for (const auto& link : state.find_package(enable.package)->dependencies)
-        if (const auto needed = state.packages.find(link.package);
-            link.up && link.location == dependency_config::place::same_node && needed != state.packages.end() &&
-            needed->second.phase != cluster::package_phase::running)
-            return false;
+    // What its start would do to others shows only when all that it needs is running.
+    auto runs = [&state](const auto& name) { return state.packages.at(name).phase == cluster::package_phase::running; };
+    for (const auto& link : state.find_package(enable.package)->dependencies) {
+        const auto* needed = state.find_package(link.package);
+        if (!link.up || needed == nullptr) continue;
+        if (const auto all = state.instances(*needed); std::none_of(all.begin(), all.end(), runs)) return false;
+    }
     return policy::against_sending(state, enable).empty() && policy::side_effects(state, enable).empty();
 }
 
 // Returns the needed package whose trouble explains this failure; or empty.
 std::string excuse_of(const view& now, const package_config& package, const std::string& node, wall_time failed) {
     auto age_of = [&now](wall_time when) { return duration{now.wall.us - when.us}; };
-    if (age_of(failed) > trouble_after + 2 * time_to_recover) return {};
+    if (age_of(failed) > std::chrono::hours{1}) return {};
     const auto needed = all_needed_by(now.state, package);
     const auto& history = now.replicated.history();
     std::string excuse;
@@ -66,8 +67,9 @@ std::string excuse_of(const view& now, const package_config& package, const std:
     for (auto item = history.rbegin(); item != history.rend() && age_of(item->when) < std::chrono::hours{1}; ++item) {
         if (item->package == package.name && item->node == node && item->actor.find(because_of) != std::string::npos)
             ++chances;
+        const duration later{item->when.us - failed.us};
         const bool is_near =
-            age_of(item->when) >= time_to_recover && age_of(item->when) <= age_of(failed) + trouble_before;
+            age_of(item->when) >= time_to_recover && later >= -trouble_before && later <= trouble_after;
         if (is_near && !item->refused && tells_of_outage(*item) && needed.contains(cluster::package_of(item->package)))
             excuse = cluster::package_of(item->package);
     }
@@ -98,6 +100,7 @@ void give_second_chances(turn& now) {
             if (!needed.empty() && is_harmless(now.state, enable))
                 now.ask.submit(now, enable, std::string(now.self.name).append(because_of).append(needed));
         }
+        if (!now.ask.empty()) return;  // two packages together may need the room of a third one
     }
 }
 
