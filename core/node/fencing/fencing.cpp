@@ -10,6 +10,27 @@
 
 namespace mainstay::node {
 
+namespace {
+
+// The leader warns of a node that is lost, when it is heard again.
+void warn_of_late_fence(turn& now, const fence_news& news) {
+    const auto target = now.state.nodes.find(news.node);
+    if (target == now.state.nodes.end()) return;
+    const bool is_unknown = news.result.id != 0 && news.result.outcome == cluster::fence_outcome::unknown &&
+                            target->second.status == cluster::node_status::up;
+    if (!news.device_was_asked && !is_unknown) return;
+    const std::string end = is_unknown ? "its fence had no result" : "its fence was cancelled";
+    now.submit(
+        cluster::cluster_event{now.self.id,
+                               "",
+                               "fence_given_up",
+                               "alarm",
+                               {{"target", target->second.name},
+                                {"said", end + ", but the device may still switch it off in the next seconds"}}});
+}
+
+}  // namespace
+
 std::vector<cluster::fence_request> fencing::pursue_ties(turn& now, const conditions& seen) {
     auto fences = ties_.pursue(now, devices_, seen);
     for (const auto& request : fences) fencer_.begin(now.state, request, now.out, lease_is_endless(now));
@@ -148,14 +169,7 @@ void fencing::tell_of_device(turn& now, const std::string& device, const std::st
 
 void fencing::collect_results(turn& now) {
     for (auto& news : fencer_.take_news()) {
-        if (news.device_was_asked && now.state.nodes.contains(news.node))
-            now.submit(cluster::cluster_event{
-                now.self.id,
-                "",
-                "fence_given_up",
-                "alarm",
-                {{"target", now.state.node_name(news.node)},
-                 {"said", "its fence was cancelled, but the device may still switch it off in the next seconds"}}});
+        warn_of_late_fence(now, news);
         if (news.result.id == 0 && !news.power_on) {
             // A device that has failed is asked for its status anew.
             bool failed = news.result.outcome != cluster::fence_outcome::cancelled &&
