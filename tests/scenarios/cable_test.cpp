@@ -1,5 +1,5 @@
-// The network fails, and a serial cable between n1 and n2 is as slow as `cluster check` allows. What happens then
-// depends on milliseconds, so each story is played with many seeds.
+// These tests cut the network and leave only a serial cable between n1 and n2. The cable has the lowest speed that
+// counts at this member_timeout. The result depends on milliseconds, so each test runs with many seeds.
 #include <catch2/catch.hpp>
 
 #include "cluster/configuration.hpp"
