@@ -59,3 +59,4 @@ mainstay_library(node
   peers/transport.cpp
   peers/wire.cpp
   LINK mainstay_policy mainstay_cluster mainstay_consensus mainstay_model)
+mainstay_small(mainstay_node)
