@@ -59,6 +59,11 @@ bool is_here(const std::string& unit) {
     return started_here.is_set(unit) || std::filesystem::exists(mainstay::unit_permits + ('/' + unit), none);
 }
 
+// A socket, timer or path that is a resource, and that its own resource has not stopped.
+bool is_trigger_of_resource(const std::string& unit) {
+    return mainstay::systemd_unit::is_trigger(unit) && started_here.is_set(unit);
+}
+
 sdk::answer on_its_way(const std::string& unit, const mainstay::systemd_unit::unit_state& now) {
     auto how = now.active.ends_with("activating") ? " is " + now.active : " waits for its start (systemctl list-jobs)";
     return {sdk::outcome::unknown, unit + how + mainstay::unit_on_its_way};
@@ -142,6 +147,7 @@ public:
         newest_start_ = 0;
         still_ended_.clear();
         triggered_.clear();
+        start_triggers(systemd);
         auto end = systemd.start(unit_, limit("start_timeout"));
         if (end == "done" && !wait_for_programs(systemd, unit_)) end = "its program ends at once";
         // The job is done also when a condition of the unit is not met, or a part has failed.
@@ -345,6 +351,7 @@ private:
             host_.log(sdk::severity::info, unit + " is stopped together with " + unit_);
             note_dependent(systemd, unit, now);
         }
+        if (now.active == "active" && is_trigger_of_resource(unit)) dependents.add(unit_, unit);
         note_begin_of_stop(systemd, unit);
         auto end = systemd.stop(unit, limit("stop_timeout"));
         if (end == "canceled" && !systemd.is_down_for_good(unit)) return {};
@@ -397,6 +404,26 @@ private:
                 return "the server of " + name + " runs outside of systemd, as process " + std::to_string(pid);
         }
         return {};
+    }
+
+    // systemd does not start a socket whose service runs, so the sockets that our stop has ended come first. So do the
+    // triggers of other resources: their own restart would stop this unit again.
+    void start_triggers(unit_manager& systemd) {
+        auto is_own_socket = [&](const std::string& unit) {
+            if (!unit.ends_with(".socket") || is_own(unit)) return false;
+            if (was_enabled.is_set(unit) && systemd.look_at(unit).file == "disabled") return false;
+            const auto servers = systemd.related(unit, {"Triggers"});
+            return !servers.empty() && is_own(servers.front()) && idle_unit_behind(systemd, unit).empty();
+        };
+        std::ifstream stopped(dependents.file(unit_));
+        for (std::string unit; stopped >> unit;) {
+            try {
+                if ((is_trigger_of_resource(unit) || is_own_socket(unit)) && systemd.against_starting(unit).empty())
+                    (void)systemd.start(unit, 5s);
+            } catch (const std::runtime_error& error) {
+                host_.log(sdk::severity::warning, error.what());
+            }
+        }
     }
 
     // Starts the dependent units, as `systemctl restart` would, and does not wait for them. It skips a unit that would

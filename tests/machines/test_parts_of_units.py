@@ -87,6 +87,27 @@ class PartsOfUnits(MachinesCase):
         self.until("node1", STATUS, "its part worker.service has ended")
         self.assertNotIn("service_failed", self.on("node1", "hactl history"))
 
+    def test_a_restart_brings_the_sockets_and_timers_of_its_service_back(self):
+        server, timer = "[Service]\nExecStart=/bin/sleep 8000\n", "[Timer]\nOnActiveSec=1h\nUnit=job.service\n"
+        units = {"a.service": server, "b.service": server,
+                 "job.service": "[Service]\nType=oneshot\nExecStart=/bin/id\n",
+                 "a.socket": "[Socket]\nListenStream=/run/a\n", "b.socket": "[Socket]\nListenStream=/run/b\n",
+                 "x.timer": timer, "y.timer": timer, "z.timer": timer}
+        for unit, text in units.items():
+            self.machines.write("node1", f"/usr/lib/systemd/system/{unit}", text)
+        packages = {"a": ["a.socket", "a"], "b": ["b"], "t": ["x.timer", "y.timer"], "z": ["z.timer"]}
+        for name, own in packages.items():
+            self.machines.write("node1", f"/root/{name}.conf", f"package_name {name}\nresource_restart 5\n" + "".join(
+                f"resource_name r{i}\nresource_plugin systemd-unit\nresource_param unit {unit}\n"
+                for i, unit in enumerate(own)))
+        self.on("node1", "systemctl start b.socket; for name in a b t; do hactl package add $name.conf; done")
+        self.assertIn("put both resources into one package", self.refused("node1", "hactl package add z.conf"))
+        down = "echo down: $(systemctl is-active a a.socket b b.socket x.timer y.timer | grep -cvx active)"
+        for fault in ("pkill -9 -xf '/bin/sleep 8000'; systemctl stop y.timer", "systemctl stop a.socket x.timer"):
+            self.on("node1", fault)
+            self.until("node1", down, "down: 0")
+        self.assertNotIn("service_failed", self.on("node1", "hactl history"))
+
     def test_a_part_without_its_server_is_noticed(self):
         self.add("script", INIT_SCRIPT)
         self.add("stack", HANDS_OVER)

@@ -85,6 +85,18 @@ void judge_ties_to_helpers(const configuration& config, const named_program& ite
     }
 }
 
+bool is_trigger(const named_program& item) {
+    return item.path.ends_with(".socket") || item.path.ends_with(".timer") || item.path.ends_with(".path");
+}
+
+// A halt stops the service together with everything that could start it again. So no dependency helps.
+void refuse_shared_job(const named_program& item, const std::string& job, const named_program& owner, problems& found) {
+    findings::report(found, item, item.required || owner.required,
+                     fmt::format("{} also starts {} of package {}. It could run on two nodes, and the halt of either "
+                                 "package would fail the other: put both resources into one package",
+                                 item.path.substr(unit_prefix.size()), job, owner.package));
+}
+
 void judge_alias(const named_program& item, const unit_names& names, problems& found) {
     const auto written = item.path.substr(unit_prefix.size());
     if (names.own.size() == 1 && !names.own.contains(written))
@@ -194,6 +206,10 @@ void judge_shared_units(const configuration& config, const std::vector<named_pro
                 continue;
             }
             bool alias = names.own.contains(name);
+            if (is_trigger(*item) && names.parts.contains(name) && item->package != owner->package) {
+                refuse_shared_job(*item, name, *owner, found);
+                continue;
+            }
             if (!alias && findings::always_runs_beside(config, item->package, owner->package)) continue;
             auto own = item->path.substr(unit_prefix.size());
             auto text =
