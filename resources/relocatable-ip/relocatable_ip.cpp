@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <cstdlib>
 #include <fstream>
@@ -86,6 +87,8 @@ public:
         gateway_ = ip::parse_address(params_.text("gateway"));
         if (!gateway_ || gateway_->family != address_.family)
             throw sdk::refused("gateway '" + params_.text("gateway") + "' is no address of the address's IP version");
+        if (!note_.empty() && !params_.boolean("route_source"))
+            route_users_ = note_.substr(0, note_.rfind('/')) + "/route-via-" + ip::to_string(*gateway_) + "-on-";
     }
 
     sdk::answer start() {
@@ -104,7 +107,7 @@ public:
         const ip::assigned_address wanted{link->index, address_, subnet_.prefix};
         if (auto text = kernel_.add(wanted, link->name, live_patience); !text.empty()) return failed(text);
         if (gateway_) {
-            if (auto text = kernel_.add_default(make_route(link->index)); !text.empty()) return failed(text);
+            if (auto text = add_route(link->index); !text.empty()) return failed(text);
         }
         // An unannounced address still works for hosts that ask for it, so this is only a warning.
         if (auto text = announcer_.start(address_, link->index, link->hardware); !text.empty())
@@ -166,7 +169,7 @@ public:
         auto name = name_of(there.link_index);
         auto text = kernel_.remove(there);
         if (text.empty()) text = kernel_.add({there.link_index, address_, subnet_.prefix}, name, live_patience);
-        if (text.empty() && gateway_) text = kernel_.add_default(make_route(there.link_index));
+        if (text.empty() && gateway_) text = add_route(there.link_index);
         return text;
     }
 
@@ -260,11 +263,27 @@ private:
         return route;
     }
 
+    std::string add_route(int link_index) {
+        if (!route_users_.empty()) {
+            const auto users = route_users_ + std::to_string(link_index);
+            (void)::mkdir(users.c_str(), 0700);
+            (void)::mknod((users + '/' + ip::to_string(address_)).c_str(), S_IFREG | 0600, 0);
+        }
+        return kernel_.add_default(make_route(link_index));
+    }
+
     std::string remove_route(const ip::link& link) {
+        if (!route_users_.empty()) {
+            const auto users = route_users_ + std::to_string(link.index);
+            ::unlink((users + '/' + ip::to_string(address_)).c_str());
+            if (::rmdir(users.c_str()) != 0 && errno == ENOTEMPTY) return {};
+        }
         return link.loopback ? std::string{} : kernel_.remove_default(make_route(link.index));
     }
 
     std::string note_;  // this file exists from start to stop, so that the next plugin process knows it too
+    // Addresses share a route that has no source. Each has a file in this folder, whose name ends with the interface.
+    std::string route_users_;
     sdk::values params_;
     sdk::host host_;
     std::string interface_;

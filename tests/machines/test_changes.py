@@ -54,6 +54,18 @@ class Changes(MachinesCase):
         with self.subTest("an address that Linux takes for the first of its subnet"):
             self.on("node1", "hactl package halt web")
             self.assertEqual(self.on("node1", "cat /proc/sys/net/ipv4/conf/eth0/promote_secondaries"), "1\n")
+        with self.subTest("a node that is disabled, and then taken out of the list"):
+            self.on("node1", "hactl package disable web node2; echo 'package_name web\nnode_name node1' >b.conf; "
+                             "grep -v -e package_name -e node_name web.conf >>b.conf; hactl package change b.conf")
+            self.on("node1", "hactl package enable web --all-nodes")
+        with self.subTest("a default route that two packages share"):
+            for host in (111, 112):
+                params = (f"address 10.77.0.{host}", "subnet 10.77.0.0/24", "gateway 10.77.0.254", "route_source no",
+                          "route_metric 50")
+                self.package("add", f"package_name g{host}\nnode_name node1\nresource_name r\n"
+                             "resource_plugin relocatable-ip\n" + "".join(f"resource_param {one}\n" for one in params))
+            self.assertIn("metric 50", self.on("node1", "hactl package halt g111; ip route"))
+            self.assertNotIn("metric 50", self.on("node1", "hactl package halt g112; ip route"))
         with self.subTest("a script whose stop fails"):
             self.on("node1", "rm /opt/stays.pid; sed -i 's/^stop.*/stop) exit 1 ;;/' /opt/stays")
             self.package("change", PACKAGE.replace("external_script /opt/stays\n", ""))

@@ -398,10 +398,12 @@ private:
         out["since"] = since_of(item, out["state"] == "lost").us;
         out["switching"] = item.switching;
         out["disabled_on"] = json::array();
-        for (const auto& [id, by] : item.node_off) out["disabled_on"].push_back(state_.node_name(id));
         out["switching_by"] = item.switching_by.actor.empty() ? json(nullptr) : who(item.switching_by);
         out["disabled_by"] = json::array();
         for (const auto& [id, by] : item.node_off) {
+            // The flag of a node that was taken out of the list has no effect, and no command accepts that node.
+            if (!config.may_run_on(state_.node_name(id))) continue;
+            out["disabled_on"].push_back(state_.node_name(id));
             json flag{{"node", state_.node_name(id)}};
             flag.update(who(by));
             out["disabled_by"].push_back(std::move(flag));
