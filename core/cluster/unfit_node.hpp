@@ -17,6 +17,8 @@ namespace mainstay::cluster {
 inline constexpr std::string_view stray_blocks_start = "and the package can't start";
 // In the alarm stray_part, between the name of a service and the pid of its copy.
 inline constexpr const char* stray_service = " (a service, seen as process ";
+// In the alarm stray_part. The plugin systemd-unit refuses to start beside such a server.
+inline constexpr const char* outside_of_systemd = " runs outside of systemd";
 
 [[nodiscard]] inline bool tells_of_stray_disk(const std::string& alarm) {
     return alarm.ends_with(stray_blocks_start) && alarm.find(stray_mount) != std::string::npos;
@@ -74,9 +76,7 @@ inline constexpr const char* stray_service = " (a service, seen as process ";
             other.status == node_status::up && text.ends_with(stray_blocks_start))
             return text;
     if (auto text = address_conflict(current, instance); !text.empty()) return text;
-    // The plugin systemd-unit refuses to start beside such a server.
-    if (auto text = alarm_of(stray_event, node); text.find(" runs outside of systemd") != std::string::npos)
-        return text;
+    if (auto text = alarm_of(stray_event, node); text.find(outside_of_systemd) != std::string::npos) return text;
     return alarm_of(program_event, node);
 }
 

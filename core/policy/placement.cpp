@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "cluster/staying.hpp"
+#include "cluster/stray_words.hpp"
 #include "cluster/unfit_node.hpp"
 #include "model/value.hpp"
 #include "policy/decide.hpp"
@@ -10,6 +11,31 @@
 namespace mainstay::policy {
 
 using cluster::node_status;
+
+namespace {
+
+// Says where a server of the package has been found since it went down; or empty. A start on `node` would make a
+// second copy, unless it takes one over. An older alarm does not count: the administrator has been told of that copy
+// while the package ran, and the status has promised its failover all the same.
+std::string server_started_outside(const cluster::state& state, const package_config& config,
+                                   const cluster::package_state& item, node_id node) {
+    if (state.alarms.empty() || item.active() || config.everywhere()) return {};
+    std::string found;
+    for (const auto& [id, other] : state.nodes) {
+        const auto alarm = state.alarms.find(cluster::stray_alarm(config.name, other.name));
+        if (alarm == state.alarms.end() || !cluster::tells_of_stray_server(alarm->second.text)) continue;
+        auto says = [&alarm](const char* words) { return alarm->second.text.find(words) != std::string::npos; };
+        if (id == node && !says(cluster::stray_service) && !says(cluster::outside_of_systemd) &&
+            !says(cluster::and_its_server))
+            return {};
+        if (alarm->second.since <= item.phase_by.when) continue;
+        found = "its server was seen on " + other.name + " outside of Mainstay, so a start would make a second copy";
+        if (other.status != node_status::up) found += cluster::stray_as_last_heard(other.name);
+    }
+    return found;
+}
+
+}  // namespace
 
 std::string flag_text(const cluster::provenance& by) {
     return by.actor + (by.reason.empty() ? "" : " (" + by.reason + ")");
@@ -59,6 +85,8 @@ verdict judge(const cluster::state& state, const package_config& config, const c
     if (pin != nullptr && pin->node != node) return {false, pin_text(state, *pin), obstacle::pinned, true};
     if (auto disk = cluster::disk_held_outside(state, config, item); !disk.empty())
         return {false, std::move(disk), obstacle::lacks, true};
+    if (auto copy = server_started_outside(state, config, item, node); !copy.empty())
+        return {false, std::move(copy), obstacle::lacks, true};
     if (item.maintained) {
         if (item.maintained->node == node) return {true, "in the cluster, in maintenance", obstacle::none};
         return {false, "in maintenance on " + state.node_name(item.maintained->node), obstacle::maintenance};

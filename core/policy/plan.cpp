@@ -544,7 +544,7 @@ bool plan::node_takes(const subject& item, node_id node) const {
     if (item.may_stay() && !stays && cluster::gets_no_log(*state_, node)) return false;
     // judge() is slow, so call it only if it could find an obstacle.
     bool flags = !item.now->node_off.empty() || item.of->conditions || item.pinned != nullptr ||
-                 (!item.config->filesystems.empty() && !state_->alarms.empty());
+                 ((!item.config->filesystems.empty() || !item.now->active()) && !state_->alarms.empty());
     if (hosts_[layout_->slot(node)].open && !item.now->maintained && (stays || !flags)) return true;
     auto found = judge(*state_, *item.config, *item.now, node);
     return found.eligible || (found.flag_only && stays);  // a flag says where it may start, not where it may stay

@@ -36,9 +36,19 @@ std::string why_start_may_fail(const cluster::state& state, const std::string& n
     return {};
 }
 
+// A stray server that is known now would be older than the halt. judge() goes by that.
+void suppose_down(cluster::state& after, const std::string& name) {
+    auto& item = after.packages.at(name);
+    if (item.active() && !after.alarms.empty())
+        for (const auto& [id, node] : after.nodes)
+            if (auto alarm = after.alarms.find(cluster::stray_alarm(name, node.name)); alarm != after.alarms.end())
+                alarm->second.since = {};
+    item.phase = cluster::package_phase::down;
+}
+
 void put_down(cluster::state& after, const std::string& name, const std::set<node_id>& left) {
     auto& item = after.packages.at(name);
-    item.phase = cluster::package_phase::down;
+    suppose_down(after, name);
     for (node_id id : left)
         if (cluster::is_unfit(after, name, id)) item.node_off[id].reason = "it is unfit";
 }
@@ -105,7 +115,7 @@ std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
         if (!left.contains(id)) node.status = cluster::node_status::fenced;
     for (auto& [name, item] : after.packages) {
         if (is_on_its_way(name, item, left)) {
-            item.phase = cluster::package_phase::down;
+            suppose_down(after, name);
             moving.insert(name);
         }
         if (!item.active() || left.contains(item.owner)) continue;
@@ -222,7 +232,7 @@ void examiner::cut_subnets(cluster::state& after, const std::set<node_id>& left,
         bool leaves =
             std::any_of(watched.begin(), watched.end(), [&](const auto& one) { return cut(owner, one.subnet); });
         if (!leaves) continue;
-        item.phase = cluster::package_phase::down;
+        suppose_down(after, name);
         moving.insert(name);
     }
 }
