@@ -18,6 +18,7 @@ mainstay_library(cluster
   state.cpp
   staying.cpp
   tie_preference.cpp
+  wrong_settings.cpp
   log/commands.cpp
   log/conditions.cpp
   log/configuration.cpp

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "cluster/alarms.hpp"
+#include "cluster/wrong_settings.hpp"
 #include "model/node_changes.hpp"
 #include "model/rules/check.hpp"
 
@@ -87,6 +88,25 @@ std::string distrusted_as(const state& now, const stonith_device& wanted, const 
     return {};
 }
 
+std::string untrusted_text(const std::string& fault, const std::string& device, const std::string& node) {
+    return fmt::format(
+        "{0}. So fencing device {1} fences nobody by itself until you correct them (hactl edit), or test them "
+        "(hactl node fence {2} --device {1}). That test may switch another machine off",
+        fault, device, node);
+}
+
+void add_former_mistakes(const state& now, const cluster_config& wanted, std::vector<swapped_target>& found) {
+    for (const auto& device : wanted.stonith)
+        for (const auto& node : wanted.nodes) {
+            auto is_it = [&](const auto& item) { return item.device == device.name && item.node == node.name; };
+            if (!brings_wrong_settings_back(now, device, node.name) || std::any_of(found.begin(), found.end(), is_it))
+                continue;
+            const auto fault =
+                std::string(these_settings) + node.name + " were found wrong before, and may be from an old file";
+            found.push_back({device.name, node.name, device.where, untrusted_text(fault, device.name, node.name)});
+        }
+}
+
 std::string renamed_text(const state& now, const std::string& former, const std::string& device,
                          const std::string& node) {
     const auto& said = now.alarms.at(wrong_device_alarm(former, node)).text;
@@ -94,10 +114,7 @@ std::string renamed_text(const state& now, const std::string& former, const std:
     const auto fault = said.starts_with(these_settings)
                            ? said.substr(0, said.find(". "))
                            : fmt::format("{} has the settings with which {} was wrong about {}", device, former, node);
-    return fmt::format(
-        "{0}. So fencing device {1} fences nobody by itself until you correct them (hactl edit), or test them "
-        "(hactl node fence {2} --device {1}). That test may switch another machine off",
-        fault, device, node);
+    return untrusted_text(fault, device, node);
 }
 
 // The node that has the lines now which `wanted` gives to `node`, and that gets other ones; or empty.
@@ -124,8 +141,7 @@ void warn_of_exchanged_lines(const state& now, const stonith_device& device, pro
                             node, other, command_to_test(now, device.name, node)));
 }
 
-// An old file may bring back an address that has failed its test. Only the last fence is remembered, so this can't
-// tell.
+// An old file may bring back a wrong address that was corrected without a test.
 void warn_of_lost_test(const state& now, const stonith_device& device, problems& found) {
     for (auto former : now.config.cluster.stonith) {
         if (former.name != device.name || is_distrusted(now, device.name)) continue;
@@ -172,6 +188,7 @@ std::vector<swapped_target> swapped_targets(const state& now, const cluster_conf
                              "from {1} before that test",
                              seen_to_switch(node, hit), hit, device.name, command_to_test(now, device.name, node))});
         }
+    add_former_mistakes(now, wanted, found);
     return found;
 }
 

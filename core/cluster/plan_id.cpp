@@ -4,19 +4,11 @@
 
 #include <charconv>
 
+#include "cluster/text_hash.hpp"
+
 namespace mainstay::cluster {
 
 namespace {
-
-// FNV-1a is enough: the hash guards only the administrator's own command, so nobody gains by a collision.
-std::uint64_t hash_of(std::string_view text) {
-    std::uint64_t value = 0xcbf29ce484222325U;
-    for (char c : text) {
-        value ^= static_cast<unsigned char>(c);
-        value *= 0x100000001b3U;
-    }
-    return value;
-}
 
 void put_packages(codec::writer& out, const state& now) {
     for (const auto& [name, item] : now.packages) {

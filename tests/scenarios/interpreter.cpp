@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "cluster/configuration.hpp"
+#include "cluster/wrong_settings.hpp"
 #include "model/syntax/print.hpp"
 #include "model/value.hpp"
 #include "policy/decide.hpp"
@@ -314,6 +315,8 @@ void interpreter::cluster(const words& said) {
     for (int i = 1; i <= arbitrators; ++i)
         text_ += "arbitrator_name a" + std::to_string(i) + "\narbitrator_plugin arbitrator-server\n";
     if (!given.contains("stonith")) text_ += "stonith_name power\nstonith_plugin stonith-exec\n";
+    if (given.contains("probes") && given.at("probes") != "yes")
+        text_ += "stonith_probe_interval " + given.at("probes") + "\n";
     auto machines = names_;
     for (int i = given.contains("spare") ? std::stoi(given.at("spare")) : 0; i > 0; --i)
         machines.push_back("n" + std::to_string(machines.size() + 1));
@@ -552,7 +555,8 @@ void interpreter::status() {
         if (const auto* partly = leader->state().runs_partly(name)) say("  started partly: " + listed(partly->steps));
         for (const auto& [id, by] : item.node_off) say("  off on " + leader->state().node_name(id) + ": " + by.reason);
     }
-    for (const auto& [subject, item] : leader->state().alarms) say("alarm: " + item.text);
+    for (const auto& [subject, item] : leader->state().alarms)
+        say((cluster::is_record_of_settings(subject) ? "record: " : "alarm: ") + item.text);
 }
 
 }  // namespace mainstay::scenarios

@@ -8,6 +8,7 @@
 #include "cluster/fence_test.hpp"
 #include "cluster/leaving_parts.hpp"
 #include "cluster/log/fold.hpp"
+#include "cluster/wrong_settings.hpp"
 #include "model/node_changes.hpp"
 #include "model/syntax/change_summary.hpp"
 #include "model/syntax/changes.hpp"
@@ -84,6 +85,7 @@ void forget_what_it_did(state& state, const configuration& former) {
             if (known != state.nodes.end() && !may_be_corrected(devices, device, node.name)) continue;
             // "Mend the device" has been done, and nothing waits for a fence of a node that is up.
             bool was_blamed = state.alarms.erase(wrong_device_alarm(device.name, node.name)) > 0;
+            if (was_blamed) remember_wrong_settings(state, device, node.name);
             if (was_blamed && known != state.nodes.end() && known->second.status == node_status::up)
                 state.alarms.erase(subject_of(alarm_kind::fence_failed, node.name));
         }

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "cluster/fence_test.hpp"
+#include "cluster/late_fence.hpp"
 #include "cluster/log/fold.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
@@ -156,7 +157,7 @@ void apply(fold& at, const cluster_event& body) {
     if (body.event == power_on_event || body.event == power_on_failed_event)
         at.state.to_power_on.erase(at.state.find_node(detail_of(body, "target")));
     note_reader(at, body);
-    if (body.event == "fence_given_up" && body.source.empty()) at.state.alarms.erase(subject);  // its time begins anew
+    if (body.event == late_fence_event && body.source.empty()) at.state.alarms.erase(subject);  // its time begins anew
     if (body.event == "self_reset" && body.source.empty()) doubt_fence_after_reset(at.state, body.node);
     if (body.event == stopping_event && body.source.empty())
         note_that_it_stops(at.state, body.node, at.entry.origin_boot);
@@ -254,7 +255,7 @@ void describe(story& told, const cluster_event& body) {
                         "node " + told.node(body.node) +
                             (body.severity == "alarm" ? " is cut off: " : " is not cut off any more: ") +
                             detail_of(body, "text"));
-    if ((body.event == "log_stalled" || body.event == "fence_given_up") && body.source.empty())
+    if ((body.event == "log_stalled" || body.event == late_fence_event) && body.source.empty())
         return told.say(body.event, body.severity,
                         "node " + detail_of(body, "target") + ": " + detail_of(body, "said"));
     if (body.event == "failed" && body.source.starts_with("watchdog of ") && body.severity != "alarm")

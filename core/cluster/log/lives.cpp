@@ -6,6 +6,7 @@
 #include "cluster/fence_test.hpp"
 #include "cluster/log/fold.hpp"
 #include "cluster/staying.hpp"
+#include "cluster/wrong_settings.hpp"
 
 namespace mainstay::cluster {
 namespace {
@@ -68,6 +69,14 @@ void forget_power(state& current, node_id node, log_index index) {
     }
 }
 
+void trust_devices_again(state& current, const fence_result& result, const std::string& node) {
+    for (const auto& device : current.config.cluster.stonith) {
+        if (!names_device(result, device.name)) continue;
+        for (const auto& about : {node, std::string()}) current.alarms.erase(wrong_device_alarm(device.name, about));
+        forget_wrong_settings(current, device, node);
+    }
+}
+
 }  // namespace
 
 bool runs_something(const state& current, node_id node) {
@@ -118,10 +127,7 @@ void apply_boot(state& current, const consensus::boot_entry& body, log_index ind
     auto fence = current.fences.find(body.node);
     if (new_machine && node.status == node_status::fenced && !ran_on(current, body.node) &&
         fence != current.fences.end())
-        for (const auto& device : current.config.cluster.stonith)
-            if (names_device(fence->second.result, device.name))
-                for (const auto& about : {node.name, std::string()})
-                    current.alarms.erase(wrong_device_alarm(device.name, about));
+        trust_devices_again(current, fence->second.result, node.name);
     if (new_machine) fail_fence_test_of(current, body.node, body.when);
     // Nobody was left to carry out an administrator's fence. It must not strike now, long after he has asked.
     for (auto& [id, other] : current.nodes)

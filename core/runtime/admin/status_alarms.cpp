@@ -8,6 +8,7 @@
 #include "cluster/staying.hpp"
 #include "cluster/stray_words.hpp"
 #include "cluster/unfit_node.hpp"
+#include "cluster/wrong_settings.hpp"
 #include "runtime/admin/standing.hpp"
 #include "runtime/admin/status_hints.hpp"
 
@@ -28,6 +29,7 @@ public:
     [[nodiscard]] json all(const policy::standing& standing, const json& packages) const {
         auto alarms = json::array();
         for (const auto& [subject, item] : state_.alarms) {
+            if (cluster::is_record_of_settings(subject)) continue;
             // The second is told below, in the words of this moment.
             if (is_of_the_absent(subject) || subject.ends_with(" package_down")) continue;
             alarms.push_back({{"severity", cluster::is_critical(subject, item) ? "critical" : "warning"},

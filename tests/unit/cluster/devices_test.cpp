@@ -125,3 +125,28 @@ TEST_CASE_METHOD(device_lab, "the alarm of a failed test ends when the settings 
     configure(with_outlets("7", "8"));
     CHECK_FALSE(state.alarms.contains("fence n3"));
 }
+
+TEST_CASE_METHOD(device_lab, "an old file does not make a wrong outlet trusted again") {
+    state.alarms[cluster::wrong_device_alarm("strip", "n3")] = {"it said that n3 is off, and it was not", {}};
+    auto named = [](std::string text, const std::string& name) {
+        return text.replace(text.find("stonith_name strip"), 18, "stonith_name " + name);
+    };
+    const std::string corrected = GENERATE("strip", "pdu");
+    const std::string restored = GENERATE("strip", "pdu");
+    configure(named(with_outlets("1", "4"), corrected));
+    REQUIRE_FALSE(cluster::is_distrusted(state, corrected));
+    const auto old_file = named(with_outlets("1", "3"), restored);
+    CHECK(cluster::against_swapped_targets(state, cluster::parse_canonical(old_file)->cluster).size() == 1);
+    configure(old_file);
+    CHECK(cluster::is_distrusted(state, restored));
+}
+
+TEST_CASE_METHOD(device_lab, "settings that were wrong are forgiven when they have switched their node off") {
+    state.alarms[cluster::wrong_device_alarm("strip", "n3")] = {"it said that n3 is off, and it was not", {}};
+    for (const char* outlet : {"4", "3"}) configure(with_outlets("1", outlet));
+    REQUIRE(cluster::is_distrusted(state, "strip"));
+    fail_over_from(n3);
+    boot(n3, {2, 2});
+    for (const char* outlet : {"4", "3"}) configure(with_outlets("1", outlet));
+    CHECK(state.alarms.empty());
+}

@@ -1,0 +1,55 @@
+#include "cluster/wrong_settings.hpp"
+
+#include <algorithm>
+#include <map>
+
+#include "cluster/text_hash.hpp"
+
+namespace mainstay::cluster {
+
+namespace {
+
+// No name begins like this.
+constexpr std::string_view record_mark = "(wrong settings) ";
+
+// A new account or time limit does not lead to another machine.
+bool may_select_machine(const std::string& parameter) {
+    return !parameter.starts_with("pass") && !parameter.starts_with("user") && parameter != "cipher" &&
+           parameter != "timeout";
+}
+
+std::string record_of(const stonith_device& device, const std::string& node) {
+    std::map<std::string, std::string> settings;
+    for (const auto& item : device.params) settings[item.name] = item.value;
+    if (const auto own = device.node_params.find(node); own != device.node_params.end())
+        for (const auto& item : own->second) settings[item.name] = item.value;
+    auto text = device.plugin;
+    for (const auto& [name, value] : settings)
+        if (may_select_machine(name)) text.append("\n").append(name).append(" ").append(value);
+    return std::string(record_mark) + node + ' ' + std::to_string(hash_of(text));
+}
+
+}  // namespace
+
+void remember_wrong_settings(state& now, const stonith_device& device, const std::string& node) {
+    now.alarms[record_of(device, node)].text =
+        "former settings of fencing device " + device.name + " were wrong about " + node;
+}
+
+void forget_wrong_settings(state& now, const stonith_device& device, const std::string& node) {
+    now.alarms.erase(record_of(device, node));
+}
+
+bool brings_wrong_settings_back(const state& now, const stonith_device& wanted, const std::string& node) {
+    if (now.alarms.empty() || !wanted.covers(node)) return false;
+    const auto record = record_of(wanted, node);
+    for (const auto& present : now.config.cluster.stonith)
+        if (present.name == wanted.name && now.find_node(node) && present.covers(node) &&
+            record_of(present, node) == record)
+            return false;
+    return now.alarms.contains(record);
+}
+
+bool is_record_of_settings(const std::string& subject) { return subject.starts_with(record_mark); }
+
+}  // namespace mainstay::cluster

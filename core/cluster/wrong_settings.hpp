@@ -1,0 +1,20 @@
+// Remembers the settings with which a fencing device was wrong about a node, after they have been corrected or removed.
+// An old file may bring them back. The records stand among the alarms, because snapshots have no other room for them.
+#pragma once
+
+#include <string>
+
+#include "cluster/state.hpp"
+
+namespace mainstay::cluster {
+
+void remember_wrong_settings(state& now, const stonith_device& device, const std::string& node);
+// The device has switched that very node off with them.
+void forget_wrong_settings(state& now, const stonith_device& device, const std::string& node);
+// The device was wrong with these settings, and the configuration in force does not have them.
+[[nodiscard]] bool brings_wrong_settings_back(const state& now, const stonith_device& wanted, const std::string& node);
+
+// This entry of state::alarms is such a record. It is not shown as an alarm.
+[[nodiscard]] bool is_record_of_settings(const std::string& subject);
+
+}  // namespace mainstay::cluster
