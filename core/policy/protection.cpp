@@ -113,9 +113,12 @@ void examiner::devices() {
     if (cluster.fencing == cluster_config::fencing_mode::none) return;
     for (const auto& device : cluster.stonith) {
         std::string alone;
+        bool has_spare = false;
         without_ = {device.name, {}, {}, {}};
         for (const auto& node : cluster.nodes) {
-            if (device.covers(node.name) && !provable(node.name)) alone += (alone.empty() ? "" : ", ") + node.name;
+            if (!device.covers(node.name) || provable(node.name)) continue;
+            alone += (alone.empty() ? "" : ", ") + node.name;
+            has_spare = has_spare || fence_levels(cluster, node.name).size() > 1;
         }
         without_ = {};
         // A spare device that is broken already is no fault that the cluster may still survive.
@@ -123,7 +126,8 @@ void examiner::devices() {
             return device.covers(node.first) && works_against(device, node.second);
         });
         if (alone.empty() && !works) continue;
-        add(fault::kind::stonith, device.name, alone.empty() ? "" : "the only one of " + alone);
+        const auto* head = has_spare ? "no other one could fence " : "the only one of ";
+        add(fault::kind::stonith, device.name, alone.empty() ? "" : head + alone);
     }
 }
 

@@ -153,6 +153,8 @@ private:
         const auto deadline = clock::now() + node->params.duration("timeout");
         auto end = run(*node, action, deadline);
         if (pattern(*node, "status").empty()) return without_read_back(*node, action, end);
+        if (clock::now() + 1ms >= deadline)  // no time is left for the status, and that is not its fault
+            return {sdk::outcome::unknown, std::string(action) + " command: " + end.text()};
         // Only the state counts, and devices switch with a delay. But after a failed `off`, exit code 2 of `status` may
         // also mean that it could not run.
         bool believed = action != "off" || end.exited_with(0);

@@ -86,7 +86,7 @@ TEST_CASE("two devices that act together are one") {
 TEST_CASE("two devices with the same BMC are one") {
     const std::string host = "  stonith_node_param n2 host 10.9.0.2\n";
     auto told = situation(text(strip + host + "stonith_name other\n  stonith_plugin stonith-exec\n" + host)).told();
-    CHECK(told.find("strip: the only one of n2\nother: the only one of n2\n") != std::string::npos);
+    CHECK(told.find("strip: no other one could fence n2\nother: no other one could fence n2\n") != std::string::npos);
 }
 
 TEST_CASE("one node is off already") {
