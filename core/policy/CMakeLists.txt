@@ -1,5 +1,6 @@
 mainstay_library(policy
   decide.cpp
+  decide_fences.cpp
   explain.cpp
   forecast.cpp
   forecast_faults.cpp
