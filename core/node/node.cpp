@@ -168,6 +168,9 @@ void node::applied(turn& now, const applied_entry& done, bool replay) {
     if (auto leads = now.raft.leader(); leads && leads != self_.id)
         clock_.note_wall_clock(leads, std::max(duration{0}, duration{done.command->when.us - now.wall.us}));
     if (std::holds_alternative<cluster::feature_level>(done.command->body)) times_are_new();
+    if (const auto* event = std::get_if<cluster::cluster_event>(&done.command->body);
+        leader_ && event != nullptr && event->event == cluster::device_event && event->severity != "alarm")
+        leader_->end_fence_pauses();
     const auto* result = std::get_if<cluster::fence_result>(&done.command->body);
     if (result == nullptr || !done.outcome.accepted) return;
     if (leader_) leader_->fence_ended(now, *result);

@@ -431,7 +431,8 @@ void world::stonith(machine& where, const node::call_plugin& item) {
         });
         return;
     }
-    auto fixed = std::exchange(next_fence_, "");
+    const bool hangs = next_fence_ == "hangs";  // this lasts for all calls, and none of them switches anything
+    auto fixed = hangs ? "unknown" : std::exchange(next_fence_, "");
     check_may_fence(where, target);
     bool fails = fixed.empty() ? dice_.chance(weather_.fence_fail) : fixed == "failed";
     if (no_device_for_.contains(where.name)) fails = true;
@@ -446,7 +447,7 @@ void world::stonith(machine& where, const node::call_plugin& item) {
         return;
     }
     bool unknown = !fails && (fixed.empty() ? dice_.chance(weather_.fence_unknown) : fixed == "unknown");
-    bool cuts = !fails && (!unknown || dice_.chance(0.5)) && fixed != "lies";
+    bool cuts = !fails && (!unknown || dice_.chance(0.5)) && fixed != "lies" && !hangs;
     if (fails) count("fault_fence_fail");
     if (unknown) count("fault_fence_unknown");
     say(where, "fences " + target);

@@ -24,6 +24,9 @@ class Fencing(MachinesCase):
         self.until("node1", "grep node2 /var/log/mainstay/mainstayd.log", "fencing node2 cancelled")
         self.until("node1", "hactl status", "2/2 nodes")
         self.on("node2", "test -e /run/same-boot")
+        for change, reason in (("chmod 644", "open to other users"), ("rm", "No such file")):
+            self.on("node2", f"{change} /etc/mainstay/ipmi.key; hactl cluster check", check=False)
+            self.until("node1", "hactl status --check", reason)
 
     def test_a_fence_test_with_swapped_bmcs(self):
         self.form_as_the_readme_says()
@@ -45,6 +48,9 @@ class Fencing(MachinesCase):
         self.assertIn("fences nobody", self.on("node2", "hactl status --json"))
         self.on("node2", SWAP)
         self.assertNotIn("fences nobody", self.on("node2", "hactl status --json"))
+        self.assertIn("were found wrong before", self.on("node2", SWAP + " 2>&1"))
+        self.on("node2", SWAP)
+        self.assertNotRegex(self.on("node2", "hactl status --json"), "fences nobody|were wrong")
         self.second_device_is_tested_by_its_name()
 
     def second_device_is_tested_by_its_name(self):

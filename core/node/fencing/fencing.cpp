@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/late_fence.hpp"
 #include "cluster/staying.hpp"
 #include "node/packages/lease.hpp"
 #include "node/peers/hearing.hpp"
@@ -9,27 +10,6 @@
 #include "node/replica.hpp"
 
 namespace mainstay::node {
-
-namespace {
-
-// The leader warns of a node that is lost, when it is heard again.
-void warn_of_late_fence(turn& now, const fence_news& news) {
-    const auto target = now.state.nodes.find(news.node);
-    if (target == now.state.nodes.end()) return;
-    const bool is_unknown = news.result.id != 0 && news.result.outcome == cluster::fence_outcome::unknown &&
-                            target->second.status == cluster::node_status::up;
-    if (!news.device_was_asked && !is_unknown) return;
-    const std::string end = is_unknown ? "its fence had no result" : "its fence was cancelled";
-    now.submit(
-        cluster::cluster_event{now.self.id,
-                               "",
-                               "fence_given_up",
-                               "alarm",
-                               {{"target", target->second.name},
-                                {"said", end + ", but the device may still switch it off in the next seconds"}}});
-}
-
-}  // namespace
 
 std::vector<cluster::fence_request> fencing::pursue_ties(turn& now, const conditions& seen) {
     auto fences = ties_.pursue(now, devices_, seen);
@@ -62,6 +42,7 @@ void fencing::finish_turn(turn& now) {
         fencer_.tick(
             now.state, [&](const auto& request) { return still_to_fence(now, request); }, now.at, now.out);
     fencer_.break_off([&](const auto& request) { return is_back(now, request); }, now.out);
+    warn_of_late_fences(now);
     look_at_devices(now);
 }
 
@@ -153,11 +134,16 @@ void fencing::tell_of_device(turn& now, const std::string& device, const std::st
     const bool is_wrong = fails && !lives.empty() && (about.empty() || about == lives);
     if (!fails) devices_told_.erase(alarm + " lives");
     const bool is_newly_wrong = is_wrong && devices_told_.emplace(alarm + " lives", true).second;
-    if (now.state.alarms.contains(alarm) == fails && !is_newly_wrong) return void(devices_told_.erase(alarm));
+    const auto logged = now.state.alarms.find(alarm);
+    const bool is_logged = (logged != now.state.alarms.end()) == fails && !is_newly_wrong;
+    if (is_logged) devices_told_.erase(alarm);
+    if (is_logged && (!fails || is_wrong || !reasons_.is_due(alarm, logged->second.text, found->second, now.at)))
+        return;
     // The report is on its way already.
     auto told = devices_told_.find(alarm);
     if (told != devices_told_.end() && told->second == fails && !is_newly_wrong) return;
     devices_told_[alarm] = fails;
+    if (!is_logged) reasons_.begin_anew(alarm, fails ? found->second : "");
     string_pairs details{{"target", cluster::asked_by(now.self.name, about)},
                          {"said", fails ? found->second : std::string()}};
     if (!fails && !about.empty() && devices_.all().at(device).fails_for_all()) details.emplace_back("now", "for all");
@@ -167,9 +153,37 @@ void fencing::tell_of_device(turn& now, const std::string& device, const std::st
                                       std::move(details)});
 }
 
+void fencing::note_late_fence(turn& now, const fence_news& news) {
+    const auto target = now.state.nodes.find(news.node);
+    if (target == now.state.nodes.end() || news.power_on) return;
+    const auto outcome = news.result.outcome;
+    const bool is_unknown = outcome == cluster::fence_outcome::unknown;
+    const bool is_up = news.result.id != 0 && target->second.status == cluster::node_status::up;
+    if (news.device_was_asked || (is_unknown && is_up))
+        now.submit(cluster::late_fence_warning(now.self.id, target->second.name, outcome));
+    else if (is_unknown)
+        unknown_since_[news.node] = now.at;
+    else if (outcome == cluster::fence_outcome::off_confirmed)
+        unknown_since_.erase(news.node);
+}
+
+// The fence of a silent node is tried again and again. So the warning waits until the node is back, in whatever life.
+void fencing::warn_of_late_fences(turn& now) {
+    std::erase_if(unknown_since_, [&now](const auto& item) {
+        const auto target = now.state.nodes.find(item.first);
+        if (target == now.state.nodes.end() || now.at >= item.second + cluster::late_fence_time) return true;
+        if (target->second.status != cluster::node_status::up ||
+            now.heard.silent(item.first, {}, now.at, now.times.heartbeat_interval))
+            return false;
+        if (!cluster::may_still_lose_power(now.state, item.first))
+            now.submit(cluster::late_fence_warning(now.self.id, target->second.name, cluster::fence_outcome::unknown));
+        return true;
+    });
+}
+
 void fencing::collect_results(turn& now) {
     for (auto& news : fencer_.take_news()) {
-        warn_of_late_fence(now, news);
+        note_late_fence(now, news);
         if (news.result.id == 0 && !news.power_on) {
             // A device that has failed is asked for its status anew.
             bool failed = news.result.outcome != cluster::fence_outcome::cancelled &&

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "node/fencing/ties.hpp"
+#include "node/rewording.hpp"
 
 namespace mainstay::node {
 
@@ -32,12 +33,14 @@ public:
     void begin_requested(turn& now);
     void collect_results(turn& now);
 
-    MAINSTAY_FIELDS(fencer_, fences_begun_, ties_, probes_devices_, devices_, devices_told_)
+    MAINSTAY_FIELDS(fencer_, fences_begun_, ties_, probes_devices_, devices_, devices_told_, reasons_, unknown_since_)
 
 private:
     [[nodiscard]] bool still_to_fence(const view& now, const cluster::fence_request& request) const;
     [[nodiscard]] bool is_back(const view& now, const cluster::fence_request& request) const;
     [[nodiscard]] std::map<std::string, std::string> device_troubles(const view& now) const;
+    void note_late_fence(turn& now, const fence_news& news);
+    void warn_of_late_fences(turn& now);
     void look_at_devices(turn& now);
     void tell_of_device(turn& now, const std::string& device, const std::string& about,
                         const std::map<std::string, std::string>& troubles);
@@ -48,6 +51,8 @@ private:
     bool probes_devices_ = true;
     device_probes devices_;
     std::map<std::string, bool> devices_told_;  // alarms that the cluster is being told of, or that they are over
+    rewording reasons_;
+    std::map<node_id, time_point> unknown_since_;  // fences of silent nodes that have ended without a result
 };
 
 }  // namespace mainstay::node

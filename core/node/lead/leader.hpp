@@ -35,6 +35,8 @@ public:
     [[nodiscard]] time_point deadline() const { return look_again_; }
     void accept(turn& now, const std::vector<cluster::command>& commands, wall_time sent);
     void fence_ended(const view& now, const cluster::fence_result& result);
+    // A device was repaired, so the fences that have failed need not wait for their next try.
+    void end_fence_pauses() { fence_again_.clear(); }
 
     MAINSTAY_FIELDS(term_, accepted_, boots_proposed_, fence_tries_, fence_again_, fence_asked_at_, on_again_,
                     acknowledged_at_, acknowledges_since_, look_again_, next_chances_)

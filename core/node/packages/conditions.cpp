@@ -156,7 +156,11 @@ void conditions::report_of_package(turn& now, const std::string& package, const 
                       is_disk != cluster::tells_of_stray_disk(alarm->second.text) ||
                       (is_server && alarm->second.text.ends_with(cluster::stray_blocks_start));
     }
-    if ((said.empty() != stands && !is_outdated) || now.ask.is_open(subject)) return;
+    if ((said.empty() && !stands) || now.ask.is_open(subject)) return;
+    if (!stands || said.empty() || is_outdated)
+        reasons_.begin_anew(subject, said);
+    else if (!strays_.complete || !reasons_.is_due(subject, alarm->second.text, said, now.at))
+        return;
     if (std::string_view(event) == cluster::program_event) lacks_said_[package] = said;
     // A new daemon has read the programs before systemd has answered.
     if (said.empty() && !strays_.complete &&

@@ -7,6 +7,7 @@
 
 #include "node/packages/own_subnet.hpp"
 #include "node/packages/runner.hpp"
+#include "node/rewording.hpp"
 #include "node/turn.hpp"
 
 namespace mainstay::node {
@@ -30,7 +31,7 @@ public:
     [[nodiscard]] bool went_with_subnet(const view& now, const package_config& config,
                                         const std::string& failure) const;
 
-    MAINSTAY_FIELDS(subnets_, strays_, event_sources_, lacks_said_, batteries_)
+    MAINSTAY_FIELDS(subnets_, strays_, event_sources_, lacks_said_, reasons_, batteries_)
 
 private:
     void report_subnets(turn& now);
@@ -42,6 +43,7 @@ private:
     std::map<std::string, own_subnet> subnets_;
     strays_seen strays_{.complete = false};
     std::map<std::string, std::string> lacks_said_;  // by package: our last words for the alarm program_missing
+    rewording reasons_;
     std::vector<std::string> event_sources_;
     struct battery {
         plugin_event last;
