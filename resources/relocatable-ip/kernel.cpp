@@ -256,18 +256,28 @@ void fill_default(nl_msg* request, const route& what) {
 
 // Each package has its own route with the next free metric, so that halting one package keeps the others' routes.
 std::string kernel::add_default(route what) {
-    const auto there = own_defaults(what.gateway.family);
-    if (std::any_of(there.begin(), there.end(), [&](const auto& item) { return is_same(item, what); })) return {};
     constexpr std::uint32_t metric_of_ipv6 = 1024;  // the kernel's default
     if (what.metric == 0 && what.gateway.family == AF_INET6) what.metric = metric_of_ipv6;
-    while (std::any_of(there.begin(), there.end(), [&](const auto& item) { return item.metric == what.metric; }))
-        ++what.metric;
-    message request(nlmsg_alloc_simple(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_EXCL), nlmsg_free);
-    fill_default(request.get(), what);
-    const int code = send(std::move(request));
-    if (code == -NLE_EXIST) return "there is another default route with this metric; set route_metric";
-    if (code < 0) return "the default route via " + to_string(what.gateway) + " can't be added: " + words(code);
-    return {};
+    const auto first_metric = what.metric;
+    // Another package may take a metric between our look and our request. Only a route that is in the way again and
+    // again is the machine's own.
+    for (int tries_left = 3; tries_left > 0;) {
+        const auto there = own_defaults(what.gateway.family);
+        if (std::any_of(there.begin(), there.end(), [&](const auto& item) { return is_same(item, what); })) return {};
+        while (std::any_of(there.begin(), there.end(), [&](const auto& item) { return item.metric == what.metric; }))
+            ++what.metric;
+        message request(nlmsg_alloc_simple(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_EXCL), nlmsg_free);
+        fill_default(request.get(), what);
+        const int code = send(std::move(request));
+        if (code >= 0) return {};
+        if (code != -NLE_EXIST)
+            return "the default route via " + to_string(what.gateway) + " can't be added: " + words(code);
+        if (what.metric == first_metric)
+            --tries_left;
+        else
+            ++what.metric;
+    }
+    return "there is another default route with this metric; set route_metric";
 }
 
 std::string kernel::remove_default(const route& what) {
@@ -278,7 +288,6 @@ std::string kernel::remove_default(const route& what) {
         const int code = send(std::move(request));
         if (code < 0 && code != -NLE_OBJ_NOTFOUND && code != -NLE_NODEV)
             return "the default route via " + to_string(what.gateway) + " can't be removed: " + words(code);
-        break;
     }
     return {};
 }

@@ -252,6 +252,17 @@ TEST_CASE("relocatable-ip: a default route comes and goes with the address") {
     CHECK(net.one.shell("ip -6 route show default").empty());
 }
 
+TEST_CASE("relocatable-ip: the next metric is skipped if somebody else has taken it") {
+    const segment net;
+    net.one.shell("ip route add default via 10.98.0.2 metric 51");
+    for (const char* vip : {"10.98.0.50", "10.98.0.51"}) {
+        test::host_process host(address(vip, "10.98.0.0/24", {{"gateway", "10.98.0.3"}, {"route_metric", "50"}}),
+                                &net.one);
+        CHECK(host.call(verb::start).outcome == outcome::ok);
+    }
+    CHECK_THAT(net.one.shell("ip route show default"), Contains("src 10.98.0.51 metric 52"));
+}
+
 TEST_CASE("relocatable-ip: a new host process takes over what an old one left") {
     const segment net;
     const auto config = address("10.98.0.50", "10.98.0.0/24");
