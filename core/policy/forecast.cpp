@@ -358,7 +358,7 @@ void forecaster::conclude() {
             forecast_package item;
             item.name = name;
             item.before = before_[name];
-            bool runs_on = !stopped_ || (state_.is_detached(found->second.owner) && serves(found->second));
+            bool runs_on = !stopped_ || (outlasts_quorum(found->second.owner) && serves(found->second));
             bool there = found->second.active() && !is_lost(found->second) && runs_on;
             item.after = there ? found->second.owner : node_id{};
             item.interrupted = own.interrupted;

@@ -172,6 +172,10 @@ std::vector<node_id> forecaster::losers(node_id node) const {
         auto other = voters_.voters.front().node == node ? voters_.voters.back().node : voters_.voters.front().node;
         bool out_of_reach = cluster::serves_nobody(state_, state_.node_name(node), subnets_gone(node));
         wins = !out_of_reach && cluster::preferred_in_tie(state_, {node}, {other});
+        // If only one of them can fence, it does not matter who may try first.
+        const bool can_fence = !working_level(other, node).empty();
+        if (voters_.kind == consensus::tie_break::proof && can_fence == working_level(node, other).empty())
+            wins = can_fence && !out_of_reach;
     }
     if (!wins) return {node};
     std::vector<node_id> others;
@@ -186,11 +190,7 @@ void forecaster::cut_off(node_id node) {
     tell("node " + state_.node_name(node) + " is heard no more", "node_cut_off", "alarm", node);
     set_lost_for_sure(node, seen_.now);
     schedule({pending::kind::node_silent, later(times_.member_timeout), node, {}, {}, 0});
-    // The node's lease does not end while no other node can lead without it ("Two voters").
-    bool endless = voters_.voters.size() <= 2 && voters_.kind == consensus::tie_break::proof &&
-                   std::any_of(voters_.voters.begin(), voters_.voters.end(),
-                               [node](const auto& item) { return item.node == node; });
-    if (!endless) schedule({pending::kind::lease_over, later(times_.lease), node, {}, {}, 0});
+    if (!has_endless_lease(node)) schedule({pending::kind::lease_over, later(times_.lease), node, {}, {}, 0});
 }
 
 }  // namespace mainstay::policy

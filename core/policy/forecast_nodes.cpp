@@ -43,7 +43,7 @@ bool forecaster::serves(const cluster::package_state& item) const {
     bool there = alive(item.owner) || (state_.is_detached(item.owner) && !dead_.contains(item.owner)) ||
                  cut_off_.contains(item.owner);
     return item.phase == package_phase::running && !item.failing && there &&
-           (!stopped_ || !alive(item.owner) || state_.is_detached(item.owner));
+           (!stopped_ || !alive(item.owner) || outlasts_quorum(item.owner));
 }
 
 void forecaster::nodes_act() {
@@ -374,12 +374,23 @@ void forecaster::lead(node_id node) {
     for (const auto& item : lost) set_lost_for_sure(item.first, seen_.now);
 }
 
+// No other node can lead without this one ("Two voters").
+bool forecaster::has_endless_lease(node_id node) const {
+    return voters_.voters.size() <= 2 && voters_.kind == consensus::tie_break::proof && voters_.contains(node);
+}
+
 // Without a quorum, all running packages end when the leases end (D6).
 void forecaster::no_quorum(std::size_t here) {
     out_.stopped =
         "no quorum: " + std::to_string(here) + " of " + std::to_string(voters_.voters.size()) + " voters are left";
     if (2 * here == voters_.voters.size() && here > 0) out_.stopped += ", and nothing breaks the tie";
     tell(out_.stopped, "no_quorum", "alarm");
+    auto has_lease = [this](const auto& node) { return alive(node.first) && !has_endless_lease(node.first); };
+    if (here > 0 && std::none_of(state_.nodes.begin(), state_.nodes.end(), has_lease)) {
+        stopped_ = true;
+        tell("of two voters no lease ends: what runs goes on, but nothing starts or moves", "no_quorum", "alarm");
+        return queue_.clear();
+    }
     bool halts = state_.config.cluster.on_quorum_loss == cluster_config::quorum_loss::halt;
     to({times_.lease, {}});
     stopped_ = true;

@@ -75,6 +75,10 @@ private:
     // Chooses the voter set that survives the most losses, with the real code of consensus (R7, R8).
     void tend_voters();
     [[nodiscard]] bool tie_works(consensus::tie_break kind) const;
+    [[nodiscard]] bool has_endless_lease(node_id node) const;
+    [[nodiscard]] bool outlasts_quorum(node_id node) const {
+        return state_.is_detached(node) || has_endless_lease(node);
+    }
     void no_quorum(std::size_t here);
     void lead(node_id node);
     void set_lost_for_sure(node_id node, time_point acknowledged);

@@ -212,6 +212,20 @@ TEST_CASE("exactly half of the voters: the tie-break of the cluster decides") {
     CHECK(package(fenced, "web").outage->known < *lab.from.tie_wait);
 }
 
+TEST_CASE("one of two voters that can't fence keeps its packages, and loses a tie") {
+    forecast_lab lab;
+    lab.run("web", n1);
+    lab.lose(n3);
+    lab.from.voters = lab.voters({n1, n2}, consensus::tie_break::proof);
+    lab.state.alarms[cluster::device_alarm("strip", "n1")] = {};
+    const auto alone = lab.see({policy::node_fails{n2}});
+    CHECK_FALSE(alone.stopped.empty());
+    CHECK(package(alone, "web").after == n1);
+    CHECK_FALSE(package(alone, "web").interrupted);
+    CHECK(timeline(alone).find("reset") == std::string::npos);
+    CHECK(package(lab.see({policy::link_fails{n1, ""}}), "web").after == n2);
+}
+
 TEST_CASE("without a device the lease and the watchdog are waited for, to the microsecond") {
     auto text = configuration_text("fencing none");
     forecast_lab lab(text);
