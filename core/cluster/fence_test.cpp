@@ -77,13 +77,8 @@ std::string distrusted_as(const state& now, const stonith_device& wanted, const 
     if (!wanted.covers(node) ||
         std::any_of(devices.begin(), devices.end(), [&wanted](const auto& item) { return item.name == wanted.name; }))
         return {};
-    auto target_of = [&node](stonith_device device) {
-        device.node_params.try_emplace(node);
-        return settings_for(device, node);
-    };
     for (const auto& former : devices)
-        if (now.alarms.contains(wrong_device_alarm(former.name, node)) && former.plugin == wanted.plugin &&
-            target_of(former) == target_of(wanted))
+        if (now.alarms.contains(wrong_device_alarm(former.name, node)) && select_alike(former, wanted, node))
             return former.name;
     return {};
 }

@@ -31,6 +31,10 @@ std::string record_of(const stonith_device& device, const std::string& node) {
 
 }  // namespace
 
+bool select_alike(const stonith_device& one, const stonith_device& other, const std::string& node) {
+    return record_of(one, node) == record_of(other, node);
+}
+
 void remember_wrong_settings(state& now, const stonith_device& device, const std::string& node) {
     now.alarms[record_of(device, node)].text =
         "former settings of fencing device " + device.name + " were wrong about " + node;

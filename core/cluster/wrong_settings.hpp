@@ -8,6 +8,9 @@
 
 namespace mainstay::cluster {
 
+// The two differ at most by their names, accounts and time limits.
+[[nodiscard]] bool select_alike(const stonith_device& one, const stonith_device& other, const std::string& node);
+
 void remember_wrong_settings(state& now, const stonith_device& device, const std::string& node);
 // The device has switched that very node off with them.
 void forget_wrong_settings(state& now, const stonith_device& device, const std::string& node);

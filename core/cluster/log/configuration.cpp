@@ -80,12 +80,14 @@ void forget_what_it_did(state& state, const configuration& former) {
         bool was_wrong = is_distrusted(state, device.name);
         for (const auto& node : former.cluster.nodes) {
             auto known = state.nodes.find(state.find_node(node.name));
-            if (known == state.nodes.end() || !switches_as_before(devices, device, node.name))
+            if (known == state.nodes.end() || !switches_as_before(devices, device, node.name)) {
                 forget_failed_test(state, device.name, node.name);
+                if (state.alarms.contains(wrong_device_alarm(device.name, node.name)))
+                    remember_wrong_settings(state, device, node.name);
+            }
             if (known != state.nodes.end() && !may_be_corrected(devices, device, node.name)) continue;
             // "Mend the device" has been done, and nothing waits for a fence of a node that is up.
             bool was_blamed = state.alarms.erase(wrong_device_alarm(device.name, node.name)) > 0;
-            if (was_blamed) remember_wrong_settings(state, device, node.name);
             if (was_blamed && known != state.nodes.end() && known->second.status == node_status::up)
                 state.alarms.erase(subject_of(alarm_kind::fence_failed, node.name));
         }

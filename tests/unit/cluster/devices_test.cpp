@@ -150,3 +150,18 @@ TEST_CASE_METHOD(device_lab, "settings that were wrong are forgiven when they ha
     for (const char* outlet : {"4", "3"}) configure(with_outlets("1", outlet));
     CHECK(state.alarms.empty());
 }
+
+TEST_CASE_METHOD(device_lab, "the address of the wrong power strip is remembered, whatever the time limit") {
+    auto with = [](const std::string& lines) {
+        auto text = with_outlets("1", "3");
+        return text.insert(text.find("event_name"), lines);
+    };
+    configure(with("stonith_param host wrong\n"));
+    state.alarms[cluster::wrong_device_alarm("strip", "n3")] = {"it said that n3 is off, and it was not", {}};
+    configure(with("stonith_param host right\n"));
+    fail_over_from(n3);
+    boot(n3, {2, 2});
+    REQUIRE_FALSE(cluster::is_distrusted(state, "strip"));
+    configure(with("stonith_param host wrong\nstonith_param timeout 9s\n"));
+    CHECK(cluster::is_distrusted(state, "strip"));
+}
