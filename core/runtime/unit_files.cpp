@@ -111,8 +111,9 @@ std::string expanded(std::string word, const std::string& unit) {
     auto prefix = stem.substr(0, stem.find('@'));
     auto instance = stem.substr(std::min(prefix.size() + 1, stem.size()));
     for (auto at = word.find('%'); at < word.size() - 1 && !word.empty(); at = word.find('%', at)) {
-        auto which = std::string_view("nNpPiI").find(word[at + 1]);
+        auto which = std::string_view("nNpPiIjJ").find(word[at + 1]);
         auto value = which == 0 ? unit : which == 1 ? stem : which < 4 ? prefix : instance;
+        if (which >= 6) value = prefix.substr(prefix.rfind('-') + 1);
         if (which != std::string_view::npos) word.replace(at, 2, value);
         at += which == std::string_view::npos ? 2 : value.size();
     }

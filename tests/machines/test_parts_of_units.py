@@ -92,10 +92,11 @@ class PartsOfUnits(MachinesCase):
         units = {"a.service": server, "b.service": server,
                  "job.service": "[Service]\nType=oneshot\nExecStart=/bin/id\n",
                  "a.socket": "[Socket]\nListenStream=/run/a\n", "b.socket": "[Socket]\nListenStream=/run/b\n",
-                 "x.timer": timer, "y.timer": timer, "z.timer": timer}
+                 "x.timer": timer, "y.timer": timer, "z.target": "[Unit]\nWants=z-job.timer\n",
+                 "z-job.timer": "[Unit]\nPartOf=z.target\n" + timer.replace("job", "%j")}
         for unit, text in units.items():
             self.machines.write("node1", f"/usr/lib/systemd/system/{unit}", text)
-        packages = {"a": ["a.socket", "a"], "b": ["b"], "t": ["x.timer", "y.timer"], "z": ["z.timer"]}
+        packages = {"a": ["a.socket", "a"], "b": ["b"], "t": ["x.timer", "y.timer"], "z": ["z.target"]}
         for name, own in packages.items():
             self.machines.write("node1", f"/root/{name}.conf", f"package_name {name}\nresource_restart 5\n" + "".join(
                 f"resource_name r{i}\nresource_plugin systemd-unit\nresource_param unit {unit}\n"

@@ -85,8 +85,11 @@ void judge_ties_to_helpers(const configuration& config, const named_program& ite
     }
 }
 
-bool is_trigger(const named_program& item) {
-    return item.path.ends_with(".socket") || item.path.ends_with(".timer") || item.path.ends_with(".path");
+bool has_trigger(const named_program& item, const unit_names& names) {
+    auto is_one = [](const std::string& unit) {
+        return unit.ends_with(".socket") || unit.ends_with(".timer") || unit.ends_with(".path");
+    };
+    return is_one(item.path) || std::any_of(names.parts.begin(), names.parts.end(), is_one);
 }
 
 // A halt stops the service together with everything that could start it again. So no dependency helps.
@@ -206,7 +209,7 @@ void judge_shared_units(const configuration& config, const std::vector<named_pro
                 continue;
             }
             bool alias = names.own.contains(name);
-            if (is_trigger(*item) && names.parts.contains(name) && item->package != owner->package) {
+            if (item->package != owner->package && names.parts.contains(name) && has_trigger(*item, names)) {
                 refuse_shared_job(*item, name, *owner, found);
                 continue;
             }
