@@ -113,6 +113,8 @@ private:
     // The node that hears nothing raises the alarm about a link. But the other one may be unable to send.
     [[nodiscard]] const char* either_end(const std::string& alarm) const {
         bool is_link = alarm.find(cluster::link_alarm("", "")) != std::string::npos;
+        if (is_link && cluster::nodes_up(state_) < 2)
+            return ". That was seen while another node was up, and the fault may have been at its end";
         return is_link && cluster::nodes_up(state_) == 2 ? ". With two nodes, the fault may be at either end" : "";
     }
 
@@ -126,7 +128,7 @@ private:
     }
 
     void add_unreached_packages(json& alarms) const {
-        if (state_.alarms.empty() || !is_fresh()) return;
+        if (state_.alarms.empty() || !is_fresh() || cluster::nodes_up(state_) < 2) return;
         for (const auto& config : state_.config.packages) {
             auto item = state_.packages.find(config.name);
             if (item == state_.packages.end() || item->second.phase != package_phase::running) continue;
