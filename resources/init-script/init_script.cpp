@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/broken_script.hpp"
+#include "base/halt_words.hpp"
 #include "common/processes.hpp"
 #include "common/run_command.hpp"
 #include "common/text.hpp"
@@ -123,7 +124,11 @@ public:
 
     sdk::answer status() {
         if (auto text = script_problem(); !text.empty()) return {sdk::outcome::unknown, text};
-        return state_in(run("status", params_.duration("status_timeout")));
+        const auto end = run("status", params_.duration("status_timeout"));
+        if (!is_broken(end) || !mainstay::has_syntax_error(end.output)) return state_in(end);
+        // Mainstay believes these last words only in a text without the output of a script.
+        return {sdk::outcome::unknown,
+                script_ + " status: exit 2 with a syntax error. Repair the script" + mainstay::or_halt_fails};
     }
 
 private:

@@ -67,6 +67,14 @@ TEST_CASE("init-script: a script of Debian whose server is not installed does no
     CHECK_THAT(started.text, Contains("/usr/sbin/removed is missing"));
 }
 
+TEST_CASE("init-script: a syntax error says that the halt would fail, so that no move is begun") {
+    const test::scratch dir;
+    test::host_process host(service(make_script(dir, "if (\n")));
+    const auto seen = host.call(verb::status);
+    CHECK(seen.outcome == outcome::unknown);
+    CHECK_THAT(seen.text, Catch::EndsWith(", or the next halt fails") && !Contains(", said: "));
+}
+
 TEST_CASE("init-script: status codes are normalised") {
     const test::scratch dir;
     test::host_process host(service(make_script(dir, "exit $(cat $state)")));
