@@ -44,12 +44,13 @@ private:
     [[nodiscard]] bool arbitrator_works(const std::set<node_id>& left) const;
     [[nodiscard]] std::string why_unguarded(const std::set<node_id>& left) const;
     [[nodiscard]] bool named_arbitrator_works(const std::set<node_id>& left) const;
-    [[nodiscard]] bool provable(const std::string& name) const;
+    [[nodiscard]] bool provable(const std::string& name, const std::set<node_id>& left) const;
     [[nodiscard]] bool has_failed(const stonith_device& device) const;
     [[nodiscard]] bool is_doubted_for_another(const std::string& node) const;
-    [[nodiscard]] bool works_against(const stonith_device& device, node_id target) const;
+    [[nodiscard]] bool works_against(const stonith_device& device, node_id target,
+                                     const std::set<node_id>& askers) const;
     [[nodiscard]] bool seen_since(const std::string& node, wall_time failure) const;
-    [[nodiscard]] bool can_switch_off(const std::string& name) const;
+    [[nodiscard]] bool can_switch_off(const std::string& name, const std::set<node_id>& askers) const;
     [[nodiscard]] std::string why_no_quorum(const std::set<node_id>& left) const;
     [[nodiscard]] std::string why_a_lease_ends(const std::set<node_id>& left) const;
     [[nodiscard]] bool waits_for_fence_limit(node_id lost, const std::set<node_id>& left) const;

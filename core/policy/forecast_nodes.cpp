@@ -385,8 +385,11 @@ void forecaster::no_quorum(std::size_t here) {
         "no quorum: " + std::to_string(here) + " of " + std::to_string(voters_.voters.size()) + " voters are left";
     if (2 * here == voters_.voters.size() && here > 0) out_.stopped += ", and nothing breaks the tie";
     tell(out_.stopped, "no_quorum", "alarm");
-    auto has_lease = [this](const auto& node) { return alive(node.first) && !has_endless_lease(node.first); };
-    if (here > 0 && std::none_of(state_.nodes.begin(), state_.nodes.end(), has_lease)) {
+    auto has_lease = [this](const auto& item) {
+        return item.second.active() && alive(item.second.owner) && !outlasts_quorum(item.second.owner);
+    };
+    if (here > 0 && has_endless_lease(voters_.voters.front().node) &&
+        std::none_of(state_.packages.begin(), state_.packages.end(), has_lease)) {
         stopped_ = true;
         tell("of two voters no lease ends: what runs goes on, but nothing starts or moves", "no_quorum", "alarm");
         return queue_.clear();

@@ -116,14 +116,14 @@ void examiner::devices() {
         bool has_spare = false;
         without_ = {device.name, {}, {}, {}};
         for (const auto& node : cluster.nodes) {
-            if (!device.covers(node.name) || provable(node.name)) continue;
+            if (!device.covers(node.name) || provable(node.name, now_.present)) continue;
             alone += (alone.empty() ? "" : ", ") + node.name;
             has_spare = has_spare || fence_levels(cluster, node.name).size() > 1;
         }
         without_ = {};
         // A spare device that is broken already is no fault that the cluster may still survive.
         bool works = std::any_of(state_.ids.begin(), state_.ids.end(), [&](const auto& node) {
-            return device.covers(node.first) && works_against(device, node.second);
+            return device.covers(node.first) && works_against(device, node.second, now_.present);
         });
         if (alone.empty() && !works) continue;
         const auto* head = has_spare ? "no other one could fence " : "the only one of ";

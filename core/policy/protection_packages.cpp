@@ -126,9 +126,9 @@ std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
         if (name.find('@') != std::string::npos || !now_.present.contains(item.owner)) continue;
         auto owner = state_.node_name(item.owner);
         if (auto runs = unmissed(item.owner); !runs.empty()) return runs;
-        if (!provable(owner) && is_doubted_for_another(owner))
+        if (!provable(owner, left) && is_doubted_for_another(owner))
             return "its fencing device has just failed for another node, " + name + " may wait";
-        if (!provable(owner))
+        if (!provable(owner, left))
             return std::string("nothing could prove that ").append(owner).append(" is dead, ").append(name) +
                    " would wait";
         if (waits_for_fence_limit(item.owner, left)) return "fence_limit is used up, " + name + " would wait";

@@ -61,7 +61,7 @@ std::string examiner::why_unguarded(const std::set<node_id>& left) const {
     std::string alone;
     for (node_id id : left) {
         auto name = state_.node_name(id);
-        if (provable(name) || fence_levels(state_.config.cluster, name).empty()) continue;
+        if (provable(name, now_.present) || fence_levels(state_.config.cluster, name).empty()) continue;
         alone += (alone.empty() ? "" : ", ") + name;
     }
     if (!alone.empty()) return "no fencing device would be left for " + alone;
@@ -81,7 +81,7 @@ bool examiner::named_arbitrator_works(const std::set<node_id>& left) const {
 }
 
 // Proofs of death that do not depend on the node's own return.
-bool examiner::provable(const std::string& name) const {
+bool examiner::provable(const std::string& name, const std::set<node_id>& left) const {
     const auto& cluster = state_.config.cluster;
     if (cluster.fencing == cluster_config::fencing_mode::none) return true;
     auto id = state_.find_node(name);
@@ -89,7 +89,7 @@ bool examiner::provable(const std::string& name) const {
     // With two voters a lease may never end, so a watchdog proves nothing ("Two voters").
     bool endless = now_.tie == cluster_config::tie::proof && now_.voters.size() <= 2 && now_.voters.contains(id);
     if (known != state_.nodes.end() && known->second.watchdog.count() > 0 && !endless) return true;
-    return can_switch_off(name);
+    return can_switch_off(name, left);
 }
 
 // The device has failed to switch off some node, and has not been seen working since.
@@ -113,10 +113,10 @@ bool examiner::is_doubted_for_another(const std::string& node) const {
            });
 }
 
-// As far as we know, a remaining node can use the device. A node that can't use it has reported that.
-bool examiner::works_against(const stonith_device& device, node_id target) const {
+// As far as we know, one of `askers` can use the device. A node that can't use it has reported that.
+bool examiner::works_against(const stonith_device& device, node_id target, const std::set<node_id>& askers) const {
     if (has_failed(device) || cluster::needs_another_test(state_, device.name, target)) return false;
-    return std::any_of(now_.present.begin(), now_.present.end(), [&](node_id id) {
+    return std::any_of(askers.begin(), askers.end(), [&](node_id id) {
         if (id == target || (id == now_.self && now_.devices_unseen.contains(device.name))) return false;
         return !cluster::device_fails(state_, device.name, state_.node_name(id), state_.node_name(target));
     });
@@ -132,7 +132,7 @@ bool examiner::seen_since(const std::string& node, wall_time failure) const {
 }
 
 // Only a confirmed power-off breaks a tie; an expired watchdog does not (R4b).
-bool examiner::can_switch_off(const std::string& name) const {
+bool examiner::can_switch_off(const std::string& name, const std::set<node_id>& askers) const {
     const auto& cluster = state_.config.cluster;
     auto id = state_.find_node(name);
     if (id && cluster::ran_on(state_, id)) return false;
@@ -142,7 +142,7 @@ bool examiner::can_switch_off(const std::string& name) const {
                    tried->second.result.outcome != cluster::fence_outcome::cancelled;
     failing = failing && !cluster::failed_by_executor(state_, id) && !seen_since(name, tried->second.confirmed);
     auto levels = fence_levels(cluster, name);
-    return std::any_of(levels.begin(), levels.end(), [&](const auto& level) {
+    auto works = [&](const auto& level, node_id asker) {
         return std::none_of(level.begin(), level.end(), [&](const auto* device) {
             auto goes_with_it = [&](const auto& other) {
                 return other.name == without_.stonith && have_one_host(other, *device, name);
@@ -150,22 +150,25 @@ bool examiner::can_switch_off(const std::string& name) const {
             return (failing && !cluster::was_test_of_another(state_, device->name, id)) ||
                    without_.takes(*device, without_.stonith) ||
                    std::any_of(cluster.stonith.begin(), cluster.stonith.end(), goes_with_it) ||
-                   !works_against(*device, id);
+                   !works_against(*device, id, {asker});
         });
+    };
+    // One node has to reach all devices of a level.
+    return std::any_of(levels.begin(), levels.end(), [&](const auto& level) {
+        return std::any_of(askers.begin(), askers.end(), [&](node_id asker) { return works(level, asker); });
     });
 }
 
 std::string examiner::why_no_quorum(const std::set<node_id>& left) const {
     std::size_t here = 0;
     bool fenceable = false;
-    // A detached node fences no other node, and is not fenced (SG 7.4).
-    const bool may_fence = std::any_of(
-        left.begin(), left.end(), [this](node_id id) { return now_.voters.contains(id) && !state_.is_detached(id); });
+    // Only a voter breaks a tie. A detached node fences no other node, and is not fenced (SG 7.4).
+    auto askers = left;
+    std::erase_if(askers, [this](node_id id) { return !now_.voters.contains(id) || state_.is_detached(id); });
     for (node_id voter : now_.voters) {
         here += left.contains(voter) && !now_.without_store.contains(voter) ? 1 : 0;
         auto name = state_.node_name(voter);
-        fenceable =
-            fenceable || (may_fence && !left.contains(voter) && !state_.is_detached(voter) && can_switch_off(name));
+        fenceable = fenceable || (!left.contains(voter) && !state_.is_detached(voter) && can_switch_off(name, askers));
     }
     auto all = now_.voters.size();
     if (2 * here > all) return {};

@@ -215,7 +215,10 @@ TEST_CASE("exactly half of the voters: the tie-break of the cluster decides") {
 TEST_CASE("one of two voters that can't fence keeps its packages, and loses a tie") {
     forecast_lab lab;
     lab.run("web", n1);
-    lab.lose(n3);
+    if (GENERATE(false, true))
+        lab.lose(n3);
+    else
+        lab.say(cluster::node_admin{"n3", false});
     lab.from.voters = lab.voters({n1, n2}, consensus::tie_break::proof);
     lab.state.alarms[cluster::device_alarm("strip", "n1")] = {};
     const auto alone = lab.see({policy::node_fails{n2}});

@@ -136,6 +136,24 @@ TEST_CASE("a fence that failed because one node can't reach the device leaves th
     CHECK(s.told().find("n1: nothing could prove") == 0);
 }
 
+TEST_CASE("a node without a vote does not break the tie for a voter that can't fence") {
+    situation s(text(strip));
+    s.lab.state.alarms[cluster::device_alarm("strip", "n2")] = {};
+    s.now.tie = cluster_config::tie::proof;
+    CHECK(s.told().starts_with("n1 ok\n"));
+    s.now.voters.erase(n3);
+    CHECK_THAT(s.told(), Catch::StartsWith("n1: 1 of 2 voters would be left, and no fence would break the tie\nn2 ok"));
+}
+
+TEST_CASE("two devices of one level are of no use if no node reaches both") {
+    situation s(
+        text(strip + "  stonith_level 1\nstonith_name other\n  stonith_plugin stonith-exec\n  stonith_level 1\n"));
+    s.lab.state.alarms[cluster::device_alarm("strip", "n2")] = {};
+    CHECK(s.told().starts_with("n1 ok\n"));
+    s.lab.state.alarms[cluster::device_alarm("other", "n3")] = {};
+    CHECK_THAT(s.told(), Catch::StartsWith("n1: nothing could prove"));
+}
+
 TEST_CASE("two nodes that do not hear each other depend on the third, whichever node is asked") {
     situation s(text(two_strips));
     s.now.apart = {{n1, n3}};
