@@ -112,10 +112,16 @@ private:
 
     // The node that hears nothing raises the alarm about a link. But the other one may be unable to send.
     [[nodiscard]] const char* either_end(const std::string& alarm) const {
-        bool is_link = alarm.find(cluster::link_alarm("", "")) != std::string::npos;
-        if (is_link && cluster::nodes_up(state_) < 2)
+        const auto end = alarm.find(cluster::link_alarm("", ""));
+        if (end == std::string::npos) return "";
+        if (cluster::nodes_up(state_) < 2)
             return ". That was seen while another node was up, and the fault may have been at its end";
-        return is_link && cluster::nodes_up(state_) == 2 ? ". With two nodes, the fault may be at either end" : "";
+        if (cluster::nodes_up(state_) == 2) return ". With two nodes, the fault may be at either end";
+        for (const auto& [id, node] : state_.nodes)
+            if (node.status == node_status::up &&
+                !state_.alarms.contains(cluster::link_alarm(alarm.substr(0, end), node.name)))
+                return "";
+        return ". All nodes say that, so this end may be in order";
     }
 
     [[nodiscard]] std::string as_last_heard(const std::string& alarm) const {
