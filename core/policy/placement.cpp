@@ -25,10 +25,12 @@ std::string server_started_outside(const cluster::state& state, const package_co
         const auto alarm = state.alarms.find(cluster::stray_alarm(config.name, other.name));
         if (alarm == state.alarms.end() || !cluster::tells_of_stray_server(alarm->second.text)) continue;
         auto says = [&alarm](const char* words) { return alarm->second.text.find(words) != std::string::npos; };
-        if (id == node && !says(cluster::stray_service) && !says(cluster::outside_of_systemd) &&
-            !says(cluster::and_its_server))
-            return {};
-        if (alarm->second.since <= item.phase_by.when) continue;
+        const bool can_take_over =
+            !says(cluster::stray_service) && !says(cluster::outside_of_systemd) && !says(cluster::and_its_server);
+        if (can_take_over && id == node) return {};
+        const bool takeover_failed =
+            can_take_over && id == item.owner && item.proof == cluster::proof_kind::start_failed;
+        if (alarm->second.since <= item.phase_by.when && !takeover_failed) continue;
         found = "its server was seen on " + other.name + " outside of Mainstay, so a start would make a second copy";
         if (other.status != node_status::up) found += cluster::stray_as_last_heard(other.name);
     }

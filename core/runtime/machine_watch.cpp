@@ -201,8 +201,8 @@ void machine_watch::look_for_strays(const std::vector<host_address>& here, const
     for (const auto& [package, words] : now) servers_.suspect(package);
     strays_ = std::move(now);
     ask_about_servers(begun);
-    auto servers = servers_.found();
-    servers.insert(copies_.begin(), copies_.end());
+    auto servers = copies_;  // these come first, because no start can take them over
+    servers.merge(servers_.found());
     for (const auto& [package, words] : servers)
         if (auto [part, is_alone] = both.emplace(package, words); !is_alone)
             part->second.append(cluster::and_its_server).append(words) += ')';
@@ -278,6 +278,7 @@ void machine_watch::look_for_missing_programs() {
 void machine_watch::tell(node::strays_seen now) {
     // A server has to be seen twice, and each answer counts at the next look.
     now.complete = looks_ > 2;
+    now.not_seen_down = servers_.not_seen_down();
     now.missing = missing_;
     now.missing.merge(servers_.unloadable());
     now.programs_seen = programs_seen_;

@@ -13,8 +13,9 @@ namespace {
 constexpr int seen_enough = 2;
 constexpr duration stray_patience{30'000'000};
 
-// "nginx" for /etc/init.d/nginx and for nginx.service. One script may serve several servers, so its arguments are a
-// part of the name. Empty for other plugins: their status may change something, or say the same on every node.
+// "nginx" for /etc/init.d/nginx and for nginx.service; the whole path for any other script. One script may serve
+// several servers, so its arguments are a part of the name. Empty for other plugins: their status may change something,
+// or say the same on every node.
 std::string server_of(const plugin_instance& resource, const std::string& node) {
     if (resource.plugin != "init-script" && resource.plugin != "systemd-unit") return {};
     std::string name;
@@ -28,7 +29,8 @@ std::string server_of(const plugin_instance& resource, const std::string& node) 
     take(resource.params);
     if (auto own = resource.node_params.find(node); own != resource.node_params.end()) take(own->second);
     if (name.ends_with(".service")) name.erase(name.rfind('.'));
-    return name.substr(name.rfind('/') + 1) + (arguments.empty() ? "" : ' ' + arguments);
+    if (name.find("/init.d/") != std::string::npos) name.erase(0, name.rfind('/') + 1);
+    return name + (arguments.empty() ? "" : ' ' + arguments);
 }
 
 // The plugin instances of the volume groups that a standby has to see. A script or a needed package may bring the
@@ -75,6 +77,7 @@ std::vector<node::call_plugin> stray_servers::look(const configuration& config, 
             item.package = package.name;
             item.of_systemd = resource.plugin == "systemd-unit";
             auto without_arguments = name.substr(0, name.find(' '));  // users may not see them
+            without_arguments.erase(0, without_arguments.rfind('/') + 1);
             item.words =
                 "resource " + resource.name + " (" + resource.plugin + " " + without_arguments + ") is running";
             ask_if_due(instance);
@@ -103,6 +106,8 @@ bool stray_servers::answered(const node::plugin_answer& item) {
         }
         // "failed" means that it runs and does not work.
         bool runs = item.outcome == node::call_outcome::ok || item.outcome == node::call_outcome::failed;
+        each.answers_awaited =
+            item.outcome == node::call_outcome::not_running ? 0 : std::max(each.answers_awaited - 1, 0);
         // A status that can't tell raises no alarm, and ends none.
         if (runs) {
             each.seen = std::min(each.seen + 1, seen_enough);
@@ -132,6 +137,13 @@ std::map<std::string, std::string> stray_servers::found() const {
     std::map<std::string, std::string> all;
     for (const auto& [instance, item] : servers_)
         if (item.seen == seen_enough) all.emplace(item.package, item.words + item.said);
+    return all;
+}
+
+std::set<std::string> stray_servers::not_seen_down() const {
+    std::set<std::string> all;
+    for (const auto& [instance, item] : servers_)
+        if (!item.is_group && (item.seen > 0 || item.answers_awaited > 0)) all.insert(item.package);
     return all;
 }
 

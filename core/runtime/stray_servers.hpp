@@ -35,6 +35,8 @@ public:
     void forget(const std::string& package);
     // Returns a description for each package. A server counts only after it was seen twice in a row.
     [[nodiscard]] std::map<std::string, std::string> found() const;
+    // The packages with a server that runs, or has given no clear answer yet. An older alarm about them stays.
+    [[nodiscard]] std::set<std::string> not_seen_down() const;
     // The same answers show which packages have a unit that systemd can't load here, or a volume group that this node
     // does not see.
     [[nodiscard]] std::map<std::string, std::string> unloadable() const;
@@ -46,8 +48,9 @@ private:
         std::string said;  // by the plugin
         std::string load_error;
         bool of_systemd = false;
-        bool is_group = false;  // a volume group, of which we only ask whether it is there
-        request_id call;        // 0 = none is under way
+        int answers_awaited = 2;  // a status that never can tell must not keep an older alarm for ever
+        bool is_group = false;    // a volume group, of which we only ask whether it is there
+        request_id call;          // 0 = none is under way
         int looks_left = 0;
         int seen = 0;  // times in a row
     };

@@ -23,6 +23,15 @@ std::string process_name_of(const std::string& line) {
     return std::filesystem::path(line.substr(0, line.find(' '))).filename().string().substr(0, 15);
 }
 
+// With `#!/usr/bin/env perl` the process is named after the interpreter. Returns the name of its script, or empty.
+std::string script_behind(const std::filesystem::path& process, const std::string& name) {
+    const auto program = ' ' + name.substr(0, name.find_first_of("0123456789\n")) + ' ';
+    if (std::string_view(" sh bash perl python ruby node php ").find(program) == std::string_view::npos) return {};
+    auto words = process_file(process / "cmdline");
+    std::replace(words.begin(), words.end(), '\0', ' ');
+    return process_name_of(words.substr(words.find(' ') + 1)) + '\n';
+}
+
 bool runs_as_root(const std::filesystem::path& process) {
     struct stat info {};
     return ::stat(process.c_str(), &info) == 0 && info.st_uid == 0;
@@ -60,11 +69,13 @@ std::map<std::string, std::string> running_copies(const std::set<std::string>& l
         const auto& process = at->path();
         const std::string pid = process.filename();
         if (pid.find_first_not_of("0123456789") != std::string::npos || !runs_as_root(process)) continue;
-        const auto named = by_name.find(process_file(process / "comm"));
-        if (named == by_name.end()) continue;
+        const auto name = process_file(process / "comm");
+        auto sought = by_name[name];
+        for (const auto& line : by_name[script_behind(process, name)]) sought.push_back(line);
+        if (sought.empty()) continue;
         const guard::brand_limits marks(process_file(process / "limits"));
         if (marks.brand() != 0 || marks.has_seal() || !is_roots_own(process)) continue;
-        for (const auto& line : named->second)
+        for (const auto& line : sought)
             if (shows_line(process, line)) found.emplace(line, pid);
     }
     return found;

@@ -31,6 +31,12 @@ bool has_to_read(const cluster::state& state, const event_source& source, node_i
            (blind != state.blind.end() && blind->second.contains(reader) && blind->second.contains(self));
 }
 
+bool is_running_on_self(const view& now, const std::string& package) {
+    const auto item = now.state.packages.find(package);
+    return item != now.state.packages.end() && item->second.phase == cluster::package_phase::running &&
+           item->second.owner == now.self.id;
+}
+
 }  // namespace
 
 void conditions::seen(const view& now, const plugin_event& item) {
@@ -149,6 +155,10 @@ void conditions::report_of_package(turn& now, const std::string& package, const 
     if (stands && std::string_view(event) == cluster::stray_event) {
         const bool is_server = said.starts_with("resource ");
         const bool is_disk = !is_server && said.find(stray_mount) != std::string::npos;
+        // A new daemon, or a resource with a new name, may still wait for the status of that server.
+        if (said.empty() && strays_.not_seen_down.contains(package) && !is_copy(alarm->second.text) &&
+            cluster::tells_of_stray_server(alarm->second.text) && !is_running_on_self(now, package))
+            return;
         is_outdated = is_copy(said) != is_copy(alarm->second.text) ||
                       (cluster::tells_of_server_too(said)
                            ? !cluster::tells_of_server_too(alarm->second.text)

@@ -8,6 +8,7 @@
 #include "base/limits.hpp"
 #include "cluster/leaving_parts.hpp"
 #include "cluster/service_warnings.hpp"
+#include "cluster/stray_words.hpp"
 #include "model/links_in_use.hpp"
 #include "model/mount_path.hpp"
 #include "model/node_changes.hpp"
@@ -231,6 +232,19 @@ void refuse_without_way_back(const cluster_config& former, configuration wanted,
                             "two steps: change the links, then add the rest");
 }
 
+// The nodes look only for the parts of the present configuration.
+void warn_of_strays_out_of_sight(const cluster::state& now, const package_config& package, problems& found) {
+    for (const auto& [id, node] : now.nodes) {
+        const auto alarm = now.alarms.find(cluster::stray_alarm(package.name, node.name));
+        const auto* former = alarm == now.alarms.end() ? nullptr : now.find_package(package.name);
+        if (former != nullptr && package.may_run_on(node.name) && !parts_only_in(*former, package).empty())
+            checking::add_warning(
+                found, package.where, "package_name",
+                "this change may end an alarm but not its cause, and then the package could run twice: " +
+                    alarm->second.text);
+    }
+}
+
 }  // namespace
 
 void require_added_services(const cluster::state& now, std::vector<named_program>& programs) {
@@ -384,6 +398,17 @@ problems about_strays_left_behind(const cluster::state& now, const configuration
                                       "a part of " + package.name + " is active on " + node.name +
                                           " outside of the cluster. This change ends the alarm stray_part, but not "
                                           "that part: stop it there");
+    for (const auto& package : wanted.packages) warn_of_strays_out_of_sight(now, package, found);
+    for (const auto& [id, node] : now.nodes) {
+        if (node_named(wanted.cluster, node.name) != nullptr) continue;
+        for (const auto& package : wanted.packages)
+            if (const auto alarm = now.alarms.find(cluster::stray_alarm(package.name, node.name));
+                alarm != now.alarms.end())
+                checking::add_error(
+                    found, wanted.cluster.where, "node_name",
+                    "the cluster would forget this, and the package could run twice: " + alarm->second.text +
+                        (node.status == cluster::node_status::up ? "" : cluster::stray_as_last_heard(node.name)));
+    }
     return found;
 }
 

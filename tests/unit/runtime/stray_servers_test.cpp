@@ -99,3 +99,21 @@ TEST_CASE("a standby says that it does not see a volume group") {
     lab.config.packages[0].external_pre_scripts.emplace_back("/log-in");
     for (int i = 0; i < 10; ++i) CHECK(lab.look() == 0);
 }
+
+TEST_CASE("a server may run until it has denied that, or could not tell twice; also under a new name") {
+    const auto second = GENERATE(node::call_outcome::not_running, node::call_outcome::unknown);
+    stray_lab lab;
+    for (const char* name : {"r", "renamed"}) {
+        lab.config.packages.front().resources.front().name = name;
+        lab.says(node::call_outcome::unknown);
+        CHECK(lab.servers.not_seen_down().contains("web"));
+        lab.says(second);
+        CHECK(lab.servers.not_seen_down().empty());
+    }
+}
+
+TEST_CASE("scripts with one name in two directories are two servers") {
+    stray_lab lab;
+    lab.add("shop", "init-script", "script", "/opt/shop/nginx");
+    CHECK(lab.look({"shop"}) == 1);
+}
