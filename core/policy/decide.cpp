@@ -10,6 +10,7 @@
 #include "cluster/late_fence.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
+#include "cluster/stray_words.hpp"
 #include "cluster/unfit_node.hpp"
 #include "policy/decide_fences.hpp"
 #include "policy/deciding.hpp"
@@ -332,9 +333,15 @@ private:
     // Drops the request for a package that has failed to start on all its nodes. Otherwise the package would start by
     // itself weeks later, when one of these nodes boots.
     void end_vain_wish(const subject& item) {
-        bool wish = item.now->wish.to_run();
-        if (wish && item.now->proof == cluster::proof_kind::start_failed)
-            add(cluster::package_move_given_up{item.name(), "no node of its list can run it"});
+        if (!item.now->wish.to_run() || item.now->proof != cluster::proof_kind::start_failed) return;
+        // The failed start may have ended a stray server. Its alarm holds the other nodes back until the next looks.
+        constexpr duration next_looks{15'000'000};
+        const auto stray = state_.alarms.find(cluster::stray_alarm(item.name(), state_.node_name(item.now->owner)));
+        const auto left = next_looks - duration{seen_.wall.us - item.now->phase_by.when.us};
+        if (stray != state_.alarms.end() && cluster::tells_of_stray_server(stray->second.text) && left.count() > 0 &&
+            left <= 2 * next_looks)
+            return at(seen_.now + left);
+        add(cluster::package_move_given_up{item.name(), "no node of its list can run it"});
     }
 
     // The start itself may have shut the machine down, and would do that to one node after the other.

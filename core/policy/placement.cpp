@@ -28,8 +28,11 @@ std::string server_started_outside(const cluster::state& state, const package_co
         const bool can_take_over =
             !says(cluster::stray_service) && !says(cluster::outside_of_systemd) && !says(cluster::and_its_server);
         if (can_take_over && id == node) return {};
-        const bool takeover_failed =
-            can_take_over && id == item.owner && item.proof == cluster::proof_kind::start_failed;
+        const auto off = item.node_off.find(id);
+        const bool was_tried =
+            id == item.owner || (off != item.node_off.end() && off->second.when > alarm->second.since &&
+                                 off->second.reason.starts_with(to_string(cluster::report::start_exit_2)));
+        const bool takeover_failed = can_take_over && was_tried && item.proof == cluster::proof_kind::start_failed;
         if (alarm->second.since <= item.phase_by.when && !takeover_failed) continue;
         found = "its server was seen on " + other.name + " outside of Mainstay, so a start would make a second copy";
         if (other.status != node_status::up) found += cluster::stray_as_last_heard(other.name);

@@ -237,7 +237,10 @@ void warn_of_strays_out_of_sight(const cluster::state& now, const package_config
     for (const auto& [id, node] : now.nodes) {
         const auto alarm = now.alarms.find(cluster::stray_alarm(package.name, node.name));
         const auto* former = alarm == now.alarms.end() ? nullptr : now.find_package(package.name);
-        if (former != nullptr && package.may_run_on(node.name) && !parts_only_in(*former, package).empty())
+        if (former == nullptr || !package.may_run_on(node.name)) continue;
+        const bool has_same_resources = std::equal(former->resources.begin(), former->resources.end(),
+                                                   package.resources.begin(), package.resources.end(), same_values);
+        if (!has_same_resources || !parts_only_in(*former, package).empty())
             checking::add_warning(
                 found, package.where, "package_name",
                 "this change may end an alarm but not its cause, and then the package could run twice: " +
@@ -406,7 +409,7 @@ problems about_strays_left_behind(const cluster::state& now, const configuration
                 alarm != now.alarms.end())
                 checking::add_error(
                     found, wanted.cluster.where, "node_name",
-                    "the cluster would forget this, and the package could run twice: " + alarm->second.text +
+                    "the cluster would forget this, so that part could run twice: " + alarm->second.text +
                         (node.status == cluster::node_status::up ? "" : cluster::stray_as_last_heard(node.name)));
     }
     return found;
