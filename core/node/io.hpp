@@ -207,7 +207,7 @@ struct strays_seen {
     std::map<std::string, std::string> unlocked;  // why the unit of a package has no lock
     bool complete = true;        // false: this daemon has not looked often enough to say that something is gone
     bool programs_seen = false;  // `missing` is complete already
-    std::set<std::string> not_seen_down;  // packages with a server whose last clear status was not "not running"
+    std::set<std::string> not_seen_down;  // packages with a server that runs, or whose status is still awaited
     bool operator==(const strays_seen&) const = default;
     MAINSTAY_FIELDS(complete, programs_seen, parts, missing, unlocked, not_seen_down)
 };
