@@ -13,6 +13,7 @@ mainstay_library(node
   requests.cpp
   history.cpp
   snapshots.cpp
+  standing.cpp
   submissions.cpp
   survey.cpp
   turn.cpp

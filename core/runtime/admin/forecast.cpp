@@ -209,17 +209,8 @@ forecast_answer<std::vector<policy::happening>> read_happenings(const cluster::s
 
 policy::outset outset_of(const node::node& core, const std::vector<link_status>& links, time_point now,
                          wall_time wall) {
-    policy::outset out;
+    auto out = node::outset_of(core, now, wall);
     out.links_gone = links_gone(standing_of(core, links, now));
-    out.now = now;
-    out.wall = wall;
-    const auto& log = core.log();
-    bool fresh =
-        log.leads() ? log.quorate(now) : log.leader() && now - log.leader_heard() < 2 * core.times().member_timeout;
-    if (fresh) out.leader = log.leader();
-    if (!log.active().empty()) out.voters = log.active().back().set;
-    out.times_since = core.clock().times_since;
-    out.tie_wait = tie_delay(core.look(), core.devices(), out.voters.kind);
     return out;
 }
 

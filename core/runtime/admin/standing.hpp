@@ -1,21 +1,15 @@
-// Collects what this node knows besides the log: who is there, and who hears whom. It shows which faults are survived.
+// Adds to what a node knows (node/standing.hpp) what the daemon knows: who is heard over which link.
 #pragma once
 
 #include <string>
 #include <vector>
 
-#include "node/node.hpp"
-#include "policy/protection.hpp"
+#include "node/standing.hpp"
 #include "runtime/links.hpp"
 
 namespace mainstay::runtime {
 
 [[nodiscard]] bool is_heard(const node::node& core, const link_status& link, const peer_status& peer, time_point now);
-
-// True if the node still has the store of this voter. With another store it is not that voter (R7).
-[[nodiscard]] bool has_store(const cluster::state& state, const consensus::voter& item);
-// The device has confirmed that a node is off.
-[[nodiscard]] bool has_fenced(const cluster::state& state, const std::string& device);
 
 [[nodiscard]] policy::standing standing_of(const node::node& core, const std::vector<link_status>& links,
                                            time_point now);

@@ -97,7 +97,7 @@ private:
         if (!core_.log().active().empty()) {
             for (const auto& item : core_.log().active().back().set.voters) {
                 ++voters;
-                if (present(item.node) && has_store(state_, item)) ++here;
+                if (present(item.node) && mainstay::node::has_store(state_, item)) ++here;
             }
         }
         auto leader = core_.log().leader();
