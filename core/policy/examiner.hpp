@@ -61,6 +61,7 @@ private:
     [[nodiscard]] bool is_on_its_way(const std::string& name, const cluster::package_state& item,
                                      const std::set<node_id>& left) const;
     [[nodiscard]] node_id node_without_fault(const std::string& package) const;
+    [[nodiscard]] std::set<std::string> in_transit() const;
     [[nodiscard]] cluster::state& state_to_change() const;
     [[nodiscard]] std::string why_packages_stay(const std::set<node_id>& left) const;
     [[nodiscard]] bool has_another_node(const plan& made, const subject& item) const;

@@ -1,6 +1,7 @@
 // The faults of nodes, links, packages and scripts in a forecast.
 #include <algorithm>
 
+#include "cluster/alarms.hpp"
 #include "cluster/configuration.hpp"
 #include "cluster/tie_preference.hpp"
 #include "model/address.hpp"
@@ -172,10 +173,15 @@ std::vector<node_id> forecaster::losers(node_id node) const {
         auto other = voters_.voters.front().node == node ? voters_.voters.back().node : voters_.voters.front().node;
         bool out_of_reach = cluster::serves_nobody(state_, state_.node_name(node), subnets_gone(node));
         wins = !out_of_reach && cluster::preferred_in_tie(state_, {node}, {other});
-        // If only one of them can fence, it does not matter who may try first.
-        const bool can_fence = !working_level(other, node).empty();
-        if (voters_.kind == consensus::tie_break::proof && can_fence == working_level(node, other).empty())
-            wins = can_fence && !out_of_reach;
+        auto can_win = [this](node_id self, node_id against) {
+            if (voters_.kind == consensus::tie_break::proof) return !working_level(against, self).empty();
+            const auto& list = state_.config.cluster.arbitrators;
+            return std::any_of(list.begin(), list.end(), [&](const auto& item) {
+                return !state_.alarms.contains(cluster::arbitrator_alarm(item.name, state_.node_name(self)));
+            });
+        };
+        // If only one of them can break the tie, it does not matter who may try first.
+        if (can_win(node, other) != can_win(other, node)) wins = can_win(node, other) && !out_of_reach;
     }
     if (!wins) return {node};
     std::vector<node_id> others;
@@ -190,7 +196,8 @@ void forecaster::cut_off(node_id node) {
     tell("node " + state_.node_name(node) + " is heard no more", "node_cut_off", "alarm", node);
     set_lost_for_sure(node, seen_.now);
     schedule({pending::kind::node_silent, later(times_.member_timeout), node, {}, {}, 0});
-    if (!has_endless_lease(node)) schedule({pending::kind::lease_over, later(times_.lease), node, {}, {}, 0});
+    if (!has_endless_lease(node) && !state_.is_detached(node))
+        schedule({pending::kind::lease_over, later(times_.lease), node, {}, {}, 0});
 }
 
 }  // namespace mainstay::policy

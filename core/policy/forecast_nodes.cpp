@@ -48,8 +48,8 @@ bool forecaster::serves(const cluster::package_state& item) const {
 
 void forecaster::nodes_act() {
     report_new_subnets();
-    while (report_lacks()) continue;
     attach();
+    while (report_lacks()) continue;
     for (const auto& [name, item] : state_.packages) work(name, item);
     fences();
 }

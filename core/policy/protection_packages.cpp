@@ -97,6 +97,17 @@ node_id examiner::node_without_fault(const std::string& package) const {
     return planned == nullptr ? node_id{} : planned->where;
 }
 
+// The packages that are in the middle of a move or a restart, and have a node to go to.
+std::set<std::string> examiner::in_transit() const {
+    std::set<std::string> names;
+    if (!as_it_is_) as_it_is_.emplace(state_);
+    for (const auto& item : as_it_is_->all())
+        if (item.where && item.where != item.here && !item.config->everywhere() &&
+            now_.present.contains(item.now->owner))
+            names.insert(item.name());
+    return names;
+}
+
 // A fault changes only the nodes, the packages and the subnets. The configuration is large, and is copied once.
 cluster::state& examiner::state_to_change() const {
     if (!changed_) return changed_.emplace(state_);
@@ -139,13 +150,16 @@ std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
         moving.insert(name);
     }
     cut_subnets(after, left, moving);
-    if (without_.network_switch.empty() && moving.empty() && !loses_any) return {};
+    const auto under_way = in_transit();
+    if (without_.network_switch.empty() && moving.empty() && !loses_any && under_way.empty()) return {};
     const plan made(after);
     for (const auto& name : moving) {
         const auto* item = made.find(name);
         if (item != nullptr && !item->where) return name + " has nowhere to go";
         if (auto why = item == nullptr ? "" : why_not_there(made, *item); !why.empty()) return why;
     }
+    for (const auto& name : under_way)
+        if (!made.find(name)->where) return name + " has nowhere to go";
     for (const auto& item : made.all())
         // This includes a package whose switching is off: it runs now, and would start nowhere else.
         if (item.may_stay() && !item.where && !moving.contains(item.name()) && node_without_fault(item.name()))

@@ -274,3 +274,17 @@ TEST_CASE("a start waits for an address that another node has by itself") {
     CHECK_THAT(timeline(seen), Catch::Contains("the start of web waits while n3 has its address"));
     CHECK(seen.after.packages.at("web").phase == cluster::package_phase::starting);
 }
+
+TEST_CASE("the plan of an attach shows that a package has lost its subnet meanwhile") {
+    forecast_lab lab(configuration_text() + "monitored_subnet 10.77.0.0/24\n");
+    auto subnet = [&](node_id node, bool up) {
+        return cluster::subnet_seen{node, lab.state.nodes.at(node).boot, "10.77.0.0/24", up};
+    };
+    for (node_id node : {n1, n2, n3}) REQUIRE(lab.say(subnet(node, true)).accepted);
+    lab.run("web", n1);
+    lab.run("db", n1);
+    auto seen = lab.see(
+        {command(cluster::node_detach{"n1", ""}), command(subnet(n1, false)), command(cluster::node_attach{"n1"})});
+    INFO(timeline(seen));
+    CHECK(package(seen, "db").after != n1);
+}
