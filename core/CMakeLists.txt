@@ -13,3 +13,9 @@ if(MAINSTAY_SANITIZE)
     target_compile_options(mainstay_${part} PRIVATE -O1)
   endforeach()
 endif()
+
+# Nothing of this build is shipped. So it has the deliberate breakages too, and the tests compile the core once less.
+if(MAINSTAY_SANITIZE AND NOT MAINSTAY_FUZZ)
+  target_sources(mainstay_base PRIVATE sim/mutation.cpp)
+  target_compile_definitions(mainstay_base PUBLIC MAINSTAY_MUTATED)
+endif()

@@ -6,10 +6,10 @@ mainstay_library(sim
   changes.cpp
   checks.cpp
   configuration.cpp
+  drill.cpp
   faults.cpp
   links.cpp
   minimise.cpp
-  mutation.cpp
   scripts.cpp
   seed.cpp
   servers.cpp

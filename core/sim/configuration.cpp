@@ -141,11 +141,11 @@ std::string by_script(std::string text) {
 }  // namespace
 
 random_configuration draw_configuration(dice& random, const std::vector<std::string>& names, dice* conditions,
-                                        dice* sites) {
+                                        dice* sites, std::size_t packages_max) {
     random_configuration drawn;
     drawn.text = nodes_text(random, names, conditions != nullptr);
     if (sites != nullptr) drawn.text = sited_nodes(*sites, names, std::move(drawn.text));
-    drawn.packages = 1 + random.below(4);
+    drawn.packages = 1 + random.below(packages_max);
     bool exclusive = drawn.packages > 1 && random.chance(0.2);
     std::vector<std::string> packages;
     for (std::size_t i = 1; i <= drawn.packages; ++i) {

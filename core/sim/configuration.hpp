@@ -22,6 +22,7 @@ struct random_configuration {
 // If given, `conditions` draws the subnets and resources that packages depend on. `sites` draws the sites of the nodes,
 // and which packages use a site policy.
 [[nodiscard]] random_configuration draw_configuration(dice& random, const std::vector<std::string>& names,
-                                                      dice* conditions, dice* sites = nullptr);
+                                                      dice* conditions, dice* sites = nullptr,
+                                                      std::size_t packages_max = 4);
 
 }  // namespace mainstay::sim

@@ -18,7 +18,7 @@ public:
     shorter run() {
         shorten();
         drop_faults();
-        drop_weather();
+        if (!best_.plan.is_drill()) drop_weather();
         drop_nodes();
         drop_faults();
         shorten();
@@ -40,7 +40,7 @@ private:
     void shorten() {
         auto plan = best_.plan;
         plan.storm = std::min(plan.storm, best_.result.last_fault + duration{1'000'000});
-        if (plan.storm < best_.plan.storm) try_out(plan);
+        if (!plan.is_drill() && plan.storm < best_.plan.storm) try_out(plan);
     }
 
     // Halves, then quarters, down to single ones.
@@ -68,7 +68,7 @@ private:
                            run_plan::forgetting + 1, run_plan::noise + 1, run_plan::members + 1, run_plan::guests + 1,
                            run_plan::blinking + 1, run_plan::flurries + 1, run_plan::sizes + 1, run_plan::holding + 1})
             for (auto i = first; i < first + best_.result.faults; ++i)
-                if (!best_.plan.without.contains(i)) list.push_back(i);
+                if (!best_.plan.without.contains(i) && (first == 1 || !best_.plan.is_drill())) list.push_back(i);
         for (std::uint64_t node = 1; node <= best_.result.nodes && best_.result.happened.contains("fault_upgrade");
              ++node)
             if (!best_.plan.without.contains(run_plan::older + node)) list.push_back(run_plan::older + node);

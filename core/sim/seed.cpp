@@ -9,6 +9,7 @@
 #include "policy/explain.hpp"
 #include "sim/certifier.hpp"
 #include "sim/configuration.hpp"
+#include "sim/drill.hpp"
 #include "sim/faults.hpp"
 #include "sim/versions.hpp"
 
@@ -58,25 +59,32 @@ public:
     driver(const run_plan& plan, const std::function<void(const std::string&)>& trace)
         : plan_(plan), random_(plan.seed ^ 0x5eedULL) {
         auto names = draw_names(random_, plan.nodes);
+        if (plan_.is_drill() && names.size() > 5)
+            names.resize(2 + names.size() % 2);  // they cost more, and show no more
         dice conditions(plan.seed * 5'915'587'277ULL + 1);
         dice sites(plan.seed * 4'021'927'611ULL + 5);
-        drawn_ = draw_configuration(random_, names, beside() ? &conditions : nullptr, sited() ? &sites : nullptr);
+        drawn_ = draw_configuration(random_, names, beside() ? &conditions : nullptr, sited() ? &sites : nullptr,
+                                    plan_.is_drill() ? 7 : 4);
         if (repairs_servers()) let_repair(drawn_.text);
-        if (asks_services()) let_ask(drawn_.text);
+        if (asks_services() && !plan_.is_drill()) let_ask(drawn_.text);
+        if (plan_.is_drill()) drawn_.text = drill::configuration_from(drawn_.text);
         world_ = std::make_unique<world>(plan.seed, names, drawn_.text);
         world_->trace = trace;
         if (trace) trace(drawn_.text);
         world_->number_admins = true;
-        world_->probes_devices = asks_devices();
-        world_->save_every = random_.chance(0.2) ? 97 : 0;
-        if (mixed()) versions_.emplace(*world_, dice(plan.seed * 9'876'543'211ULL + 3), left_out(run_plan::older));
+        world_->probes_devices = asks_devices() || plan_.is_drill();
+        world_->save_every = random_.chance(0.2) && !plan_.is_drill() ? 97 : 0;
+        if (mixed() && !plan_.is_drill())
+            versions_.emplace(*world_, dice(plan.seed * 9'876'543'211ULL + 3), left_out(run_plan::older));
         result_.seed = plan.seed;
         result_.nodes = names.size();
         result_.packages = drawn_.packages;
     }
 
     seed_result run() {
-        if (form()) {
+        if (plan_.is_drill()) {
+            if (form()) run_drill();
+        } else if (form()) {
             world_->conditions() = draw_weather(random_, plan_.calm);
             // From dice of its own: the others stay what they were.
             dice leaving(plan_.seed * 2'860'486'313ULL + 9);
@@ -124,6 +132,16 @@ private:
         }
         monitors();
         return true;
+    }
+
+    void run_drill() {
+        drill exercise(*world_);
+        exercise.come_to_rest();
+        while (result_.faults < drill::steps && world_->violation().empty()) {
+            if (plan_.without.contains(++result_.faults)) continue;
+            if (world_->trace) world_->trace("-- step " + std::to_string(result_.faults));
+            exercise.step(dice(plan_.seed * 1'000'003ULL + result_.faults));
+        }
     }
 
     void storm() {
@@ -203,9 +221,9 @@ private:
         return std::count(some.begin(), some.end(), plan_.seed % 64) > 0;
     }
 
-    // In five of 19, but not in the kept seeds, in those of the mutations, or with older versions.
+    // In four of 19, but not in the kept seeds, in those of the mutations, or with older versions.
     [[nodiscard]] bool asks_services() const {
-        constexpr std::array<std::uint64_t, 5> some{5, 10, 12, 15, 16};
+        constexpr std::array<std::uint64_t, 4> some{10, 12, 15, 16};
         return plan_.seed > seeds_of_mutations && !mixed() && std::count(some.begin(), some.end(), plan_.seed % 19) > 0;
     }
 
@@ -486,6 +504,8 @@ std::string ranges(const std::set<std::uint64_t>& numbers) {
 
 }  // namespace
 
+bool run_plan::is_drill() const { return drills || (seed > seeds_of_mutations && seed % 19 == 5); }
+
 std::string run_plan::options() const {
     auto text = std::to_string(seed);
     if (nodes > 0) text += " --nodes " + std::to_string(nodes);
@@ -494,6 +514,7 @@ std::string run_plan::options() const {
     for (const auto& kind : calm) kinds += (kinds.empty() ? "" : ",") + kind;
     if (!kinds.empty()) text += " --calm " + kinds;
     if (storm != run_plan{}.storm) text += " --storm " + std::to_string(storm.count() / 1000) + "ms";
+    if (drills) text += " --drills";
     if (membership) text += " --members";
     return text;
 }
@@ -642,6 +663,8 @@ const std::set<std::string>& expected_counts() {
                                              "fault_downgrade",
                                              "mark_feature_level",
                                              "mark_too_old",
+                                             "mark_plan_tried",
+                                             "mark_promise_tried",
                                              "mark_tie_left_alone"};
     return names;
 }

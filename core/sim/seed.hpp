@@ -47,7 +47,9 @@ struct run_plan {
     std::set<std::string> calm;       // kinds of weather left out, as weather_kinds() names them
     duration storm{60'000'000};       // cluster time from formed to healed, if five faults fit
     bool membership = false;          // machines are taken out and come back in this seed as well
+    bool drills = false;              // this seed is a drill as well: see drill.hpp
 
+    [[nodiscard]] bool is_drill() const;
     // The options of `./dev sim --replay` that run it.
     [[nodiscard]] std::string options() const;
 };

@@ -105,7 +105,7 @@ duration world::from_clock(const machine& where, time_point local) const {
 
 void world::power_on(const std::string& name) {
     auto& where = at(name);
-    if (where.power) return;
+    if (where.power || broken_machines_.contains(name)) return;
     where.power = true;
     ++where.life;
     where.stands_since.reset();
@@ -218,6 +218,12 @@ void world::power_off(const std::string& name) {
     where.servers.clear();
     where.inbox.clear();
     where.beating = false;
+}
+
+void world::machine_breaks(const std::string& name, bool broken) {
+    if (!broken) return void(broken_machines_.erase(name));
+    broken_machines_.insert(name);
+    power_off(name);
 }
 
 void world::lose_store(const std::string& name) {

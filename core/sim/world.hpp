@@ -72,6 +72,8 @@ public:
     // ---- actions on the cluster ----
     void power_off(const std::string& name);
     void power_on(const std::string& name);
+    // A broken machine is off, and does not boot when it gets power.
+    void machine_breaks(const std::string& name, bool broken);
     void lose_store(const std::string& name);  // power off; an empty disk from then on
     // The disk loses the newest entries and all that was stored with them, although it had acknowledged them. The power
     // or the daemon must be off. `seen`: the next daemon notices the loss by itself.
@@ -325,6 +327,7 @@ private:
     duration reset_time_{0};
     duration fence_time_{0};
     std::set<std::string> no_device_for_;
+    std::set<std::string> broken_machines_;
     std::map<std::string, std::string> cords_;  // for swapped cords: the machine that each outlet really feeds
     struct arbitrator {
         consensus::arbiter_record record;

@@ -1,5 +1,6 @@
 add_executable(test_scenarios
   cable_test.cpp
+  drill_test.cpp
   forecast.cpp
   interpreter.cpp
   scenarios_test.cpp)

@@ -5,19 +5,23 @@ target_compile_definitions(mainstay-sim PRIVATE
 
 # The pure core once more, with its deliberate breakages (core/base/mutation.hpp): nothing of it is shipped.
 # EXCLUDE_FROM_ALL: only `./dev sim --mutations` and the full tests want it.
-set(mutated_sources)
-foreach(part consensus cluster policy node sim)
-  get_target_property(sources mainstay_${part} SOURCES)
-  get_target_property(folder mainstay_${part} SOURCE_DIR)
-  list(TRANSFORM sources PREPEND ${folder}/)
-  set_source_files_properties(${sources} PROPERTIES UNITY_GROUP ${part})
-  list(APPEND mutated_sources ${sources})
-endforeach()
-add_library(mainstay_mutated STATIC EXCLUDE_FROM_ALL ${mutated_sources})
-target_include_directories(mainstay_mutated PUBLIC ${PROJECT_SOURCE_DIR}/core)
-target_compile_definitions(mainstay_mutated PUBLIC MAINSTAY_MUTATED)
-target_link_libraries(mainstay_mutated PUBLIC mainstay_model fmt::fmt)  # base and model have no breakages
-set_target_properties(mainstay_mutated PROPERTIES UNITY_BUILD_MODE GROUP)
+if(MAINSTAY_SANITIZE AND NOT MAINSTAY_FUZZ)
+  add_library(mainstay_mutated ALIAS mainstay_sim)  # see core/CMakeLists.txt
+else()
+  set(mutated_sources ${PROJECT_SOURCE_DIR}/core/sim/mutation.cpp)
+  foreach(part consensus cluster policy node sim)
+    get_target_property(sources mainstay_${part} SOURCES)
+    get_target_property(folder mainstay_${part} SOURCE_DIR)
+    list(TRANSFORM sources PREPEND ${folder}/)
+    set_source_files_properties(${sources} PROPERTIES UNITY_GROUP ${part})
+    list(APPEND mutated_sources ${sources})
+  endforeach()
+  add_library(mainstay_mutated STATIC EXCLUDE_FROM_ALL ${mutated_sources})
+  target_include_directories(mainstay_mutated PUBLIC ${PROJECT_SOURCE_DIR}/core)
+  target_compile_definitions(mainstay_mutated PUBLIC MAINSTAY_MUTATED)
+  target_link_libraries(mainstay_mutated PUBLIC mainstay_model fmt::fmt)  # base and model have no breakages
+  set_target_properties(mainstay_mutated PROPERTIES UNITY_BUILD_MODE GROUP)
+endif()
 add_executable(mainstay-sim-mutations EXCLUDE_FROM_ALL mutations.cpp
   ../scenarios/forecast.cpp ../scenarios/interpreter.cpp)
 target_include_directories(mainstay-sim-mutations PRIVATE ${PROJECT_SOURCE_DIR}/tests)

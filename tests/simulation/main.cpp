@@ -34,9 +34,10 @@ struct options {
 
 int usage() {
     fmt::print(stderr,
-               "usage: mainstay-sim [--seeds N] [--from S] [--fresh M] [--hours H] [--members] [--json] [--verbose]\n"
+               "usage: mainstay-sim [--seeds N] [--from S] [--fresh M] [--hours H] [--members | --drills] [--json] "
+               "[--verbose]\n"
                "       mainstay-sim --replay SEED [--nodes N] [--without 1,2,5-9] [--calm KIND,KIND] [--storm N ms] "
-               "[--members]\n");
+               "[--members | --drills]\n");
     return 2;
 }
 
@@ -90,8 +91,8 @@ bool take_number(const std::string& word, const std::string& value, options& out
 bool parse(int argc, char** argv, options& out) {
     for (int i = 1; i < argc; ++i) {
         std::string word = argv[i];
-        if (word == "--members") {
-            out.replay.membership = true;
+        if (word == "--members" || word == "--drills") {
+            (word == "--drills" ? out.replay.drills : out.replay.membership) = true;
             continue;
         }
         if (word == "--json" || word == "--verbose") {
@@ -112,7 +113,8 @@ bool parse(int argc, char** argv, options& out) {
 class batch {
 public:
     explicit batch(options chosen) : chosen_(std::move(chosen)) {
-        add_kept();
+        // The kept seeds are slow, so a further range of seeds does not repeat them.
+        if (chosen_.from == 1 && !chosen_.replay.drills) add_kept();
         for (std::uint64_t i = 0; i < chosen_.seeds; ++i) seeds_.push_back(chosen_.from + i);
         std::random_device device;
         auto first = (static_cast<std::uint64_t>(device()) << 16) + 1'000'000'000ULL;
@@ -124,6 +126,7 @@ public:
         sim::run_plan plan;
         plan.seed = seed;
         plan.membership = chosen_.replay.membership;
+        plan.drills = chosen_.replay.drills;
         return plan;
     }
 
@@ -157,7 +160,7 @@ private:
         constexpr std::uint64_t minimised_max = 4;
         sim::shorter story;
         if (!result.violation.empty() && failures_++ < minimised_max)
-            story = sim::minimise({result.seed, 0, {}, {}}, result);
+            story = sim::minimise(plan_of(result.seed), result);
         std::lock_guard lock(mutex_);
         ++done_;
         seconds_ += result.simulated_seconds;
@@ -172,7 +175,7 @@ private:
         }
         ++failed_;
         fmt::print("seed {}  FAILED  {} nodes  at {:.3f} s: {}\n  replay: ./dev sim --replay {}\n", result.seed,
-                   result.nodes, result.simulated_seconds, result.violation, result.seed);
+                   result.nodes, result.simulated_seconds, result.violation, plan_of(result.seed).options());
         auto left_out = std::count_if(story.plan.without.begin(), story.plan.without.end(),
                                       [](auto number) { return number <= sim::run_plan::beside; });
         if (story.runs > 0)
@@ -188,7 +191,7 @@ private:
         std::vector<std::string> missing;
         // A small batch can't have seen everything.
         constexpr std::uint64_t coverage_from = 500;
-        if (done_ >= coverage_from)
+        if (done_ >= coverage_from && !chosen_.replay.drills)
             for (const auto& name : sim::expected_counts())
                 if (counts_[name] == 0) missing.push_back(name);
         for (const auto& name : missing) fmt::print("never happened: {}\n", name);

@@ -1,0 +1,57 @@
+// A drill takes a cluster at its word. Between two steps the cluster comes to rest. Before a step a node is asked what
+// will happen (`Protection:`, `NEXT`, `simulate`, `--plan`), and afterwards the machines show whether that was true.
+#pragma once
+
+#include "policy/forecast.hpp"
+#include "sim/world.hpp"
+
+namespace mainstay::sim {
+
+class drill {
+public:
+    static constexpr std::uint64_t steps = 16;
+
+    // Devices are asked often. Generic resources are left out, because no forecast knows what their monitors will say.
+    [[nodiscard]] static std::string configuration_from(std::string text);
+
+    explicit drill(world& where) : world_(where) {}
+
+    // One command, fault or repair.
+    void step(dice random);
+    // Waits until the log has been silent for so long.
+    void come_to_rest(int quiet_seconds = 8);
+
+private:
+    using places = std::map<std::string, std::string>;  // the machine of each package; empty = none
+
+    // The steps. `witness` is the node that is asked; it may not outlive the step.
+    void give_command(const node::node& witness);
+    void lose_node(const node::node& witness);
+    void lose_node_in_haste(const node::node& witness);
+    void cut_node_off(const node::node& witness);
+    void lose_subnet(const node::node& witness);
+    void lose_package(const node::node& witness);
+    void lose_device(const node::node& witness);
+    void stop_service(const node::node& witness);
+    void repair(const node::node& witness);
+
+    [[nodiscard]] bool is_promised(const node::node& witness, const std::string& victim) const;
+    void try_promise(const std::string& victim, places packages);
+    void repair_all();
+    void repair_node(const std::string& name);
+
+    [[nodiscard]] const node::node* draw_witness();
+    [[nodiscard]] cluster::command_body draw_command(const cluster::state& state);
+    [[nodiscard]] std::string place_of(const std::string& package) const;
+    [[nodiscard]] places running(const cluster::state& state) const;
+    [[nodiscard]] result<policy::forecast> foresee(const node::node& witness, policy::happening what) const;
+    void expect_as_foreseen(const policy::forecast& seen);
+    void expect_on(const std::string& package, const std::string& node, const std::string& because);
+    void expect_running(const places& packages, const std::string& because);
+    void tell(const std::string& text) const;
+
+    world& world_;
+    dice random_{0};
+};
+
+}  // namespace mainstay::sim
