@@ -3,6 +3,9 @@
 
 A program that is missing, crashes or does not end counts as failed. Nothing is skipped by itself.
 """
+import concurrent.futures
+import contextlib
+import fcntl
 import hashlib
 import os
 import re
@@ -20,19 +23,28 @@ PURE_PROGRAMS = re.compile(r"(model|consensus|cluster|policy|node|scenario|trans
 COUNTS = re.compile(r"(\d+) passed, (\d+) failed(?:, (\d+) skipped)?")
 # seeds: fixed, fresh; per level
 SEEDS = {"quick": (40, 10), "normal": (900, 100), "full": (100, 1_000)}
-SANITIZED_SEEDS = (10, 10)  # and the kept ones
+SANITIZED_SEEDS = 20
 MUTATION_SEEDS = 150
 TIDY_FILES = 3  # of the changed ones; each takes up to a minute
 HEADERS = 30  # the changed ones first; each takes some seconds
 
 
+@contextlib.contextmanager
+def locked(directory):
+    """Suites that run side by side may need the same build."""
+    os.makedirs(os.path.join(tally.ROOT, directory), exist_ok=True)
+    with open(os.path.join(tally.ROOT, directory, "build.lock"), "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
 def build(directory, targets=()):
-    # Configured each time: a folder that got its CMakeLists.txt since then is not noticed by ninja.
-    for command in (["cmake", "-G", "Ninja", "-S", ".", "-B", directory],
-                    ["ninja", "-C", directory, *targets]):
-        code, out, _ = tally.run(command, spare_time.LIMIT_S)
-        if code != 0:
-            return Tally(failed=1), tally.tail(out, 100)
+    with locked(directory):
+        # Configured each time: a folder that got its CMakeLists.txt since then is not noticed by ninja.
+        for command in (["cmake", "-G", "Ninja", "-S", ".", "-B", directory], ["ninja", "-C", directory, *targets]):
+            code, out, _ = tally.run(command, spare_time.LIMIT_S)
+            if code != 0:
+                return Tally(failed=1), tally.tail(out, 100)
     return Tally(passed=1), ""
 
 
@@ -91,23 +103,31 @@ def pure_programs(directory):
             if PURE_PROGRAMS.search(os.path.basename(name)) and not re.search("mutat|bench", name)]
 
 
-def with_sanitizers():
-    # Short stacks of allocations save a third of the time. Run a failing program by hand to see the whole ones.
-    os.environ.setdefault("ASAN_OPTIONS", "malloc_context_size=3:quarantine_size_mb=32")
+def sanitized_build():
     directory = sanitized.FOR_TESTS
-    wrong = sanitized.configure(directory) or sanitized.build(directory, [*pure_programs(directory), "fuzzers"])
-    if wrong:
-        return Tally(failed=1), wrong
-    result, texts = programs.suite(directory, lambda name: PURE_PROGRAMS.search(name), spare_time.LIMIT_S)
-    one, text = simulator(directory, *SANITIZED_SEEDS, spare_time.LIMIT_S)
-    return result + one + Tally(passed=1), "\n".join([texts, text])
+    with locked(directory):
+        wrong = sanitized.configure(directory) or sanitized.build(
+            directory, [*pure_programs(directory), "fuzzers", "mainstay-sim-mutations"])
+    return Tally(failed=1) if wrong else Tally(passed=1), wrong
+
+
+def with_sanitizers():
+    directory, limit_s = sanitized.FOR_TESTS, spare_time.LIMIT_S
+    if sanitized_build()[0].failed:
+        return Tally(failed=1), "not built"
+    seeds = ["--seeds", str(SANITIZED_SEEDS), "--from", str(seeds_of_this_core() or 1)]
+    results, texts = zip(
+        programs.suite(directory, lambda name: PURE_PROGRAMS.search(name) and name != "test_scenarios", limit_s),
+        programs.run_one([f"{tally.ROOT}/{directory}/bin/test_scenarios", "~transcripts"], tally.ROOT, limit_s),
+        counted([f"{directory}/bin/mainstay-sim", *seeds], limit_s))
+    return sum(results, Tally()), "\n".join(texts)
 
 
 def mutations():
-    result, text = build(BUILD, ["mainstay-sim-mutations"])
-    if result.failed:
-        return result, text
-    return counted([f"{BUILD}/bin/mainstay-sim-mutations", "--first", "--seeds", str(MUTATION_SEEDS)],
+    """The program first runs all transcripts without a breakage. That is their run with sanitizers."""
+    if sanitized_build()[0].failed:
+        return Tally(failed=1), "not built"
+    return counted([f"{sanitized.FOR_TESTS}/bin/mainstay-sim-mutations", "--first", "--seeds", str(MUTATION_SEEDS)],
                    spare_time.LIMIT_S)
 
 
@@ -115,24 +135,24 @@ def quick_checks():
     return counted(["tests/checks/run.py", "layering", "house", "names", "pages", "references", "format"], 120)
 
 
+UNIT_TESTS = "unit tests and transcripts", lambda: programs.suite(BUILD)
+
+
 def suites(level):
-    yield "unit tests and transcripts", lambda: programs.suite(BUILD)
-    if level == "full":
-        yield "end to end", lambda: counted(["tests/endtoend/run.py"], 2400)
-        yield "Debian packages on machines that boot", lambda: counted(["tests/machines/run.py"], 2400)
-        yield "campaign", campaign
-        return
+    yield UNIT_TESTS
     yield "simulator", lambda: simulator(BUILD, *SEEDS[level], {"quick": 60, "normal": 500}[level])
     yield "checks", quick_checks
     if level == "normal":
         yield "end to end, smoke", lambda: counted(["tests/endtoend/run.py", "--smoke"], 400)
 
 
-# Of the full tests, beside those above. The simulator is last, because it keeps all cores busy to its end.
+# Of the full tests, beside those with real daemons. The simulator is last, because it keeps all cores busy to its end.
 IN_SPARE_TIME = {
+    "build": lambda: build(BUILD),
     "the package of the last build": lambda: succeeds(["tests/machines/former.py"], spare_time.LIMIT_S),
+    "build with sanitizers": sanitized_build,
+    "transcripts with sanitizers, and every deliberate breakage is found": mutations,
     "address and undefined-behaviour sanitizers": with_sanitizers,
-    "every deliberate breakage is found": mutations,
     f"checks, with {HEADERS} headers, and clang-tidy on {TIDY_FILES} files at most":
         lambda: counted(["/usr/bin/env", f"MAINSTAY_TIDY_MAX={TIDY_FILES}", f"MAINSTAY_HEADERS_MAX={HEADERS}",
                          "tests/checks/run.py"], spare_time.LIMIT_S),
@@ -142,10 +162,12 @@ IN_SPARE_TIME = {
 
 def report(name, run=None):
     """Runs a suite. Returns its tally, its last line, and what is not well."""
-    begin = time.monotonic()
+    begin, used = time.monotonic(), sum(os.times()[:4])
     print(f"==> {name}", flush=True)
     result, text = (run or IN_SPARE_TIME[name])()
-    line = f"    {name}: {result} ({time.monotonic() - begin:.1f} s)"
+    # Work in spare time takes as long as the other tests let it, so its processor time says more.
+    cost = "" if run else f", {sum(os.times()[:4]) - used:.0f} s of a processor"
+    line = f"    {name}: {result} ({time.monotonic() - begin:.1f} s{cost})"
     print(f"{text}\n{line}" if text.strip() else line, flush=True)
     return result, line, f"==> not well: {name}\n{tally.tail(text, 40)}" if result.failed or result.skipped else ""
 
@@ -157,19 +179,29 @@ def succeeds(command, limit_s):
 
 def run_all(level):
     if level == "full":
-        # Beside the build, because it waits for the mirror. If it fails, the machines' suite tries again and says why.
-        threading.Thread(target=tally.run, args=([sys.executable, "tests/machines/base.py"], 900)).start()
-    done = [report("build", lambda: build(BUILD))]
-    if done[0][0].failed:
+        return run_full()
+    built = report("build")
+    return [built] + ([] if built[0].failed else [report(*suite) for suite in suites(level)])
+
+
+def run_full():
+    """The tests with real daemons mostly wait. So they begin as early as they can, and all else runs beside them."""
+    # Short stacks of allocations save a third of the time. Run a failing program by hand to see the whole ones.
+    os.environ.setdefault("ASAN_OPTIONS", "malloc_context_size=3:quarantine_size_mb=32")
+    # Beside the build, because it waits for the mirror. If it fails, the machines' suite tries again and says why.
+    threading.Thread(target=tally.run, args=([sys.executable, "tests/machines/base.py"], 900)).start()
+    done = [report("Debian packages", lambda: succeeds(["./dev", "package"], spare_time.LIMIT_S)),
+            report("the lab's programs", lambda: build(BUILD, ["tests/endtoend/lab/programs/all"]))]
+    if any(result.failed for result, _, _ in done):
         return done
-    if level != "full":
-        return done + [report(*suite) for suite in suites(level)]
-    done.append(report("Debian packages", lambda: succeeds(["./dev", "package"], 600)))
-    with spare_time.workers() as workers:
+    with spare_time.workers() as workers, concurrent.futures.ThreadPoolExecutor(1) as thread:
         beside = workers.imap(report, IN_SPARE_TIME)
-        units, in_the_lab, *later = suites(level)
-        done += [report(*units), report(*in_the_lab), next(beside)]  # the machines need the package of the last build
-        done += [report(*suite) for suite in later] + list(beside)
+        done.append(report("end to end", lambda: counted(["tests/endtoend/run.py"], 2400)))
+        campaigned = thread.submit(report, "campaign", campaign)
+        # The unit tests need the build, and the machines need the package of the last build.
+        done += [next(beside), report(*UNIT_TESTS), next(beside)]
+        done.append(report("Debian packages on machines that boot", lambda: counted(["tests/machines/run.py"], 2400)))
+        done += [campaigned.result(), *beside]
     # Not in spare time: libFuzzer takes a slow input for a hang.
     return done + [report("the fuzzers' corpus", lambda: counted(["tests/fuzz/run.py", "--replay"], 1200))]
 
