@@ -29,6 +29,7 @@ mainstay_library(model
   rules/check_storage.cpp
   rules/check_together.cpp
   rules/examine.cpp
+  rules/link_places.cpp
   rules/program_problems.cpp
   rules/programs.cpp
   rules/root_commands.cpp

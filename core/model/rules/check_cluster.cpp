@@ -7,6 +7,7 @@
 #include "model/address.hpp"
 #include "model/arbitrator_place.hpp"
 #include "model/rules/check.hpp"
+#include "model/rules/link_places.hpp"
 #include "model/timing.hpp"
 #include "model/value.hpp"
 
@@ -328,6 +329,7 @@ void check_links(const cluster_config& cluster, problems& found) {
         check_beat_fits(cluster, links[i], found);
         check_link_speed(cluster, links[i], found);
     }
+    if (!cluster.heartbeats.empty()) refuse_shared_link_places({cluster}, found);
     check_heartbeat_subnets(cluster, std::span(links).subspan(cluster.heartbeats.size()), found);
     // What is missing on a link was said; saying it again for each pair would bury it.
     if (has_errors(std::span(found).subspan(before))) return;

@@ -7,6 +7,7 @@
 #include "model/mount_path.hpp"
 #include "model/node_changes.hpp"
 #include "model/parts.hpp"
+#include "model/rules/boot_start.hpp"
 #include "model/rules/findings.hpp"
 #include "model/rules/root_commands.hpp"
 #include "model/rules/service_copies.hpp"
@@ -301,10 +302,7 @@ void judge(const named_program& program, const program_looks& looks, problems& f
                std::move(text));
     }
     if (!at_boot.empty())
-        checking::add_warning(found, program.where, program.keyword,
-                              program.path + " is also started at boot, outside the cluster, on " + listed(at_boot) +
-                                  ": it could run on two nodes; systemctl disable " +
-                                  program.path.substr(program.path.rfind('/') + 1) + " there");
+        checking::add_warning(found, program.where, program.keyword, boot_start_text(program.path, listed(at_boot)));
     for (const auto& [who, nodes] : writers) {
         auto text = program.path + " runs as root, and " + who + " may change it on " + listed(nodes) +
                     "; replace it by a copy that root has made, in directories that only root may write (namei -l " +

@@ -15,6 +15,7 @@
 #include "model/parts.hpp"
 #include "model/relocatable_addresses.hpp"
 #include "model/rules/check.hpp"
+#include "model/rules/link_places.hpp"
 #include "model/rules/service_copies.hpp"
 #include "model/syntax/changes.hpp"
 #include "model/syntax/print.hpp"
@@ -216,6 +217,34 @@ std::set<ip_address> heartbeat_addresses_in(const cluster_config& cluster) {
     return all;
 }
 
+bool names_address(const std::string& command, const std::string& address) {
+    const auto text = ' ' + command + ' ';
+    const std::string_view signs = address.find(':') == std::string::npos ? "0123456789" : "0123456789abcdef:";
+    auto goes_on = [&](std::size_t at) { return signs.find(text[at]) != std::string_view::npos; };
+    for (auto at = text.find(address); at != std::string::npos; at = text.find(address, at + 1))
+        if (!goes_on(at - 1) && !goes_on(at + address.size())) return true;
+    return false;
+}
+
+// A server that listens on the former address, or a probe that asks it, would fail on one node after the other.
+void refuse_addresses_left_in_commands(const package_config& before, const package_config& after,
+                                       const configuration& wanted, problems& found) {
+    const auto staying = relocatable_addresses(wanted.cluster, after);
+    for (const auto& going : relocatable_addresses(wanted.cluster, before)) {
+        auto is_it = [&going](const auto& item) { return item.address == going.address; };
+        if (going.address.empty() || std::any_of(staying.begin(), staying.end(), is_it)) continue;
+        for (const auto& service : after.services)
+            for (const auto& [keyword, command] : {std::pair{"service_cmd", service.command},
+                                                   std::pair{"service_ready_cmd", service.probes.ready_command},
+                                                   std::pair{"service_check_cmd", service.probes.check_command}})
+                if (names_address(command, going.address))
+                    checking::add_error(found, checking::position(service.lines, keyword, service.where), keyword,
+                                        "package " + after.name + " loses the address " + going.address +
+                                            ", but this command still names it, and may then fail on each node",
+                                        "a command without it; or halt the package first");
+    }
+}
+
 // The configuration has to be valid with the former links too.
 void refuse_without_way_back(const cluster_config& former, configuration wanted, problems& found) {
     const auto where = wanted.cluster.where;
@@ -356,6 +385,7 @@ problems against_untried_settings(const cluster::state& now, const configuration
                         ", so this change can't be tried first, and a mistake would end it on each node",
                     "two steps: let it move or halt it, then change its checks, variables or parts");
         }
+        if (item.active()) refuse_addresses_left_in_commands(*before, after, wanted, found);
         if (item.active()) warn_of_lost_monitor(*before, after, found);
         if (after.run_script_timeout != before->run_script_timeout)
             warn_of_short_limit(after, "run_script_timeout", after.run_script_timeout, item.start_took, found);
@@ -377,6 +407,7 @@ problems against_change_beside_links(const cluster::state& now, const configurat
                                 "two steps: change the links, then add the node");
     const auto former = now.link_configurations().back();
     refuse_without_way_back(former, wanted, found);
+    if (!now.former_links) refuse_shared_link_places({cluster, former}, found);
     const auto in_use = heartbeat_addresses_in(former);
     for (const auto& package : wanted.packages)
         for (const auto& item : relocatable_addresses(cluster, package))

@@ -1,6 +1,7 @@
 #include "runtime/admin/online_changes.hpp"
 
 #include "cluster/configuration.hpp"
+#include "model/rules/link_places.hpp"
 #include "model/syntax/print.hpp"
 #include "support/small_cluster.hpp"
 
@@ -192,4 +193,36 @@ TEST_CASE("a part does not get around these rules as a resource") {
     for (const auto& lines : {script, address})
         CHECK_THAT(to_text(runtime::against_handing_over(lab.state, with(lines)).at(0)),
                    Catch::Contains("may still be there"));
+}
+
+TEST_CASE("a new link does not take the port of a link that has to stay open") {
+    small::cluster_lab lab(small::configuration_text());
+    auto wanted = lab.state.config;
+    wanted.cluster.heartbeats = effective_links(wanted.cluster);
+    problems twice;
+    refuse_shared_link_places({wanted.cluster}, twice);
+    CHECK_THAT(to_text(twice.at(0)), Catch::Contains("would both need port 405 of 10.77.0.1"));
+    for (auto& node : wanted.cluster.nodes)
+        for (auto& interface : node.interfaces) std::swap(interface.heartbeat_ip, interface.stationary_ip);
+    CHECK(runtime::against_change_beside_links(lab.state, wanted).empty());
+    auto& params = wanted.cluster.heartbeats.front().params;
+    params = {{"interface", "lo", {}}};
+    CHECK_THAT(to_text(runtime::against_change_beside_links(lab.state, wanted).at(0)), Catch::Contains("stays open"));
+    params.push_back({"port", "406", {}});
+    CHECK(runtime::against_change_beside_links(lab.state, wanted).empty());
+}
+
+TEST_CASE("a running package does not lose an address that one of its commands still names") {
+    auto text = [](const std::string& address, const std::string& asked) {
+        return small::configuration_text() + "package_name a\nip_subnet 10.77.0.0/24\nip_address " + address +
+               "\nservice_name one\nservice_cmd /opt/probe http://" + asked + "/\n";
+    };
+    small::cluster_lab lab(text("10.77.0.10", "10.77.0.10"));
+    auto is_refused = [&](const std::string& wanted) {
+        return has_errors(runtime::against_untried_settings(lab.state, cluster::parse_canonical(wanted).value()));
+    };
+    CHECK_FALSE(is_refused(text("10.77.0.100", "10.77.0.10")));
+    lab.run("a", small::n1);
+    CHECK(is_refused(text("10.77.0.100", "10.77.0.10")));
+    CHECK_FALSE(is_refused(text("10.77.0.100", "10.77.0.100")));
 }
