@@ -136,7 +136,7 @@ public:
         validations_->begin(scripts, left_out, std::move(done));
     }
     [[nodiscard]] std::vector<std::string> machine_troubles() const override {
-        auto all = machine_->fstab_troubles();
+        auto all = machine_->boot_troubles();
         if (machine_->is_service_disabled())
             all.emplace_back(
                 "this node would not come back after a boot or a fence: systemctl enable mainstay. If the service is "

@@ -12,6 +12,7 @@
 #include "cluster/stray_words.hpp"
 #include "runtime/key_change.hpp"
 #include "runtime/plugin/loader.hpp"
+#include "runtime/program_files.hpp"
 #include "runtime/store.hpp"
 #include "runtime/stray_services.hpp"
 #include "runtime/unit_files.hpp"
@@ -252,21 +253,22 @@ void machine_watch::look_for_lost_addresses(const std::vector<host_address>& her
 void machine_watch::look_for_missing_programs() {
     constexpr std::uint64_t programs_every = 12;
     bool due = std::exchange(programs_changed_, false) || looks_ % programs_every == 1;
-    if (!due && missing_.empty() && in_fstab_.empty()) return;
+    if (!due && missing_.empty() && at_boot_.empty()) return;
     // A look at a large target takes seconds. Looks that pile up would keep systemd busy all the time.
     if (reads_programs_) return void(programs_changed_ = due);
     auto config = std::make_shared<configuration>(around_.core().state().config);
     auto missing = std::make_shared<std::map<std::string, std::string>>(missing_);
-    auto in_fstab = std::make_shared<std::vector<std::string>>();
+    auto at_boot = std::make_shared<std::vector<std::string>>();
     reads_programs_ = program_reader_.run(
-        [config, missing, in_fstab, places = places_, begun = packages_begun()] {
+        [config, missing, at_boot, places = places_, begun = packages_begun()] {
             *missing = missing_programs(*config, places.node, *missing);
             missing->merge(missing_plugins(*config, places.node, places.plugin_dir));
             missing->merge(taken_mount_points(*config, places.node, begun));
-            *in_fstab = disks_in_fstab(*config, places.node);
+            *at_boot = disks_in_fstab(*config, places.node);
+            for (auto& text : scripts_at_boot(*config, places.node)) at_boot->push_back(std::move(text));
         },
-        [this, missing, in_fstab] {
-            in_fstab_ = std::move(*in_fstab);
+        [this, missing, at_boot] {
+            at_boot_ = std::move(*at_boot);
             reads_programs_ = false;
             programs_seen_ = true;
             missing_ = std::move(*missing);

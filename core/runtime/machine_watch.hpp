@@ -44,7 +44,7 @@ public:
     bool answered(const node::plugin_answer& item) { return servers_.answered(item); }
     [[nodiscard]] std::string key_trouble() const;
     [[nodiscard]] const std::string& plugin_or_store_trouble() const { return files_.plugin_or_store_trouble; }
-    [[nodiscard]] const std::vector<std::string>& fstab_troubles() const { return in_fstab_; }
+    [[nodiscard]] const std::vector<std::string>& boot_troubles() const { return at_boot_; }
     [[nodiscard]] bool is_service_disabled() const { return files_.service_disabled; }
     [[nodiscard]] bool is_store_removed() const { return files_.store_removed; }
 
@@ -89,7 +89,7 @@ private:
     std::map<std::string, std::string> missing_;  // programs, by package
     std::map<std::string, std::string> copies_;   // of services, by package
     std::set<std::string> own_at_last_look_;      // for such copies
-    std::vector<std::string> in_fstab_;
+    std::vector<std::string> at_boot_;  // what the next boot would mount or start, although it belongs to a package
     node::strays_seen told_{.complete = false};
     stray_servers servers_;
     service_files files_;

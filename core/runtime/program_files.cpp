@@ -20,6 +20,7 @@
 #include "guard/script_start.hpp"
 #include "guard/writers.hpp"
 #include "model/mount_path.hpp"
+#include "model/rules/boot_start.hpp"
 #include "model/rules/root_commands.hpp"
 #include "model/rules/service_copies.hpp"
 #include "model/rules/unit_lacks.hpp"
@@ -224,6 +225,17 @@ std::string lack_asked_for(const std::string& question, units::timely_systemd& s
     auto lack =
         units::lack_of(unit, std::move(coming), [&systemd](const auto& name) { return systemd.settings_of(name); });
     return systemd.is_silent() ? "" : lack;
+}
+
+std::vector<std::string> scripts_at_boot(const configuration& config, const std::string& node) {
+    std::vector<std::string> out;
+    source_position unused;
+    for (const auto& package : config.packages)
+        for (const auto& item : package.resources)
+            if (auto path = init_script_of(item, unused); item.plugin == "init-script" && !package.everywhere() &&
+                                                          package.may_run_on(node) && starts_at_boot(path))
+                out.push_back(boot_start_text(path, node));
+    return out;
 }
 
 program_seen look_at_program(const std::string& path) {

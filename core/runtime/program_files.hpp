@@ -14,6 +14,9 @@ namespace mainstay::runtime {
 // Answers a question with lacks_prefix.
 [[nodiscard]] std::string lack_asked_for(const std::string& question, units::timely_systemd& systemd);
 
+// Returns a sentence for each init script of a package that this machine would start at its next boot.
+[[nodiscard]] std::vector<std::string> scripts_at_boot(const configuration& config, const std::string& node);
+
 // Larger files are not scripts, and are not compared.
 inline constexpr std::size_t program_digest_max = 4U << 20;
 

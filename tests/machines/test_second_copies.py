@@ -131,6 +131,10 @@ class SecondCopies(MachinesCase):
         self.until("node2", "ls /run", "begun")
         self.on("node1", "sed -e s/server/script/ -e s/app/other/ -e 's/_name s/&2/' app.conf >b.conf")
         self.assertIn("runs already on node2", self.refused("node1", "hactl package add b.conf"))
+        self.on("node2", "systemctl enable ipmievd; printf '%s\\n' 'package_name i' 'auto_run no' 'resource_name r' "
+                "'resource_plugin init-script' 'resource_param script /etc/init.d/ipmievd' >i.conf")
+        self.on("node2", "hactl package add i.conf")
+        self.until("node2", "hactl status --check", "ipmievd is also started at boot")
         self.machines.cut_power("node1")
         self.runs_on("node2", "app")
         self.assertNotIn("node2 has nothing of package app", self.on("node2", "hactl history"))
