@@ -36,7 +36,8 @@ def step(text):
 def web_package(lab):
     """examples/web, plus the page that names its node and the service that writes the shared file."""
     with open(f"{ROOT}/examples/web/web.conf") as f:
-        text = f.read()
+        # The lab has no systemd.
+        text = f.read().replace("systemd-unit", "init-script").replace("unit nginx", "script /etc/init.d/nginx")
     text += (f"\nrun_script {HERE}/web-page\nhalt_script {HERE}/web-page\n"
              f"service_name web_writer\n  service_cmd {PROGRAMS}/echo_service 7777 {lab.shared}\n"
              f"  service_halt_timeout 5\n")
@@ -67,10 +68,6 @@ class Demo(Cluster):
 
     def prepare(self, name, disk):
         super().prepare(name, disk)
-        for file in os.listdir(f"{ROOT}/examples/web"):
-            if not file.endswith(".conf"):
-                with open(f"{ROOT}/examples/web/{file}") as f:
-                    self.write(name, f"/etc/mainstay/packages/{file}", f.read(), 0o755)
         install_nginx(disk)
 
 
