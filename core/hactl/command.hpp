@@ -105,6 +105,7 @@ exit_code edit(context& c);
 exit_code node_add(context& c);
 exit_code node_remove(context& c);
 exit_code stonith_add(context& c);
+exit_code stonith_remove(context& c);
 
 // In commands_init.cpp, commands_invite.cpp and commands_join.cpp.
 exit_code cluster_init(context& c);

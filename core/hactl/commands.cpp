@@ -322,6 +322,8 @@ constexpr std::array table_of_commands{
     command{"stonith add", "NAME PLUGIN [NODE:]PARAM=VALUE...",
             "add a fencing device, for all nodes or for those of --node", 2, 1024, "node wait plan plan-id exit-code",
             stonith_add, "bmc stonith-ipmi user=admin node1:host=10.77.0.11"},
+    command{"stonith remove", "NAME", "take a fencing device out of the configuration", 1, 1,
+            "wait plan plan-id exit-code", stonith_remove, "pdu --plan"},
     command{"proof", "PACKAGE", "show how the cluster knows that a package has ended on its last node", 1, 1, "", proof,
             "web"},
     command{"timing", "", "show the timeouts that are calculated from the configuration", 0, 0, "", timing, ""},

@@ -1,4 +1,4 @@
-// node add, node remove, stonith add: the machines of the cluster and the devices that switch them.
+// Adds and removes the machines of the cluster and the devices that switch them.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -146,6 +146,15 @@ exit_code stonith_add(context& c) {
                              (unused ? "It is not used while the cluster has `fencing none`: hactl edit"
                                      : "It has not switched anything yet: hactl node fence NODE --device " +
                                            device->name + " tries it"));
+}
+
+exit_code stonith_remove(context& c) {
+    const auto& name = c.given.words.front();
+    auto change = begin_change(c);
+    if (!change) return report(c, change.error());
+    if (std::erase_if(change->wanted.cluster.stonith, [&name](const auto& item) { return item.name == name; }) == 0)
+        return say_done(c, "there is no fencing device " + name + ", so nothing was changed", false);
+    return finish_with_protection(c, *change, "fencing device " + name + " is removed");
 }
 
 }  // namespace mainstay::hactl

@@ -166,7 +166,7 @@ exit_code timing(context& c) {
         }
         if (!is_set(told, "daemon_restart_is_harmless"))
             c.to.line(
-                "a daemon that crashes may count as a failed node here: member_timeout is shorter than "
+                "a daemon that crashes may count as a failed node here: member_timeout is not longer than "
                 "daemon_restart_time");
         return exit_code::done;
     });

@@ -50,7 +50,9 @@ health health_of(const json& status) {
     if (!is_set(status, "formed", true)) return {health::critical, "this node is in no cluster"};
     std::vector<std::string> critical;
     auto warnings = silent_links(status);
-    if (!is_set(member(status, "quorum"), "have")) critical.emplace_back("no quorum");
+    if (const auto waiting = text_of(status, "waiting"); !is_set(member(status, "quorum"), "have"))
+        critical.push_back("no quorum" +
+                           (waiting.empty() ? "" : " (waits for: " + waiting.substr(0, waiting.find(". ")) + ')'));
     std::size_t running = 0;
     const bool moves = has_package_in_transition(status);
     for (const auto& package : member(status, "packages")) {

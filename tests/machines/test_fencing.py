@@ -157,3 +157,6 @@ class Fencing(MachinesCase):
         self.runs_on("node2")
         self.until("node2", "hactl status", "any one of 2 nodes")
         self.assertNotIn("bmc fences nobody", self.on("node2", "test -e /run/same-boot && hactl status --json"))
+        self.assertIn("pdu is removed", self.on("node2", "hactl stonith remove pdu"))
+        self.assertNotIn("pdu", self.on("node2", "hactl cluster get"))
+        self.refused("node2", "hactl stonith remove bmc")

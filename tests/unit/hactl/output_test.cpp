@@ -54,6 +54,8 @@ TEST_CASE("the health of a cluster, and what it is busy with") {
     alone["quorum"]["have"] = false;
     alone["hints"] = {"the key does not fit"};
     CHECK(health_of(alone).text == "no quorum; the key does not fit");
+    alone["waiting"] = "node2. Is it off?";
+    CHECK(health_of(alone).text == "no quorum (waits for: node2); the key does not fit");
     auto unfenced = status;
     unfenced["alarms"] = nlohmann::json::parse(R"([{"severity":"critical","configured":true,"text":"fencing none"}])");
     CHECK(health_of(unfenced).level == health::warning);
