@@ -1,5 +1,6 @@
 #include "runtime/admin/online_changes.hpp"
 
+#include "base/limits.hpp"
 #include "cluster/configuration.hpp"
 #include "model/rules/link_places.hpp"
 #include "model/syntax/print.hpp"
