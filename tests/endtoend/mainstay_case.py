@@ -23,6 +23,11 @@ class MainstayCase(unittest.TestCase):
         self.lab.form()
         self.begin()
 
+    @staticmethod
+    def without_words_about_the_build(said):
+        """The check rightly warns of the plugins of a checkout that lies in /tmp."""
+        return "".join(line for line in said.splitlines(True) if f"a user may later own {BUILD}/" not in line)
+
     def begin(self):
         self.lab.wait_running("web", "node1")
         self.watch = AddressWatch(self.lab, ADDRESS)

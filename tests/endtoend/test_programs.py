@@ -40,7 +40,7 @@ class Programs(MainstayCase):
     def hactl(self, word, *options, code):
         run = self.lab.hactl("node1", "cluster", word, *options, *self.lab.files("node1"), check=False)
         self.assertEqual(run.returncode, code, run.stdout + run.stderr)
-        return run.stdout + run.stderr
+        return self.without_words_about_the_build(run.stdout + run.stderr)
 
     def break_some(self):
         os.remove(self.lab.path("node2", "/etc/mainstay/mail-run"))

@@ -34,7 +34,7 @@ class VolumeGroups(MainstayCase):
     def hactl(self, word, code):
         run = self.lab.hactl("node3", "cluster", word, *self.lab.files("node3"), check=False)
         self.assertEqual(run.returncode, code, run.stdout + run.stderr)
-        return run.stdout + run.stderr
+        return self.without_words_about_the_build(run.stdout + run.stderr)
 
     def test_a_group_that_is_not_there_fails_the_start_with_the_reason(self):
         self.assertNotIn("data.conf", self.hactl("check", code=0))

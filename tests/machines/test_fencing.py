@@ -25,7 +25,9 @@ class Fencing(MachinesCase):
         self.until("node1", "hactl status", "2/2 nodes")
         self.on("node2", "test -e /run/same-boot")
         for change, reason in (("chmod 644", "open to other users"), ("rm", "No such file")):
-            self.on("node2", f"{change} /etc/mainstay/ipmi.key; hactl cluster check", check=False)
+            self.on("node2", f"{change} /etc/mainstay/ipmi.key")
+            # A check asks the devices only when the node hears another one again.
+            self.until("node2", "hactl cluster check >/dev/null 2>&1; hactl status --check", reason)
             self.until("node1", "hactl status --check", reason)
 
     def test_a_fence_test_with_swapped_bmcs(self):

@@ -168,7 +168,11 @@ class PartsOfUnits(MachinesCase):
         self.on("node1", "su - postgres -c 'pg_ctlcluster 15 main start' >/dev/null 2>&1")
         self.refused("node1", "hactl package start db node1")
         history = self.on("node1", "hactl history")
-        self.assertIn("End that first", history)
+        # If the node has found that server by itself, the start is not even tried.
+        if history.count("start db on node1:") > 1:
+            self.assertIn("End that first", history)
+        else:
+            self.assertIn("outside of systemd", history)
         self.assertNotIn("halt_exit_1", history)
         self.on("node1", "test -s /run/postgresql/15-main.pid")
 
