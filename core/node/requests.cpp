@@ -21,10 +21,11 @@ namespace {
 
 // Monitors set the value of their own node again and again. A value that somebody else has just changed is set
 // again by the monitor's next word.
-bool says_nothing_new(turn& now, const admin_call& item) {
+bool says_nothing_new(turn& now, const admin_call& item, const submissions& waiting) {
     const auto& body = std::get<cluster::command_body>(item.body);
     const auto* asked = std::get_if<cluster::resource_set>(&body);
     if (asked == nullptr || asked->node != now.self.name || !now.raft.leader() || !now.settled()) return false;
+    if (waiting.sets_resource(asked->resource)) return false;
     if (asked->value == "unknown" || now.state.resource_text(asked->resource, now.self.id) != asked->value)
         return false;
     now.out.add(admin_done{
@@ -220,7 +221,7 @@ bool requests::is_too_early(const view& now, const admin_call& item) const {
 
 void requests::take(turn& now, const admin_call& item, const std::string& waits_for) {
     constexpr duration report_time{5'000'000};
-    if (says_nothing_new(now, item)) return;
+    if (says_nothing_new(now, item, submissions_)) return;
     if (unheard_before_fence(now, item, now.at)) {
         held_.push_back({item, "", now.at, now.at + now.times.member_timeout});
         return;

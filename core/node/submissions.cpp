@@ -42,6 +42,13 @@ std::vector<cluster::command> submissions::oldest(std::uint64_t beyond) const {
     return list;
 }
 
+bool submissions::sets_resource(const std::string& name) const {
+    return std::any_of(waiting_.begin(), waiting_.end(), [&name](const auto& each) {
+        const auto* asked = std::get_if<cluster::resource_set>(&each.second.item.body);
+        return asked != nullptr && asked->resource == name;
+    });
+}
+
 std::uint64_t submissions::weight() const {
     if (waiting_.empty()) return 0;
     auto size = waiting_.begin()->second.size;

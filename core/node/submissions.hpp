@@ -19,6 +19,7 @@ public:
     // Stops repeating it; a copy may still be on its way. Returns false if it does not wait any more.
     bool withdraw(std::uint64_t serial) { return waiting_.erase(serial) > 0; }
     [[nodiscard]] bool has_given(std::uint64_t serial) const { return serial < next_serial_; }
+    [[nodiscard]] bool sets_resource(const std::string& name) const;
     [[nodiscard]] bool empty() const { return waiting_.empty(); }
     [[nodiscard]] std::size_t size() const { return waiting_.size(); }
     // The oldest commands that fit into one message, without those up to serial `beyond`.
