@@ -10,19 +10,31 @@ std::string failed_start_alarm(const state& current, const std::string& instance
     return subject_of(alarm_kind::failed_start, instance + ' ' + current.node_name(node));
 }
 
+void remember_failed_start(state& current, const std::string& instance, node_id node, const provenance& failure) {
+    current.alarms[failed_start_alarm(current, instance, node)] = {
+        fmt::format("package {0} may start on {1} again, but its last start there has failed. After a repair, "
+                    "hactl package enable {0} {1} ends this warning. The failure was: {2}",
+                    package_of(instance), current.node_name(node), failure.reason),
+        failure.when};
+}
+
 }  // namespace
 
 void enable_rejoined_node(state& current, node_id node) {
-    for (auto& [name, item] : current.packages) {
-        auto off = item.node_off.extract(node);
-        if (!off || !off.mapped().reason.starts_with(to_string(report::start_exit_2))) continue;
-        current.alarms[failed_start_alarm(current, name, node)] = {
-            fmt::format("package {0} may start on {1} again, but its last start there has failed. After a repair, "
-                        "hactl package enable {0} {1} ends this warning. The failure was: {2}",
-                        package_of(name), current.node_name(node), off.mapped().reason),
-            off.mapped().when};
-    }
+    for (auto& [name, item] : current.packages)
+        if (auto off = item.node_off.extract(node);
+            off && off.mapped().reason.starts_with(to_string(report::start_exit_2)))
+            remember_failed_start(current, name, node, off.mapped());
     prune_failed_starts(current);
+}
+
+void keep_failed_start_over_stop(state& current, const std::string& instance, node_id node) {
+    const auto& item = current.packages.at(instance);
+    const auto off = item.node_off.find(node);
+    if (off != item.node_off.end() && off->second.reason.starts_with(to_string(report::start_exit_2)))
+        remember_failed_start(current, instance, node, off->second);
+    else if (item.owner == node && item.switching_by.reason.starts_with(to_string(report::start_exit_1)))
+        remember_failed_start(current, instance, node, item.switching_by);
 }
 
 bool has_failed_start(const state& current, const std::string& instance, node_id node) {

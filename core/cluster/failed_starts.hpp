@@ -10,6 +10,8 @@ namespace mainstay::cluster {
 
 // Enables the node for all packages.
 void enable_rejoined_node(state& current, node_id node);
+// A node that stops enables a package whose start has just failed there. But the stop need not have been the cause.
+void keep_failed_start_over_stop(state& current, const std::string& instance, node_id node);
 
 [[nodiscard]] bool has_failed_start(const state& current, const std::string& instance, node_id node);
 void forget_failed_start(state& current, const std::string& instance, node_id node);

@@ -7,6 +7,7 @@
 
 #include "cluster/apply.hpp"
 #include "cluster/dependents.hpp"
+#include "cluster/failed_starts.hpp"
 #include "cluster/fence_test.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/staying.hpp"
@@ -151,11 +152,16 @@ std::string words_of_coming_fence(const cluster::state& state, node_id node) {
                 : " is about to be fenced");
 }
 
+node_id target_of(const cluster::state& state, const cluster::package_move& move) {
+    if (!move.node.empty()) return state.find_node(move.node);
+    return plan(state).without(state.packages.at(move.package).owner).find(move.package)->where;
+}
+
 std::string against_unable_node(const cluster::state& state, const cluster::package_move& move) {
     auto found = state.packages.find(move.package);
     if (found == state.packages.end() || !found->second.active()) return {};
     auto owner = found->second.owner;
-    auto node = move.node.empty() ? plan(state).without(owner).find(move.package)->where : state.find_node(move.node);
+    auto node = target_of(state, move);
     if (cluster::awaits_its_fence(state, node)) return words_of_coming_fence(state, node);
     if (auto script = cluster::why_halt_fails(state, move.package); node != owner && !script.empty())
         return script + ". The halt would fail, and the package could start nowhere";
@@ -320,6 +326,15 @@ std::string against_letting_go(const cluster::state& state, const cluster::packa
     return {};
 }
 
+// A move is the way to try a repair, so it is not refused for this.
+std::vector<std::string> warnings_of_move(const cluster::state& state, const cluster::package_move& move) {
+    const auto found = state.packages.find(move.package);
+    if (state.alarms.empty() || found == state.packages.end() || !found->second.active()) return {};
+    const auto node = target_of(state, move);
+    if (!node || !cluster::has_failed_start(state, move.package, node)) return {};
+    return {"warning: the last start of " + move.package + " on " + state.node_name(node) + " has failed"};
+}
+
 }  // namespace
 
 node_id next_nodes::of(const std::string& package) {
@@ -379,6 +394,7 @@ std::set<std::string> packages_to_move(const cluster::state& state, const cluste
 }
 
 std::vector<std::string> side_effects(const cluster::state& state, const cluster::command_body& asked) {
+    if (const auto* move = std::get_if<cluster::package_move>(&asked)) return warnings_of_move(state, *move);
     // A disable is never refused. But a package that waits for one node may now take the place of another package.
     const bool may_move = may_move_others(asked) || std::holds_alternative<cluster::package_switching>(asked);
     const auto then = may_move ? state_after(state, asked) : std::nullopt;

@@ -4,6 +4,7 @@
 #include "cluster/failed_starts.hpp"
 #include "cluster/log/fold.hpp"
 #include "cluster/service_warnings.hpp"
+#include "cluster/staying.hpp"
 #include "model/partial_start.hpp"
 
 namespace mainstay::cluster {
@@ -540,8 +541,10 @@ void apply(fold& at, const package_switching& body) {
     for (const auto& name : list) {
         auto& item = at.state.packages[name];
         if (body.enabled) forgive(at.state, name, item);
+        const bool by_stop = is_shutdown(at.entry.actor);
+        if (by_stop) keep_failed_start_over_stop(at.state, name, at.entry.origin);
         for (node_id node : nodes)
-            if (body.enabled && (!id || node == id)) forget_failed_start(at.state, name, node);
+            if (body.enabled && !by_stop && (!id || node == id)) forget_failed_start(at.state, name, node);
         if (body.node.empty()) {
             item.switching = body.enabled;
             item.switching_by = at.by(reason);

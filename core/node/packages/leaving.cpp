@@ -30,7 +30,7 @@ bool nobody_knows_of(const view& now, const std::vector<std::string>& failed) {
 }
 
 // systemd cancels the start of units before it tells this daemon of the shutdown. A start that has failed just before
-// has probably failed for that reason, so it is not held against the package or the node.
+// has probably failed for that reason, so it disables neither the package nor the node.
 void ask_for_halt(turn& now, const packages& here, time_point told) {
     constexpr duration just_before{3'000'000};
     const auto actor = cluster::shutdown_of(now.self.name);
