@@ -177,7 +177,7 @@ exit_code package_add(context& c) {
             return refuse(c, "there is a package " + item.name + " already: hactl package change " + item.file);
         if (!known || was_never_switched_on(c, item.name)) added.push_back({item.file, item.text});
     }
-    if (added.empty()) return say_done(c, "it was added before; hactl status shows whether it runs", false);
+    if (added.empty()) return say_nothing_to_do(c, "it was added before; hactl status shows whether it runs");
     if (c.given.plan) return plan_add(c, *change);
     auto applied = apply_change(c, *change).map(without_word_of_start);
     if (!applied) return report(c, applied.error());
@@ -192,7 +192,7 @@ exit_code package_add(context& c) {
         if (said) text += (text.empty() ? "" : "\n") + *said;
     }
     if (code == exit_code::done && starts_service)
-        if (auto failed = failed_packages(c, *change, true); !failed.empty())
+        if (auto failed = failed_packages(c, *change, true, generations_now(c)); !failed.empty())
             return refuse(c, "the change is in force" + failed);
     (*applied)["text"] = text;
     return code == exit_code::done ? show_result(c, applied) : code;
@@ -212,7 +212,7 @@ exit_code package_remove(context& c) {
     auto change = begin_change(c);
     if (!change) return report(c, change.error());
     if (std::erase_if(change->wanted.packages, [&name](const auto& item) { return item.name == name; }) == 0)
-        return say_done(c, "there is no package " + name + ", so nothing was changed", false);
+        return say_nothing_to_do(c, "there is no package " + name + ", so nothing was changed");
     change->remove = {name};
     return finish_change(c, *change, "package " + name + " is removed");
 }

@@ -93,7 +93,7 @@ exit_code node_add(context& c) {
     if (const auto* known = node_named(change->before.cluster, added->name)) {
         auto wrong = against_other_bmc(change->before.cluster, added->name, added->bmc);
         if (!wrong.empty()) return refuse(c, wrong);
-        if (has_addresses_of(*added, *known)) return say_done(c, added->name + " is a node already", false);
+        if (has_addresses_of(*added, *known)) return say_nothing_to_do(c, added->name + " is a node already");
         return refuse(c, "there is a node " + added->name + " already, with other addresses: hactl edit changes them");
     }
     if (added->bmc.empty() && wants_bmc(change->before.cluster))
@@ -113,7 +113,7 @@ exit_code node_remove(context& c) {
     auto change = begin_change(c);
     if (!change) return report(c, change.error());
     if (node_named(change->before.cluster, name) == nullptr)
-        return say_done(c, "there is no node " + name + ", so nothing was changed", false);
+        return say_nothing_to_do(c, "there is no node " + name + ", so nothing was changed");
     if (name == c.around.node)
         return refuse(c, "a node can't remove itself: systemctl stop mainstay here, then this command on another node");
     auto wanted = without_node(change->before, name);
@@ -136,7 +136,7 @@ exit_code stonith_add(context& c) {
     for (const auto& known : change->before.cluster.stonith) {
         if (known.name != device->name) continue;
         if (same_values(known, *device) && known.nodes == device->nodes)
-            return say_done(c, "fencing device " + known.name + " was added before", false);
+            return say_nothing_to_do(c, "fencing device " + known.name + " was added before");
         return refuse(c, "there is another fencing device " + known.name + " already: hactl edit changes it");
     }
     change->wanted.cluster.stonith.push_back(*device);
@@ -153,7 +153,7 @@ exit_code stonith_remove(context& c) {
     auto change = begin_change(c);
     if (!change) return report(c, change.error());
     if (std::erase_if(change->wanted.cluster.stonith, [&name](const auto& item) { return item.name == name; }) == 0)
-        return say_done(c, "there is no fencing device " + name + ", so nothing was changed", false);
+        return say_nothing_to_do(c, "there is no fencing device " + name + ", so nothing was changed");
     return finish_with_protection(c, *change, "fencing device " + name + " is removed");
 }
 

@@ -1,6 +1,7 @@
 #include "hactl/one_change.hpp"
 
 #include <fmt/core.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <map>
@@ -112,17 +113,52 @@ void await_new_parts(const context& c, const one_change& change) {
     }
 }
 
+// Says why the package was disabled on a node, and on which one.
+std::string newest_failure(const json& package) {
+    const auto& all = member(package, "disabled_by");
+    const auto newest = std::max_element(all.begin(), all.end(), [](const json& one, const json& other) {
+        return number_of(one, "since") < number_of(other, "since");
+    });
+    return newest == all.end() ? text_of(package, "state")
+                               : text_of(*newest, "node") + ": " + text_of(*newest, "reason");
+}
+
+// The former text of the given packages. Empty if one of them did not run, because that text may be as wrong.
+std::string former_text(const context& c, const one_change& change, const running_generations& running) {
+    std::string text;
+    const auto& dir = c.around.config_dir;
+    const auto chapters = as_written(change.before, runtime::read_own_files(dir), dir);
+    for (const auto& own : change.given) {
+        if (!running.contains(own.name)) return {};
+        for (const auto& item : chapters)
+            if (item.name == own.name) text += item.text + (item.text.ends_with('\n') ? "" : "\n");
+    }
+    return text;
+}
+
+// Mainstay does not go back by itself, because the new server may have changed the data already.
+std::string way_back(const context& c, const one_change& change, const std::string& former) {
+    const auto path = run_dir(c) + '/' + change.given.front().name + "-former-" + std::to_string(::getpid()) + ".conf";
+    if (former.empty() || !runtime::write_private_file(path, former)) return {};
+    auto text = ". To go back: hactl package change " + path;
+    for (const auto& item : change.given) text += " && hactl package enable " + item.name + " --all-nodes";
+    return text;
+}
+
 }  // namespace
 
-std::string failed_packages(const context& c, const one_change& change, bool starts_parts) {
-    std::map<std::string, json> generations;
-    if (starts_parts) {
-        auto before = ask_daemon(c, "status", json::object()).value_or(json::object());
-        for (const auto& package : member(before, "packages"))
-            if (text_of(package, "state") == "running" || is_set(package, "awaits_part"))
-                generations[text_of(package, "name")] = member(package, "generation");
-        await_new_parts(c, change);
-    }
+running_generations generations_now(const context& c) {
+    running_generations all;
+    const auto status = ask_daemon(c, "status", json::object()).value_or(json::object());
+    for (const auto& package : member(status, "packages"))
+        if (text_of(package, "state") == "running" || is_set(package, "awaits_part"))
+            all[text_of(package, "name")] = number_of(package, "generation").value_or(0);
+    return all;
+}
+
+std::string failed_packages(const context& c, const one_change& change, bool starts_parts,
+                            const running_generations& generations) {
+    if (starts_parts) await_new_parts(c, change);
     auto status = ask_daemon(c, "status", json::object());
     if (!status) return ". Nobody has seen what runs now: " + status.error().message;
     std::string out;
@@ -131,20 +167,21 @@ std::string failed_packages(const context& c, const one_change& change, bool sta
         auto name = instance.substr(0, instance.find('@'));
         if (!is_given(change, package)) continue;
         auto state = text_of(package, "state");
-        auto ran = generations.find(instance);
-        if (ran != generations.end() && ran->second == member(package, "generation") &&
+        auto ran = starts_parts ? generations.find(instance) : generations.end();
+        if (ran != generations.end() && ran->second == number_of(package, "generation") &&
             is_set(package, "awaits_part")) {
             out += fmt::format(". Package {} is not through with the change yet: see hactl status", instance);
         } else if (state != "running" && state != "detached" && is_set(package, "switching") &&
                    !member(package, "disabled_on").empty()) {
             out += fmt::format(
-                ". Package {0} does not run now: see hactl explain {1}. After a repair: hactl package enable {1} "
+                ". Package {0} does not run now ({2}): see hactl explain {1}. After a repair: hactl package enable {1} "
                 "--all-nodes",
-                instance, name);
+                instance, name, newest_failure(package));
         } else if (ran != generations.end() && state == "detached") {
             out += fmt::format(". Nobody has seen how package {} takes the change, because its node is detached now",
                                instance);
-        } else if (ran != generations.end() && (state != "running" || ran->second != member(package, "generation"))) {
+        } else if (ran != generations.end() &&
+                   (state != "running" || ran->second != number_of(package, "generation"))) {
             out += fmt::format(". Package {} has not kept running: see hactl explain {}", instance, name);
         }
         for (const auto& part : member(package, "not_added"))
@@ -171,6 +208,15 @@ reply<one_change> begin_change(const context& c) {
     return one_change{parsed.config, text_of(*got, "id"), parsed.config};
 }
 
+exit_code say_nothing_to_do(const context& c, const std::string& text) {
+    const auto status = ask_daemon(c, "status", json::object());
+    if (!status) return report(c, status.error());
+    if (is_set(member(*status, "quorum"), "have")) return say_done(c, text, false);
+    return report(c, {exit_code::no_leader,
+                      "nothing was changed. This node has no quorum, so its configuration may be out of date",
+                      {}});
+}
+
 json request_of(const context& c, const one_change& change) {
     return {{"files", files_json(texts_to_apply(c, change))}, {"since", change.since}, {"remove", change.remove}};
 }
@@ -187,12 +233,17 @@ reply<json> apply_change(const context& c, const one_change& change) {
 
 exit_code finish_change(const context& c, const one_change& change, const std::string& done) {
     if (c.given.plan) return act(c, "cluster.apply", request_of(c, change));
+    const auto running = change.given.empty() ? running_generations() : generations_now(c);
+    const auto former = former_text(c, change, running);
     auto applied = apply_change(c, change);
     if (!applied || !is_set(*applied, "changed", true)) return show_result(c, applied);
     const auto& changes = member(*applied, "changes");
     bool starts = std::any_of(changes.begin(), changes.end(), starts_a_part);
-    auto failed = change.given.empty() ? std::string() : failed_packages(c, change, starts);
-    if (starts && !failed.empty()) return refuse(c, done + failed);
+    auto failed = change.given.empty() ? std::string() : failed_packages(c, change, starts, running);
+    if (starts && !failed.empty()) {
+        if (!c.to.json) show_changes(c, *applied);
+        return refuse(c, done + failed + way_back(c, change, former));
+    }
     (*applied)["text"] = done + failed;
     return show_result(c, applied);
 }
