@@ -35,6 +35,7 @@ mainstay_library(model
   rules/root_commands.cpp
   rules/service_copies.cpp
   rules/shared_units.cpp
+  rules/shell_needs.cpp
   rules/unit_lacks.cpp
   rules/unit_problems.cpp
   rules/validations.cpp

@@ -15,6 +15,7 @@
 
 #include "base/controls.hpp"
 #include "base/script_text.hpp"
+#include "base/system_folders.hpp"
 #include "guard/as_user.hpp"
 #include "guard/own_path.hpp"
 #include "guard/script_start.hpp"
@@ -23,6 +24,7 @@
 #include "model/rules/boot_start.hpp"
 #include "model/rules/root_commands.hpp"
 #include "model/rules/service_copies.hpp"
+#include "model/rules/shell_needs.hpp"
 #include "model/rules/unit_lacks.hpp"
 #include "runtime/host_addresses.hpp"
 #include "runtime/options.hpp"
@@ -196,6 +198,23 @@ program_seen look_at_user(const std::string& asked) {
     return {program_seen::kind::good, 0, false, std::to_string(found->uid) + ':' + std::to_string(found->gid)};
 }
 
+// The guard adds its own directory to the PATH. A link there may lead to a file system that is mounted later.
+program_seen look_for_shell(const std::string& need) {
+    struct stat info {};
+    bool is_there = false;
+    if (need.starts_with('/')) {
+        is_there = ::stat(need.c_str(), &info) == 0 ? S_ISDIR(info.st_mode) : errno != ENOENT;
+    } else {
+        std::error_code none;
+        auto folders = system_folders();
+        folders.insert(std::filesystem::read_symlink("/proc/self/exe", none).parent_path());
+        is_there = std::any_of(folders.begin(), folders.end(), [&](const auto& folder) {
+            return ::lstat((folder + '/' + need).c_str(), &info) == 0 && (info.st_mode & 0111U) != 0;
+        });
+    }
+    return {is_there ? program_seen::kind::good : program_seen::kind::no_file};
+}
+
 program_seen look_at_commands(const std::string& unit, units::timely_systemd& systemd) {
     auto found = units::objections_to(unit, [&systemd](const auto& name) { return systemd.settings_of(name); });
     return systemd.is_silent() ? unreadable(ETIMEDOUT) : as_answer(found);
@@ -245,6 +264,7 @@ program_seen look_at_program(const std::string& path) {
         return as_answer({.doubt = mount_point_of(path.substr(mounted_prefix.size()))});
     if (path.starts_with(filled_prefix))
         return as_answer({.doubt = about_mount_point(path.substr(filled_prefix.size()))});
+    if (path.starts_with(shell_prefix)) return look_for_shell(without_shell_prefix(path));
     if (path == machine_question) return look_at_machine();
     if (path.starts_with(named_prefix)) return look_at_named(path.substr(named_prefix.size()));
     if (path.starts_with(unit_prefix)) return look_at_unit(path.substr(unit_prefix.size()));

@@ -21,6 +21,7 @@
 #include "model/relocatable_addresses.hpp"
 #include "model/rules/check.hpp"
 #include "model/rules/programs.hpp"
+#include "model/rules/shell_needs.hpp"
 #include "model/rules/unit_lacks.hpp"
 #include "model/serviceguard/translate.hpp"
 #include "runtime/host_addresses.hpp"
@@ -164,7 +165,7 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
             if (systemd.is_silent() && former.contains(item.package)) found.insert(*former.find(item.package));
             continue;
         }
-        item.alone = item.needed && !is_behind_a_link(item.path);
+        item.alone = item.needed && !is_behind_a_link(without_shell_prefix(item.path));
         item.nodes = {node};
         by_package[item.package].push_back(std::move(item));
     }

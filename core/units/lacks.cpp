@@ -1,5 +1,6 @@
 #include "units/lacks.hpp"
 
+#include <pwd.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -92,6 +93,16 @@ std::string interpreter_to_miss(const settings& unit, const std::string& program
     return guard::missing_interpreter(program, !sets_path);
 }
 
+// A number needs no account.
+bool lacks_its_user(const settings& unit) {
+    const auto name = unit.one("User");
+    if (name.find_first_not_of("0123456789") == std::string::npos || !unit.one("DynamicUser").empty()) return false;
+    std::vector<char> texts(65536);
+    passwd entry{};
+    passwd* found = nullptr;
+    return ::getpwnam_r(name.c_str(), &entry, texts.data(), texts.size(), &found) == 0 && found == nullptr;
+}
+
 class lack_finder {
 public:
     lack_finder(word_list coming, const settings_source& settings_of)
@@ -108,6 +119,7 @@ public:
             if (name != needed_.front() && has_condition(unit)) continue;
             if (auto program = missing_program(unit); !program.empty())
                 return needs(name, program, "missing or not executable");
+            if (!may_get_users_ && lacks_its_user(unit)) return needs(name, "the user " + unit.one("User"), "missing");
             for (const auto& file : demanded_files(unit))
                 if (auto fault = lasting_fault_of(file); !fault.empty())
                     return needs(name, (file.is_negated ? "the absence of " : "") + file.path, fault.c_str());
@@ -133,7 +145,10 @@ private:
                 continue;
             }
             if (other.one("ActiveState") == "active" && !is_part) continue;
-            if (other.one("Type") == "oneshot" && other.all("TriggeredBy").empty()) coming_.emplace_back("/");
+            if (other.one("Type") == "oneshot" && other.all("TriggeredBy").empty()) {
+                coming_.emplace_back("/");
+                may_get_users_ = true;
+            }
             const auto state = other.one("LoadState");
             if ((state == "not-found" || state == "masked") &&
                 ((wants_parts && !name.ends_with(".target")) || has_word(required, name)))
@@ -195,6 +210,7 @@ private:
 
     word_list coming_;
     const settings_source& settings_of_;
+    bool may_get_users_ = false;  // from a unit that prepares the start
     word_list parts_;
     word_list needed_;  // the unit, its parts, and what they require
 };

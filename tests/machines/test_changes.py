@@ -80,7 +80,33 @@ class Changes(MachinesCase):
         with self.subTest("a typo that shows only after a slow halt"):
             self.machines.write("node1", "/root/c.conf", "package_name c\nnode_name node1\n" + BACK)
             self.on("node1", "hactl package add c.conf; sed -i 's/service_cmd.*/service_cmd \\/bin\\/false/' c.conf")
-            self.assertIn("hactl explain c", self.refused("node1", "hactl package change c.conf"))
+            said = self.refused("node1", "hactl package change c.conf")
+            for words in ("hactl explain c", "can't be tried first", "starts service back", "service_failed"):
+                self.assertIn(words, said)
+            self.until("node1", "hactl explain c", "is down")
+            self.on("node1", said.split("To go back: ")[1].splitlines()[0])
+            self.runs_on("node1", "c")
+
+    def test_typos_in_a_command_are_found_while_the_former_one_runs(self):
+        self.form_as_the_readme_says()
+        head = "package_name app\nservice_name s\nservice_cmd "
+        for node in ("node1", "node2"):
+            self.on(node, "cp /bin/sleep /usr/local/bin/serve")
+        self.package("add", head + "serve 9000 >>/var/log/app 2>&1\n")
+        for command, words in (("serf 9000", "serf is not in the PATH"), ("serve 9 >/var/lgo/app", "/var/lgo"),
+                               ("cd /otp && serve 9", "/otp")):
+            self.machines.write("node1", "/root/b.conf", f"{head}{command}\n")
+            self.assertRegex(self.refused("node1", "hactl package change b.conf"), f"(?s){words}.*nothing was applied")
+        self.on("node2", "rm /usr/local/bin/serve; mkdir -p /etc/systemd/system/nginx.service.d; "
+                         "printf '[Service]\\nUser=nosuch\\n' >/etc/systemd/system/nginx.service.d/a.conf; "
+                         "systemctl daemon-reload; hactl cluster check", check=False)
+        self.until("node1", "hactl status --json", "serve is not in the PATH")
+        self.until("node1", "hactl status --json", "needs the user nosuch")
+        with self.subTest("a node without a quorum does not know what is there"):
+            self.on("node2", "systemctl stop mainstay")
+            self.on("node1", "systemctl stop mainstay")
+            self.on("node2", "systemctl start --no-block mainstay")
+            self.until("node2", "hactl package remove new || echo exit $?", "exit 4")
 
     def package(self, verb, text):
         self.machines.write("node1", "/root/app.conf", text)

@@ -179,7 +179,8 @@ class RootCommands(MachinesCase):
         for unit, path in {"coming": "/run/other/out", "wiped": "/tmp/logs/out"}.items():
             self.machines.write("node1", f"{UNITS}/{unit}.service", AS_USER + f"StandardOutput=append:{path}\n")
             of_unit = self.machines.wait("systemd has answered the check", lambda unit=unit: self.answered(unit))
-            for said in (of_unit, self.check(f"service_name s\nservice_cmd /bin/sleep 9 >>{path}\n")):
+            with_script = f"external_script /bin/true\nservice_name s\nservice_cmd /bin/sleep 9 >>{path}\n"
+            for said in (of_unit, self.check(with_script)):
                 self.assertRegex(" ".join(said.split()), f"a user may later own {path} .* accepted")
 
     def the_names_of_a_user_do_not_change_what_a_warning_means(self):

@@ -12,6 +12,7 @@
 #include "model/rules/root_commands.hpp"
 #include "model/rules/service_copies.hpp"
 #include "model/rules/shared_units.hpp"
+#include "model/rules/shell_needs.hpp"
 #include "model/rules/unit_lacks.hpp"
 #include "model/serviceguard/translate.hpp"
 
@@ -277,6 +278,7 @@ sorted_nodes sort_nodes(const named_program& program, const program_looks& looks
 void judge(const named_program& program, const program_looks& looks, problems& found) {
     if (program.path.starts_with(unit_prefix)) return judge_unit(program, looks, found);
     if (program.path.starts_with(lacks_prefix)) return judge_lacks(program, looks, found);
+    if (program.path.starts_with(shell_prefix)) return judge_shell_need(program, looks, found);
     if (program.path.starts_with(copy_prefix)) return judge_copies(program, looks, found);
     if (is_about_root_commands(program.path)) return judge_root_commands(program, looks, found);
     if (program.path.starts_with(place_prefix)) return judge_place(program, looks, found);

@@ -14,6 +14,7 @@
 #include "model/rules/check.hpp"
 #include "model/rules/findings.hpp"
 #include "model/rules/root_commands.hpp"
+#include "model/rules/shell_needs.hpp"
 #include "model/rules/unit_lacks.hpp"
 #include "model/serviceguard/translate.hpp"
 #include "model/syntax/lexer.hpp"
@@ -23,7 +24,7 @@ namespace mainstay {
 
 namespace {
 
-// A resource or a needed package may mount a program, but hardly in one of these directories.
+// A script, a resource or a needed package may mount a program, but hardly in one of these directories.
 bool is_program_of_the_system(const std::string& path) {
     return system_folders().contains(path.substr(0, path.rfind('/')));
 }
@@ -105,13 +106,14 @@ private:
                 out_.back().alone = bare && needed;
                 // No script brings a file in $SGCONF: every node has its own copy of those.
                 bool stands_alone = package.resources.empty() && !needs_one_on_its_node(package);
-                bool is_local = (no_scripts && (stands_alone || is_program_of_the_system(path))) ||
+                bool is_local = (no_scripts && stands_alone) || is_program_of_the_system(path) ||
                                 lies_below(path, std::string(serviceguard::conf_directory));
                 out_.back().needed = needed && is_local && std::string_view(keyword) != "service_check_cmd";
             };
             auto files = files_run_behind_cd(text);
             file(files.program, true, true);
             file(files.script, false, true);
+            shell_needs(item, text, keyword);
             if (!item.user.empty()) return;
             files = files_run_by(as_it_runs(package, text));
             files.more.insert(files.more.end(), {files.program, files.script});
@@ -121,6 +123,24 @@ private:
         command(item.command, "service_cmd");
         command(item.probes.ready_command, "service_ready_cmd");
         command(item.probes.check_command, "service_check_cmd");
+    }
+
+    void shell_needs(const service_config& item, const std::string& line, const std::string& keyword) {
+        const auto& package = *package_;
+        const bool is_first_step = package.run_script.empty() && external_scripts_of(package).empty() &&
+                                   package.resources.empty() && !needs_one_on_its_node(package) &&
+                                   &item == &package.services.front();
+        for (const auto& need : needs_of_shell(as_it_runs(package, line))) {
+            const bool is_directory = need.starts_with('/');
+            // The service may make a directory for its checks.
+            if (is_directory && (keyword != "service_cmd" || comes_with_a_mount(config_, package.name, need))) continue;
+            auto path = std::string(shell_prefix) + need;
+            if (!seen_.insert(path).second) continue;
+            out_.push_back({path, package.name, keyword, position(item.lines, keyword, item.where), nodes_, false});
+            out_.back().by_user = !item.user.empty();
+            out_.back().alone = is_first_step && (!is_directory || package.filesystems.empty());
+            out_.back().needed = (is_first_step || !is_directory) && keyword != "service_check_cmd";
+        }
     }
 
     void user_of(const service_config& item) {
@@ -254,7 +274,7 @@ std::vector<named_program> programs_of(const configuration& config) {
     for (const auto& package : config.packages)
         for (const auto& mount : package.filesystems)
             for (auto& item : programs)
-                if (lies_below(item.path, mount.directory)) item.required = item.alone = false;
+                if (lies_below(without_shell_prefix(item.path), mount.directory)) item.required = item.alone = false;
     return programs;
 }
 

@@ -40,6 +40,7 @@ struct candidate {
     std::string since;      // the configuration that was in force when the administrator began
     std::string judged_by;  // the one in force when the new one was compared with it
     checked_files checked;
+    std::shared_ptr<const cluster::state> asked_in;  // when the questions to the nodes were chosen
     program_looks looks;
 };
 using shared_candidate = std::shared_ptr<candidate>;
@@ -48,6 +49,7 @@ using shared_candidate = std::shared_ptr<candidate>;
 struct comparison {
     problems wrong_now;
     problems gone;
+    problems unseen;
     std::vector<std::string> changes;
     std::string strands;  // why a package that runs would stay down
 };
@@ -233,13 +235,14 @@ void compare_with_present(const shared_candidate& c) {
     if (c->checked.ok()) add_problems(c->checked, c->files, against_change_beside_links(*now, c->checked.config));
     if (c->checked.ok())
         add_problems(c->checked, c->files, against_shorter_timeout(*now, c->checked.config.cluster, c->looks));
-    auto work = [now, wanted = c->checked.config, good = c->checked.ok(), meant = r.names_in("remove"),
-                 standing = standing_of(r.core(), r.backend().links(), boot_now()),
+    auto work = [now, then = c->asked_in, looks = c->looks, wanted = c->checked.config, good = c->checked.ok(),
+                 meant = r.names_in("remove"), standing = standing_of(r.core(), r.backend().links(), boot_now()),
                  from = outset_of(r.core(), r.backend().links(), boot_now(), wall_now()),
                  asked = policy::asked{r.actor(), cluster::configure{c->checked.canonical, {}}}] {
         comparison out;
         if (!good || !now->formed()) return out;
         out.wrong_now = cluster::against_now(*now, wanted);
+        out.unseen = against_unseen_owner(*then, *now, wanted, looks);
         out.gone = cluster::left_out(*now, wanted, meant);
         out.changes = difference(now->config, wanted);
         for (auto& line : cluster::effects_on_packages(*now, wanted)) out.changes.push_back(std::move(line));
@@ -250,6 +253,7 @@ void compare_with_present(const shared_candidate& c) {
         return out;
     };
     r.beside_core(std::move(work), [c](admin_request& self, comparison found) {
+        add_problems(c->checked, c->files, std::move(found.unseen));
         if (!found.strands.empty())
             add_problems(c->checked, c->files, {{problem::level::error, {}, {}, found.strands, {}, {}}});
         if (c->apply) return answer_apply(self, *c, std::move(found));
@@ -316,7 +320,8 @@ void parse_candidate(const shared_candidate& c, const result<plugin_list>& insta
     };
     auto& r = *c->request;
     if (!installed) return r.error(failed, installed.error().message);
-    auto work = [files = c->files, plugins = *installed, dir = r.backend().plugin_dir(), now = r.copy_of_state()] {
+    c->asked_in = r.copy_of_state();
+    auto work = [files = c->files, plugins = *installed, dir = r.backend().plugin_dir(), now = c->asked_in] {
         read_files out{check_files(files, plugins, dir, now->config), {}};
         out.programs = programs_of(out.checked.config);
         if (out.checked.ok())

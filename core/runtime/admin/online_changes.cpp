@@ -17,6 +17,7 @@
 #include "model/rules/check.hpp"
 #include "model/rules/link_places.hpp"
 #include "model/rules/service_copies.hpp"
+#include "model/rules/shell_needs.hpp"
 #include "model/syntax/changes.hpp"
 #include "model/syntax/print.hpp"
 #include "policy/next_nodes.hpp"
@@ -184,6 +185,17 @@ void warn_of_lost_monitor(const package_config& before, const package_config& af
                         " any more, the next start waits for it, and the status can't foresee that. Try a move");
 }
 
+void warn_of_replaced_service(const package_config& before, const package_config& after, problems& found) {
+    auto is_service = [](const part& item) { return item.kind == part_kind::service; };
+    const auto going = parts_only_in(before, after);
+    const auto coming = parts_only_in(after, before);
+    const auto successor = std::find_if(coming.begin(), coming.end(), is_service);
+    if (successor == coming.end() || std::none_of(going.begin(), going.end(), is_service)) return;
+    checking::add_warning(found, after.where, "package_name",
+                          "the new command of " + name_of(*successor) +
+                              " can't be tried first. If it is wrong, package " + after.name + " fails on each node");
+}
+
 bool has_checks(const package_config& package) {
     return std::any_of(package.services.begin(), package.services.end(), [](const auto& item) {
         return !item.probes.check_command.empty() || !item.probes.ready_command.empty();
@@ -286,7 +298,8 @@ void require_added_services(const cluster::state& now, std::vector<named_program
     std::vector<named_program> needed;
     // Scripts stand before the services of their package.
     for (auto& item : programs) {
-        if (!item.path.starts_with('/') || known.contains({item.package, item.path})) continue;
+        const bool is_file = item.path.starts_with('/') || item.path.starts_with(shell_prefix);
+        if (!is_file || known.contains({item.package, item.path})) continue;
         if (item.keyword.starts_with("external_")) with_new_script.insert(item.package);
         if (!item.keyword.starts_with("service_") || with_new_script.contains(item.package)) continue;
         auto at_once = item;
@@ -385,12 +398,40 @@ problems against_untried_settings(const cluster::state& now, const configuration
                         ", so this change can't be tried first, and a mistake would end it on each node",
                     "two steps: let it move or halt it, then change its checks, variables or parts");
         }
-        if (item.active()) refuse_addresses_left_in_commands(*before, after, wanted, found);
-        if (item.active()) warn_of_lost_monitor(*before, after, found);
+        if (item.active()) {
+            refuse_addresses_left_in_commands(*before, after, wanted, found);
+            warn_of_lost_monitor(*before, after, found);
+            warn_of_replaced_service(*before, after, found);
+        }
         if (after.run_script_timeout != before->run_script_timeout)
             warn_of_short_limit(after, "run_script_timeout", after.run_script_timeout, item.start_took, found);
         if (after.halt_script_timeout != before->halt_script_timeout)
             warn_of_short_limit(after, "halt_script_timeout", after.halt_script_timeout, item.halt_took, found);
+    }
+    return found;
+}
+
+problems against_unseen_owner(const cluster::state& asked_in, const cluster::state& now, const configuration& wanted,
+                              const program_looks& looks) {
+    problems found;
+    for (const auto& [name, item] : now.packages) {
+        const auto* after = item.active() ? find_package(wanted, cluster::package_of(name)) : nullptr;
+        const auto then = asked_in.packages.find(name);
+        if (after == nullptr || then == asked_in.packages.end() || !needs_a_trial(*now.find_package(name), *after))
+            continue;
+        const auto owner = now.node_name(item.owner);
+        const auto look = looks.find(owner);
+        std::string text;
+        if (then->second.generation != item.generation ||
+            (then->second.phase != item.phase && item.phase == cluster::package_phase::halting))
+            text = "package " + name + " was started, moved or halted while this change was checked: try again";
+        else if (look != looks.end() && !look->second.silence.empty() &&
+                 now.nodes.at(item.owner).status == cluster::node_status::up)
+            text = fmt::format(
+                "{} runs package {} and would use the new settings at once, but could not check them: {}. Try "
+                "again when it answers, or halt the package first",
+                owner, name, look->second.silence);
+        if (!text.empty()) checking::add_error(found, after->where, "package_name", std::move(text));
     }
     return found;
 }

@@ -23,6 +23,10 @@ void require_added_services(const cluster::state& now, std::vector<named_program
 // Warns of a new time limit that the last start or halt would have missed.
 [[nodiscard]] problems against_untried_settings(const cluster::state& now, const configuration& wanted);
 
+// The node that runs a package must have answered the questions about its new parts. They were chosen by `asked_in`.
+[[nodiscard]] problems against_unseen_owner(const cluster::state& asked_in, const cluster::state& now,
+                                            const configuration& wanted, const program_looks& looks);
+
 // A change of the heartbeat links may take itself back. Returns an error for what would be lost or wrong then.
 [[nodiscard]] problems against_change_beside_links(const cluster::state& now, const configuration& wanted);
 

@@ -8,6 +8,7 @@
 #include "base/doubt_kind.hpp"
 #include "model/rules/check.hpp"
 #include "model/rules/root_commands.hpp"
+#include "model/rules/shell_needs.hpp"
 #include "model/syntax/parse.hpp"
 
 using namespace mainstay;
@@ -69,7 +70,7 @@ TEST_CASE("every file that a package names is looked at where the package may ru
         "service_name line\n  service_cmd exec sleep 5\n"
         "service_name guess\n  service_cmd /opt/$VERSION/run\n"
         "package_name everywhere\nrun_script /s/main\n");
-    texts paths{"/etc/init.d/nginx", "/opt", "/s/ext", "/s/main", "/s/own", "/s/pre", "/s/probe"};
+    texts paths{"/etc/init.d/nginx", "/opt", "/s/ext", "/s/main", "/s/own", "/s/pre", "/s/probe", "shell:sleep"};
     CHECK(all.where == std::map<std::string, texts>{{"n1", paths}, {"n2", paths}, {"n3", {"/s/main"}}});
     std::map<std::string, std::uint32_t> lines;
     for (const auto& item : all.programs) lines.emplace(item.path, item.where.line);
@@ -79,6 +80,7 @@ TEST_CASE("every file that a package names is looked at where the package may ru
                                                         {"/etc/init.d/nginx", 10},
                                                         {"/s/own", 13},
                                                         {"/s/probe", 18},
+                                                        {"shell:sleep", 20},
                                                         {"/opt", 22}});
     CHECK(all.judged().empty());
 }
@@ -572,4 +574,15 @@ TEST_CASE("a unit that stops the helper of another package is named") {
         look.seen["unit:db.service"] = good("db.service helper.service ", false);
     }
     CHECK_THAT(all.judged().at(0), Catch::Contains("package db uses that unit"));
+}
+
+TEST_CASE("the shell needs the names and directories of a simple line") {
+    using words = std::vector<std::string>;
+    CHECK(needs_of_shell("exec nice -n 5 serve a >>/var/app/log 2>&1") == words{"/var/app", "nice", "serve"});
+    CHECK(needs_of_shell("cd /opt/a && bash start </dev/null") == words{"/opt/a", "bash"});
+    CHECK(needs_of_shell("A=b timeout -k 1 5 serve >/log") == words{"timeout", "serve"});
+    for (const char* line :
+         {"/opt/serve a", "mkdir /a; serve >/a/log", "PATH=/opt serve", "$SERVER >/a/$B/log", "exit 0", "[ -e /a ]",
+          "cd /a || mkdir /a && serve", "/bin/sh -c 'a || b'", "/bin/sh start"})
+        CHECK(needs_of_shell(line).empty());
 }

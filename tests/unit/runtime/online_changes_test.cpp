@@ -227,3 +227,16 @@ TEST_CASE("a running package does not lose an address that one of its commands s
     CHECK(is_refused(text("10.77.0.100", "10.77.0.10")));
     CHECK_FALSE(is_refused(text("10.77.0.100", "10.77.0.100")));
 }
+
+TEST_CASE("new parts need an answer of the node that runs their package now") {
+    const auto head = small::configuration_text() + "package_name a\n";
+    small::cluster_lab lab(head);
+    const auto while_down = lab.state;
+    lab.run("a", small::n1);
+    const auto wanted = cluster::parse_canonical(head + "service_name one\nservice_cmd /opt/server\n").value();
+    const program_look mute{"it does not answer", {}};
+    CHECK(runtime::against_unseen_owner(lab.state, lab.state, wanted, {{"n2", mute}}).empty());
+    CHECK(has_errors(runtime::against_unseen_owner(lab.state, lab.state, wanted, {{"n1", mute}})));
+    CHECK(has_errors(runtime::against_unseen_owner(while_down, lab.state, wanted, {})));
+    CHECK(runtime::against_unseen_owner(while_down, lab.state, lab.state.config, {{"n1", mute}}).empty());
+}

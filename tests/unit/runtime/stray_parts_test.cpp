@@ -34,7 +34,7 @@ TEST_CASE("a service's program in $SGCONF is missed although the package has a s
     auto& service = package.services.emplace_back();
     service.command = "/nowhere/mon.sh";  // the script may mount it
     CHECK(runtime::missing_programs(config, "n1").empty());
-    service.command = "/etc/cmcluster/nowhere/mon.sh";
+    service.command = GENERATE("/etc/cmcluster/nowhere/mon.sh", "/usr/local/bin/mon.sh");
     CHECK_THAT(runtime::missing_programs(config, "n1")["web"], Catch::Contains("mon.sh is missing on n1"));
 }
 
