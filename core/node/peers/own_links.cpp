@@ -117,10 +117,13 @@ std::vector<cluster_config> own_links::configurations(const view& now) const {
 std::set<node_id> own_links::unreached(const view& now) const {
     std::set<node_id> list;
     if (!now.state.former_links || reached_since_ != now.state.former_links->since) return list;
-    for (const auto& [id, item] : now.state.nodes)
-        if (id != now.self.id && item.status == cluster::node_status::up && beat_to_each_other(now, now.self.id, id) &&
-            !reached_.contains(item.name))
+    for (const auto& [id, item] : now.state.nodes) {
+        // A node that was stopped during the change has to find its way back too.
+        const bool counts = item.status == cluster::node_status::up ||
+                            (item.status == cluster::node_status::lost && now.state.former_links->there.contains(id));
+        if (id != now.self.id && counts && beat_to_each_other(now, now.self.id, id) && !reached_.contains(item.name))
             list.insert(id);
+    }
     return list;
 }
 

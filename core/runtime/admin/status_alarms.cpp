@@ -46,6 +46,7 @@ public:
             alarms.push_back({{"severity", "warning"}, {"since", nullptr}, {"text", apart_text(one, other)}});
         add_stall(alarms);
         add_waiting_reports(alarms);
+        add_changing_links(alarms);
         add_unanswered_links(alarms);
         add_unreached_packages(alarms);
         add_failed_fence_tests(alarms);
@@ -127,6 +128,8 @@ private:
     [[nodiscard]] std::string as_last_heard(const std::string& alarm) const {
         if (alarm.starts_with(cluster::subject_of(cluster::alarm_kind::notifier_fails)))
             return ". That was its last try. A repair shows at its next event, or when you change the notifier";
+        if (alarm == cluster::subject_of(cluster::alarm_kind::links_taken_back))
+            return ". The next hactl cluster apply ends this alarm; first see whether your cluster.conf still has them";
         for (const auto& [id, node] : state_.nodes)
             if (node.status != node_status::up && alarm.ends_with(cluster::stray_alarm("", node.name)))
                 return cluster::stray_as_last_heard(node.name);
@@ -184,6 +187,15 @@ private:
                                                " is heard, but its reports to the leader are not confirmed. A package "
                                                "that fails there may not fail over until they are. " +
                                                node::causes_of_a_stall}});
+    }
+
+    void add_changing_links(json& alarms) const {
+        if (!state_.former_links) return;
+        alarms.push_back({{"severity", "warning"},
+                          {"since", state_.former_links->by.when.us},
+                          {"text",
+                           "the new heartbeat links do not join all nodes yet. Keep the former addresses and ports: "
+                           "the cluster may depend on them, and may take the change back"}});
     }
 
     // Only the other node misses beats. It raises an alarm only if it hears nobody at all on that link.
