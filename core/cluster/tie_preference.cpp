@@ -34,4 +34,12 @@ bool serves_nobody(const state& now, const std::string& node, const std::set<std
     });
 }
 
+duration wait_in_tie(const state& now, consensus::tie_break kind, bool is_preferred, bool comes_last, duration turn) {
+    const auto wait = ((is_preferred ? 0 : 1) + (comes_last ? 2 : 0)) * turn;
+    // The lease would not outlast three turns. An arbitrator grants only one half, so a short distance is enough.
+    if (kind == consensus::tie_break::arbitrator)
+        return std::min(wait, 2 * turn + now.config.cluster.member_timeout / 2);
+    return wait;
+}
+
 }  // namespace mainstay::cluster

@@ -18,4 +18,9 @@ namespace mainstay::cluster {
 // monitored subnets that the node has lost.
 [[nodiscard]] bool serves_nobody(const state& now, const std::string& node, const std::set<std::string>& down);
 
+// How long a half waits before it breaks a tie. The preferred half goes first, then the other half. A single node that
+// serves nobody comes after both. Each has `turn` for its try.
+[[nodiscard]] duration wait_in_tie(const state& now, consensus::tie_break kind, bool is_preferred, bool comes_last,
+                                   duration turn);
+
 }  // namespace mainstay::cluster

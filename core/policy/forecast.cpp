@@ -364,6 +364,9 @@ void forecaster::conclude() {
             item.interrupted = own.interrupted;
             if (own.interrupted && own.serving) item.outage = own.total;
             item.reason = stopped_ && !there ? out_.stopped : headline(state_, made, name);
+            for (const auto& entry : out_.entries)
+                if (there && !own.serving && entry.text.starts_with("the start of " + name + " waits"))
+                    item.reason = entry.text;
             out_.packages.push_back(std::move(item));
         }
     }

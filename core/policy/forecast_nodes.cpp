@@ -32,6 +32,14 @@ node_id holder_of_address(const cluster::state& known, const std::string& packag
     return {};
 }
 
+bool is_known_to_serve_nobody(const cluster::state& known, node_id node) {
+    std::set<std::string> down;
+    if (const auto own = known.subnets.find(node); own != known.subnets.end())
+        for (const auto& [subnet, seen] : own->second)
+            if (!seen.up) down.insert(subnet);
+    return cluster::serves_nobody(known, known.node_name(node), down);
+}
+
 }  // namespace
 
 bool forecaster::alive(node_id node) const {
@@ -339,8 +347,10 @@ bool forecaster::break_tie(const std::vector<consensus::voter>& here) {
         voters_.kind == consensus::tie_break::proof && std::any_of(silent.begin(), silent.end(), [this](node_id id) {
             return state_.nodes.contains(id) && state_.nodes.at(id).status == cluster::node_status::fenced;
         });
-    if (!has_proof && !cluster::preferred_in_tie(state_, half, silent))
-        to(later(from_.tie_wait.value_or(times_.tie_break_delay)));
+    if (!has_proof)
+        to(later(cluster::wait_in_tie(state_, voters_.kind, cluster::preferred_in_tie(state_, half, silent),
+                                      half.size() == 1 && is_known_to_serve_nobody(state_, half.front()),
+                                      from_.tie_wait.value_or(times_.tie_break_delay))));
     if (voters_.kind == consensus::tie_break::arbitrator) {
         to(later("tie-break by the arbitrator"));
         tell(state_.node_name(leader) + " is granted the decision by the arbitrator", "tie_broken", "alarm", leader);

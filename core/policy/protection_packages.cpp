@@ -158,8 +158,12 @@ std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
         if (item != nullptr && !item->where) return name + " has nowhere to go";
         if (auto why = item == nullptr ? "" : why_not_there(made, *item); !why.empty()) return why;
     }
-    for (const auto& name : under_way)
+    for (const auto& name : under_way) {
         if (!made.find(name)->where) return name + " has nowhere to go";
+        // Its start may be sent to that node before anybody misses it.
+        if (const auto to = node_without_fault(name); !left.contains(to) && !provable(state_.node_name(to), left))
+            return name + " is on its way to " + state_.node_name(to) + ", and nothing could prove that node dead";
+    }
     for (const auto& item : made.all())
         // This includes a package whose switching is off: it runs now, and would start nowhere else.
         if (item.may_stay() && !item.where && !moving.contains(item.name()) && node_without_fault(item.name()))

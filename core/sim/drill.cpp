@@ -80,7 +80,14 @@ void drill::repair_node(const std::string& name) {
 // A fence that fails is tried for ever.
 void drill::come_to_rest(int quiet_seconds) {
     constexpr int seconds_max = 120;
-    for (int quiet = 0, all = 0; quiet < quiet_seconds && all < seconds_max && world_.violation().empty(); ++all) {
+    auto is_in_a_tie = [this](const std::string& name) {
+        return world_.daemon(name) != nullptr && !world_.daemon(name)->tie_attempts().empty();
+    };
+    // A node that has lost a subnet waits three times as long in a tie.
+    auto enough = [&] {
+        return quiet_seconds * (std::any_of(world_.names().begin(), world_.names().end(), is_in_a_tie) ? 2 : 1);
+    };
+    for (int quiet = 0, all = 0; quiet < enough() && all < seconds_max && world_.violation().empty(); ++all) {
         const auto before = world_.committed();
         world_.run_until(world_.now() + duration{1'000'000});
         quiet = world_.committed() == before ? quiet + 1 : 0;

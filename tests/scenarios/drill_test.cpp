@@ -3,9 +3,11 @@
 #include "sim/seed.hpp"
 
 TEST_CASE("the drills that have once shown an untrue word") {
-    const std::uint64_t seed = GENERATE(111,   // the forecast ended the lease of a detached node
-                                        601,   // Protection: left out a package that was halting for a move
-                                        723);  // the forecast gave a tie to the node that can't reach the arbitrator
+    const std::uint64_t seed = GENERATE(111,      // the forecast ended the lease of a detached node
+                                        601,      // Protection: left out a package that was halting for a move
+                                        723,      // the forecast gave a tie to the node that can't reach the arbitrator
+                                        7000588,  // Protection: left out a move to a node that can't be fenced
+                                        7000786);  // a node with a lost subnet asked the arbitrator after its lease
     CAPTURE(seed);
     CHECK(mainstay::sim::run({.seed = seed, .drills = true}).violation == "");
 }

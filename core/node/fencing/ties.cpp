@@ -90,12 +90,11 @@ duration configured_delay(const view& now, consensus::tie_break kind) {
     return timings_of(pair).tie_break_delay;
 }
 
-// The preferred half goes first, then the other half. A single node that clients can't reach comes after both.
 duration wait_for_turn(const view& now, const consensus::tie_wanted& wanted, const device_probes& devices,
                        const std::set<std::string>& down) {
-    int before = preferred(now, wanted) ? 0 : 1;
-    if (wanted.half.size() == 1 && cluster::serves_nobody(now.state, now.self.name, down)) before += 2;
-    return before * tie_delay(now, devices, wanted.kind);
+    const bool comes_last = wanted.half.size() == 1 && cluster::serves_nobody(now.state, now.self.name, down);
+    return cluster::wait_in_tie(now.state, wanted.kind, preferred(now, wanted), comes_last,
+                                tie_delay(now, devices, wanted.kind));
 }
 
 // When a switch has restarted, its ports come back one after the other. So a node whose links are back waits until the
