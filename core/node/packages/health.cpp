@@ -39,7 +39,7 @@ bool is_broken_for_long(const situation& now, const held_part& held, std::int64_
 void health::tick(situation& now, time_point at, effects& out) {
     bool any =
         std::any_of(now.parts.begin(), now.parts.end(), [](const auto& held) { return held.how() == run_as::plugin; });
-    if (!any || !now.runs() || now.failed) {
+    if (!any || !now.watches_parts() || now.failed) {
         look_at_ = look_at_all_ = look_at_addresses_ = never;
         return seen_.clear();
     }
@@ -82,7 +82,7 @@ void health::look_now(time_point at) {
 }
 
 repair health::seen_repair(const situation& now) const {
-    if (!now.runs() || now.failed) return repair::none;
+    if (!now.watches_parts() || now.failed) return repair::none;
     // With a long interval, the last look says little about now.
     const bool is_fresh = now.config.resource_check_interval <= look_period;
     auto most = repair::none;
@@ -126,7 +126,7 @@ bool health::may_look(const held_part& held) const {
 std::optional<std::string> health::answered(situation& now, const plugin_answer& answer, bool busy, effects& out) {
     auto name = std::move(looks_.extract(answer.request).mapped());
     auto* held = now.parts.named(name);
-    if (held == nullptr || !may_look(*held) || !now.runs() || now.failed) return std::nullopt;
+    if (held == nullptr || !may_look(*held) || !now.watches_parts() || now.failed) return std::nullopt;
     auto& seen = seen_[name];
     // After a failed start, only a status that sees it running takes the next try back.
     seen.start_failed = seen.start_failed && answer.outcome != call_outcome::ok;
@@ -140,8 +140,9 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     bool is_back = is_own_word && answer.outcome == call_outcome::ok && answer.text.ends_with(unit_was_restarted);
     seen.on_its_way = on_its_way || is_back ? std::min(seen.on_its_way, looked_at_) : never;
     if (seen.on_its_way != never && looked_at_ < seen.on_its_way + unit_patience) seen.note_restart(looked_at_);
-    // Of an address or storage, `failed` means that the look itself has failed.
-    bool broken = answer.outcome == call_outcome::failed && held->what.kind == part_kind::resource;
+    // Of an address or storage, `failed` means that the look itself has failed. During a start, a resource may still
+    // wait for a service.
+    bool broken = answer.outcome == call_outcome::failed && held->what.kind == part_kind::resource && now.runs();
     // Extra looks must not shorten the time that systemd has for its restart.
     if (!on_its_way || seen.broken == 0 || looked_at_ >= seen.counted_at + now.config.resource_check_interval) {
         ++seen.broken;
@@ -297,6 +298,15 @@ void health::resource_ended(situation& now, const std::string& name, time_point 
     if (look_at_ == never || held == nullptr || !may_look(*held)) return look_soon();
     seen_[name].gone = true;
     look_at_ = std::min(look_at_, at);
+}
+
+// The log forgets the warnings of a start at its end. So the next look is told, whatever it finds.
+void health::start_is_over() {
+    for (auto& [name, seen] : seen_) {
+        if (seen.doubt.empty()) continue;
+        seen.doubt = "forgotten";
+        look_soon();
+    }
 }
 
 bool health::forget(const std::string& name) {

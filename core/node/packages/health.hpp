@@ -1,6 +1,6 @@
-// While a package runs, the plugins of its parts are asked for their status now and then. A resource that is gone is
-// restarted in place as often as resource_restart allows, and an address is put back a few times. After that, or with
-// any other part, the package has failed.
+// While a package runs or waits for its services, the plugins of its parts are asked for their status now and then. A
+// resource that is gone is restarted in place as often as resource_restart allows, and an address is put back a few
+// times. After that, or with any other part, the package has failed.
 #pragma once
 
 #include <map>
@@ -26,6 +26,7 @@ public:
     // True once after a resource has ended: the packages that this one needs should be looked at now.
     [[nodiscard]] bool take_suspicion() { return std::exchange(suspects_, false); }
 
+    void start_is_over();
     void look_soon() { look_soon_ = true; }
     void look_now(time_point at);
     void look_at_addresses_soon(time_point at);

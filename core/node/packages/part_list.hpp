@@ -51,9 +51,11 @@ struct held_part : recorded_part {
     bool gave_up = false;      // a script whose start has exited with an error; its stop may fail too
     bool stop_failed = false;  // a script that was put back during its stop, and has not tried its start since
     bool has_stopped = false;  // its stop has succeeded in a halt; that halt may be repeated
+    bool was_stuck = false;    // before the newest configuration, so a warning about it may stand
+    bool has_rest = false;     // an added script has failed; what it has left is ended before its next try
     variable_values started_with;  // of a script or a resource: see is_kept_until_stop()
     MAINSTAY_FIELDS(what, confirmed, leaving, halt_timeout, command, restart_max, restarts, stage, wanted, check_first,
-                    restarting, in_call, gave_up, stop_failed, has_stopped, started_with)
+                    restarting, in_call, gave_up, stop_failed, has_stopped, was_stuck, has_rest, started_with)
 
     [[nodiscard]] run_as how() const { return about(what.kind).how; }
     [[nodiscard]] while_running changes() const { return about(what.kind).changes; }

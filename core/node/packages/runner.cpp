@@ -108,7 +108,8 @@ bool runner::may_begin(const step& next) const {
     if (!goes_beside(now_, next, under_way_)) return false;
     if (now_.is_ending()) return !scripts_.is_busy() || starts_before(part_kind::script_service, next.what.kind);
     if (is_stuck(stuck_, next.what)) return false;
-    if (now_.phase == runner_phase::starting) return next.what.kind == part_kind::service || services_.are_ready();
+    if (now_.phase == runner_phase::starting)
+        return next.what.kind == part_kind::service || repairs() || services_.are_ready();
     return !now_.failed || next.to == verb::stop;
 }
 
@@ -140,6 +141,10 @@ bool runner::put_on_record(const step& next, effects& out) {
             auto& held = now_.parts.add(wanted, now_.config);
             held.confirmed = kind.how == run_as::process;
             held.check_first = wanted.kind == part_kind::address;  // SG 6.1
+            // Its server may still run, and the next node would start another. So a halt needs a stop that succeeds.
+            if (not_stopped_.erase(name_of(wanted)) == 0) continue;
+            held.confirmed = held.was_stuck = true;
+            held.stage = part_stage::begun;
         }
         if (kind.how != run_as::process) record_ = record_stage::wanted;
     }
@@ -150,7 +155,7 @@ void runner::begin(step next, effects& out) {
     auto& held = *now_.parts.find(next.what.kind, next.what.name);
     bool start = next.to == verb::start;
     bool is_here = held.stage != part_stage::idle;
-    next.online = now_.phase == runner_phase::running;
+    next.online = now_.phase == runner_phase::running || (held.restarting && !now_.is_ending());
     if (start) {
         held.stage = part_stage::begun;
         held.started_with = now_.variables_to_keep(held.what);
@@ -206,6 +211,7 @@ void runner::arrived(effects& out) {
         const auto* awaited = now_.parts.find(part_kind::awaited, {});
         if (!services_.are_ready() || (awaited != nullptr && awaited->stage != part_stage::up)) return;
         now_.phase = runner_phase::running;
+        health_.start_is_over();
         now_.log_frame("package start completed", out);
         now_.news.push_back({.report = report::running});
         go_on(out);  // the configuration may have changed meanwhile
@@ -355,7 +361,9 @@ void runner::take_config(package_config config, string_pairs environment, effect
     set_config(std::move(config));
     if (!begun && other_parts) now_.parts.hold_wanted(now_.config);
     now_.environment = std::move(environment);
-    if (now_.phase == runner_phase::running) stuck_.clear();
+    if (now_.phase == runner_phase::running)
+        for (const auto& [name, waits] : std::exchange(stuck_, {}))
+            if (auto* held = now_.parts.named(name)) held->was_stuck = true;
     go_on(out);
 }
 
@@ -386,7 +394,14 @@ void runner::script_recorded(const script_call& asked, std::uint64_t admin, effe
 }
 
 void runner::lacks(const std::vector<cluster::lacking>& missing, time_point at, effects& out) {
-    if (awaits_resources(now_)) {
+    auto gone = std::find_if(missing.begin(), missing.end(), [this](const auto& item) {
+        return !item.unknown && (now_.runs() || item.what == report::subnet_down);
+    });
+    if (gone != missing.end() && !now_.maintained && now_.watches_parts() && !now_.failed && !start_failure_) {
+        // SG 4.9: with node_fail_fast_enabled the node is reset, and no halt script runs.
+        const bool resets = now_.config.node_fail_fast;
+        fail(resets ? report::failing_fast : gone->what, gone->text, resets, out);
+    } else if (awaits_resources(now_)) {
         auto down = std::find_if(missing.begin(), missing.end(),
                                  [](const auto& item) { return item.what == report::during_resource_down; });
         bool waits = down != missing.end() && !now_.maintained;
@@ -395,12 +410,8 @@ void runner::lacks(const std::vector<cluster::lacking>& missing, time_point at, 
         if (waits && at < awaited_until_) return;
         now_.parts.find(part_kind::awaited, {})->stage = part_stage::up;
         if (waits) start_failed(report::start_timeout, down->text, false, out);
-        return go_on(out);
+        go_on(out);
     }
-    auto gone = std::find_if(missing.begin(), missing.end(), [](const auto& item) { return !item.unknown; });
-    if (gone == missing.end() || now_.maintained || !now_.runs() || now_.failed) return;
-    // SG 4.9: with node_fail_fast_enabled the node is reset, and no halt script runs.
-    fail(now_.config.node_fail_fast ? report::failing_fast : gone->what, gone->text, now_.config.node_fail_fast, out);
 }
 
 // ---- time ----------------------------------------------------------------------------------------
@@ -588,6 +599,8 @@ void runner::resume_asking(const cluster::state& known) {
     if (!now_.behind || now_.halt_asked) return;
     services_.resume_asking(now_, known);
     health_.resume(now_, known);
+    for (const auto& name : cluster::parts_warned_of(known, now_.config.name, "script_not_stopped"))
+        if (!now_.parts.has(name)) not_stopped_.insert(name);
     // The runner before this one can't take its warning back any more, so tell_if_slow() does it.
     for (const char* event : {"change_takes_long", "start_takes_long"})
         if (!cluster::parts_warned_of(known, now_.config.name, event).empty()) slow_told_ = true;

@@ -110,7 +110,7 @@ public:
     MAINSTAY_FIELDS(now_, services_, scripts_, health_, only_, under_way_, orphans_, clearing_, record_, stuck_,
                     try_again_, changed_, start_failure_, halt_failure_, failure_detail_, halt_stopped_, ended_,
                     resets_node_, needed_, adopted_, awaited_until_, slow_step_, slow_at_, slow_told_, pause_ends_,
-                    replaced_)
+                    replaced_, not_stopped_)
 
 private:
     enum class record_stage : std::uint8_t { stored, wanted, on_its_way, count_ };
@@ -155,6 +155,7 @@ private:
     void restart_went_on(held_part& held, verb done, const outcome& end, effects& out);
     [[nodiscard]] bool gets_stuck(const part& item);
     void judge_services(effects& out);
+    void part_failed(const std::string& why, effects& out);
     void start_failed(cluster::report how, std::string detail, bool by_script, effects& out);
     void halt_failed(cluster::report how, const std::string& detail, effects& out);
     void fail(cluster::report how, const std::string& why, bool fail_fast, effects& out);
@@ -172,6 +173,7 @@ private:
     request_id clearing_;           // the last step of a halt: the guard ends what the scripts have left
     record_stage record_ = record_stage::stored;
     stuck_parts stuck_;
+    std::set<std::string> not_stopped_;  // scripts that were taken out, and whose stop has failed
     time_point try_again_ = never;
     std::vector<std::string> changed_;  // in the change under way, in words
     // A service that this change has halted. A new one may stand in its place, so the package needs that one.

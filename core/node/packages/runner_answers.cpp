@@ -88,8 +88,8 @@ bool runner::plugin_answered(const plugin_answer& answer, effects& out) {
         scripts_.answered(now_, script_may_begin(*script), answer, out);
     } else if (health_.has_asked(answer.request)) {
         if (auto why = health_.answered(now_, answer, repairs() || record_ != record_stage::stored, out))
-            fail(report::service_failed, *why, false, out);
-        if (!repairs()) return true;
+            part_failed(*why, out);
+        if (!repairs() && !start_failure_) return true;
     } else if (const auto* done = under_way(answer.request)) {
         bool down = answer.outcome == call_outcome::not_running;
         bool starts = done->to == verb::start || done->to == verb::check;
@@ -112,7 +112,9 @@ bool runner::cleared(const package_cleared& answer, effects& out) {
     if (!answer.ended.empty()) {
         auto text = "what it left behind was ended: " + in_a_row(answer.ended);
         now_.log_frame(text, out);
-        now_.tell("processes_left", std::move(text));
+        // A failed script is tried again and again. That must not fill the history.
+        const auto* held = whole ? nullptr : now_.parts.named(name_of(under_way(answer.request)->what));
+        if (held == nullptr || !held->has_rest) now_.tell("processes_left", std::move(text));
     }
     if (!whole) {
         // A resource is asked for its status next. A script can't be asked.
@@ -141,6 +143,8 @@ void runner::step_ended(request_id request, const outcome& end, effects& out) {
         now_.log_step(called(done.what, done.to == verb::start) + ' ' + word_for(done.to) + ": " + end.how, out);
     if (done.online && held.restarting && !address_of(now_.config, done.what).empty())
         return putting_back_went_on(held, done.to, end, out);
+    if (std::exchange(held.has_rest, false) && done.to == verb::end_rest)
+        return end.ok ? void() : added(held, end, out);
     if (done.to == verb::check) return checked(held, end, out);
     if (done.to == verb::ask_if_up) return seen_after_start(held, end, out);
     if (done.online && held.restarting) return restart_went_on(held, done.to, end, out);
@@ -234,7 +238,7 @@ void runner::added(held_part& held, const outcome& end, effects& out) {
     if (end.ok) {
         // The daemon before this one may have said that it is stuck.
         bool was_stuck = stuck_.erase(name) > 0 || (adopted_ && !held.confirmed && !address);
-        if (was_stuck)
+        if (std::exchange(held.was_stuck, false) || was_stuck)
             now_.tell(address ? "resource_seen_again" : "step_over",
                       name + (held.how() == run_as::script ? " has started" : " is there now"), name);
         held.stage = part_stage::up;
@@ -244,6 +248,7 @@ void runner::added(held_part& held, const outcome& end, effects& out) {
     if (!now_.runs()) return;  // the halt stops it: it may have done half of its work
     bool is_news = gets_stuck(held.what) || follows_failed_stop;
     if (held.how() == run_as::script) {
+        held.has_rest = !held.confirmed;
         if (is_news)
             now_.tell("script_not_started",
                       name + ' ' + end.how + "; the package runs on without it, and its next start would fail", name);
@@ -261,6 +266,7 @@ void runner::added(held_part& held, const outcome& end, effects& out) {
 void runner::tell_not_stopped(const held_part& script, const outcome& end) {
     const auto name = name_of(script.what);
     now_.tell("script_not_stopped", name + ' ' + end.how, name);
+    if (script.confirmed && !script.wanted) not_stopped_.insert(name);
     stuck_[name] = false;  // if it is still wanted, its next start takes the warning back
 }
 
@@ -288,7 +294,7 @@ void runner::removed(held_part& held, const outcome& end) {
         return;
     } else {
         // Nobody looks at it any more, so an alarm about it is taken back here.
-        bool was_missed = stuck_.erase(name) > 0 && !held.confirmed;
+        bool was_missed = (stuck_.erase(name) > 0 || held.was_stuck) && !held.confirmed;
         if (health_.forget(name) || was_missed) now_.tell("resource_seen_again", name + " was removed", name);
         changed_.push_back(name + " removed");
     }
@@ -328,7 +334,7 @@ void runner::halted(held_part& held, const outcome& end, effects& out) {
 
 // A restart in place: stop, end what is left (workers may hold the port), ask whether it is down, start.
 void runner::restart_went_on(held_part& held, verb done, const outcome& end, effects& out) {
-    if (now_.runs() && end.ok && done != verb::start) {
+    if (now_.watches_parts() && end.ok && done != verb::start) {
         held.stage = done == verb::stop       ? part_stage::left_over
                      : done == verb::end_rest ? part_stage::cleared
                                               : part_stage::idle;
@@ -336,25 +342,24 @@ void runner::restart_went_on(held_part& held, verb done, const outcome& end, eff
     }
     held.restarting = false;
     held.stage = end.ok && done == verb::start ? part_stage::up : part_stage::begun;
-    if (!now_.runs()) return;
+    if (!now_.watches_parts()) return;
     if (end.ok) return health_.look_soon();
     if (done == verb::start && health_.tries_resource_again(now_, held, end.said)) {
         held.stage = part_stage::up;  // so that a halt stops it
         return;
     }
     now_.hurried = true;
-    fail(report::service_failed,
-         words_of(held.what.name + (done == verb::start ? " did not start again" : " did not end"), end.said), false,
-         out);
+    part_failed(words_of(held.what.name + (done == verb::start ? " did not start again" : " did not end"), end.said),
+                out);
 }
 
 // An address was gone: ask the network whether it is free, then add it.
 void runner::putting_back_went_on(held_part& held, verb done, const outcome& end, effects& out) {
     held.check_first = false;
-    if (now_.runs() && done == verb::check && !end.refused) return;
+    if (now_.watches_parts() && done == verb::check && !end.refused) return;
     held.restarting = false;
     held.stage = part_stage::up;  // so that a halt stops it, and no change adds it
-    if (!now_.runs()) return;
+    if (!now_.watches_parts()) return;
     const auto gone = name_of(held.what) + " is gone";
     if (end.ok)
         return now_.tell("address_put_back",
@@ -380,6 +385,11 @@ void runner::judge_services(effects& out) {
             fail(report::service_failed, name + failure->how, failure->fail_fast, out);
         }
     }
+}
+
+void runner::part_failed(const std::string& why, effects& out) {
+    if (now_.phase != runner_phase::starting) return fail(report::service_failed, why, false, out);
+    if (!start_failure_) start_failed(report::start_exit_2, why, false, out);
 }
 
 // What has begun is undone, then the failure is reported.

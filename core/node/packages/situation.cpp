@@ -89,6 +89,13 @@ const std::string& situation::path_of(const part& script, bool start) const {
     return start ? config.run_script : config.halt_script;
 }
 
+bool situation::watches_parts() const {
+    if (phase != runner_phase::starting || halt_asked) return runs();
+    return std::any_of(parts.begin(), parts.end(), [](const auto& held) {
+        return !starts_before(held.what.kind, part_kind::service) && held.stage != part_stage::idle;
+    });
+}
+
 bool situation::has_service(const std::string& name) const {
     return std::any_of(config.services.begin(), config.services.end(),
                        [&name](const auto& item) { return item.name == name; });

@@ -75,6 +75,8 @@ struct situation {
     std::vector<runner_news> news;
 
     [[nodiscard]] bool runs() const { return phase == runner_phase::running && !halt_asked; }
+    // It runs, or its start has come as far as the services. The wait for them may take hours.
+    [[nodiscard]] bool watches_parts() const;
     [[nodiscard]] bool awaits_repair() const { return own_repair != repair::none || needed_repair != repair::none; }
     [[nodiscard]] bool has_service(const std::string& name) const;  // in its configuration
     // For a service or script that goes: one with its name or a new one is wanted, and may be the same server.

@@ -48,7 +48,7 @@ std::optional<step> step_to_add(const situation& now, const part& wanted) {
     const auto* held = now.parts.find(wanted.kind, wanted.name);
     if (held == nullptr) return step{verb::start, wanted};
     if (held->what != wanted || held->stage == part_stage::up) return std::nullopt;
-    return start_of(*held);
+    return held->has_rest ? step{verb::end_rest, wanted} : start_of(*held);
 }
 
 // Storage is added before anything ends, so that nothing ends for a change that can't be made. But it may rest on a
@@ -62,12 +62,16 @@ std::optional<step> storage_to_add(const situation& now) {
     return std::nullopt;
 }
 
-std::optional<step> next_of_change(const situation& now, const stuck_parts& stuck) {
+std::optional<step> next_of_restart(const situation& now) {
     for (const auto& held : now.parts) {
         if (!held.restarting) continue;
         bool is_down = held.stage == part_stage::idle || !address_of(now.config, held.what).empty();
         return is_down ? start_of(held) : stop_of(held);
     }
+    return std::nullopt;
+}
+
+std::optional<step> next_of_change(const situation& now, const stuck_parts& stuck) {
     if (auto storage = storage_to_add(now)) return storage;
     for (auto held = now.parts.end(); held != now.parts.begin();) {
         --held;
@@ -123,15 +127,16 @@ bool is_stuck(const stuck_parts& stuck, const part& item) {
 }
 
 std::optional<step> next_step(const situation& now, const std::vector<step>& under_way, const stuck_parts& stuck) {
-    if (now.phase == runner_phase::starting) return next_of_start(now, under_way);
-    return now.phase == runner_phase::running ? next_of_change(now, stuck) : next_of_halt(now, under_way);
+    if (now.phase != runner_phase::starting && now.phase != runner_phase::running) return next_of_halt(now, under_way);
+    if (auto restart = next_of_restart(now)) return restart;
+    return now.phase == runner_phase::starting ? next_of_start(now, under_way) : next_of_change(now, stuck);
 }
 
 bool goes_beside(const situation& now, const step& next, const std::vector<step>& under_way) {
     // A restart in place does not wait for a change, whose script may run for hours.
     auto is_restart = [&now](const step& each) {
         const auto* held = now.parts.find(each.what.kind, each.what.name);
-        return now.phase == runner_phase::running && held != nullptr && held->restarting;
+        return !now.is_ending() && held != nullptr && held->restarting;
     };
     // The start of a resource may need the address that is put back.
     auto is_in_the_way = [&](const step& each) { return is_restart(each) && each.what.kind == next.what.kind; };

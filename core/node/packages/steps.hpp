@@ -23,7 +23,7 @@ struct step {
     verb to = verb::start;
     part what;
     request_id request = {};  // the call or process whose end is the end of this step
-    bool online = false;      // it began while the package ran
+    bool online = false;      // it began while the package ran, or belongs to a restart in place
     MAINSTAY_FIELDS(to, what, request, online)
 };
 

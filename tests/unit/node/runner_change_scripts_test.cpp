@@ -221,3 +221,32 @@ TEST_CASE("a script whose stop hangs is no excuse for a service that fails") {
     lab.ends("run service:feed", 1);
     CHECK(lab.item.has_failed());
 }
+
+TEST_CASE("a script that is put back after its failed stop has to stop before the package is halted") {
+    scripts_lab lab(with_scripts({}, {"/p/a"}));
+    lab.takes(with_scripts({}, {}));
+    lab.recorded();
+    lab.ends("run external_script /p/a stop", 1);
+    lab.takes(with_scripts({}, {"/p/a"}));
+    CHECK(lab.recorded() == words{"run external_script /p/a"});
+    lab.ends("run external_script /p/a", 1);
+    lab.item.halt(lab.out);
+    lab.go_on(lab.asked(), "run external_script /p/a stop");
+    lab.go_on(lab.ends("run external_script /p/a stop", 1));
+    CHECK(lab.news().back() == "halt_exit_1");
+}
+
+TEST_CASE("a change repairs an added script: what it has left is ended, and its warning is taken back") {
+    scripts_lab lab;
+    auto config = with_scripts({}, {"/p/a"});
+    lab.takes(config);
+    lab.recorded();
+    lab.ends("run external_script /p/a", 1);
+    lab.told();
+    lab.left = {"server"};
+    config.variables.insert(config.variables.end(), {"x", "good"});
+    CHECK(lab.takes(config) == words{"run external_script /p/a"});
+    CHECK(lab.parts == words{"external_script /p/a"});
+    lab.ends("run external_script /p/a", 0);
+    CHECK_THAT(lab.told(), Catch::StartsWith("step_over: external_script /p/a has started"));
+}
