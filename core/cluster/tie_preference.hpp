@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cluster/state.hpp"
+#include "consensus/types.hpp"
 
 namespace mainstay::cluster {
 
