@@ -2,6 +2,7 @@
 // keywords of the package.
 #include <mainstay/plugin.hpp>
 
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -16,6 +17,7 @@
 #include <vector>
 
 #include "base/disk_words.hpp"
+#include "base/halt_words.hpp"
 #include "common/late_disk.hpp"
 #include "common/run_command.hpp"
 #include "common/text.hpp"
@@ -148,7 +150,7 @@ public:
             if (!now) return released(sdk::outcome::ok, {});
             // A different file system is mounted there. We must neither unmount it nor end the processes that use it.
             const bool is_foreign = !own && is_ours(*now) == fs::same_source::no;
-            if (is_foreign && fs::started_for(key()))
+            if (!own && covers_ours(*now))
                 return {sdk::outcome::failed, source_ + " is still in use on this node: it is mounted on " +
                                                   directory_ + ", and " + now->source +
                                                   " covers it. Unmount that, then halt the package again"};
@@ -177,13 +179,18 @@ public:
             return {sdk::outcome::not_running,
                     "it is mounted on " + made->directory + " now: a link was changed, or a directory renamed"};
         if (!now) return {sdk::outcome::not_running, directory_ + " is no mount point"};
-        if (is_ours(*now) != fs::same_source::yes && now->type != type_)
+        const auto own = fs::moved_from(directory_);
+        if ((!own || own->id != now->id) && is_ours(*now) != fs::same_source::yes && now->type != type_)
             return {sdk::outcome::not_running, in_the_way(*now)};
-        if (auto own = fs::moved_from(directory_); own && own->directory != now->directory)
+        if (own && own->directory != now->directory)
             return {sdk::outcome::not_running, "it is mounted on " + own->directory + " now: a directory was renamed"};
         if (now->read_only && !may_be_read_only())
             return {sdk::outcome::not_running,
                     directory_ + " can only be read any more: the kernel does that when the disk fails (dmesg)"};
+        if (now->root.ends_with("//deleted")) return {sdk::outcome::not_running, "its source was deleted: " + source_};
+        if (!own && covers_ours(*now))
+            return {sdk::outcome::failed,
+                    in_the_way(*now) + ", and hides the package's files. Unmount it" + mainstay::or_halt_fails};
         return status_of_disk(*now);
     }
 
@@ -298,6 +305,10 @@ private:
     // Returns why the unmount has failed, or an empty text.
     [[nodiscard]] std::string unmount(const std::string& path) const {
         if (!fs::has_mount_helper(type_) && !fs::mover_of(path).empty()) return fs::unmount_exactly(path);
+        // Else the kernel would also unmount what lies inside of the source.
+        if (is_bind() && fs::is_recursive(params_.text("umount_options")) &&
+            ::mount(nullptr, path.c_str(), nullptr, MS_SLAVE | MS_REC, nullptr) != 0)
+            return kit::error_text(errno);
         auto end = run("umount", params_.text("umount_options"), {no_table}, {path}, params_.duration("timeout"));
         return end.exited_with(0) ? std::string() : end.text();
     }
@@ -390,6 +401,14 @@ private:
         // The path of the source may lead elsewhere by now.
         if (auto made = fs::started_for(key()); made && made->id == entry.id) return fs::same_source::yes;
         return fs::mounted_from(source_, type_, entry, directory_);
+    }
+
+    // A mount on the source of a bind mount also appears over that bind mount. An unmount here would remove both.
+    [[nodiscard]] bool covers_ours(const fs::mount_entry& top) const {
+        const auto made = fs::started_for(key());
+        if (!made || made->id == top.id) return false;
+        return is_ours(top) == fs::same_source::no ||
+               (is_bind() && (made->device != top.device || made->root != top.root));
     }
 
     // The kernel lists the place without symbolic links. If it lists the directory as written, don't touch the path,

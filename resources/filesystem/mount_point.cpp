@@ -60,7 +60,7 @@ std::string mount_exactly(const std::string& directory, const mount_point& point
     auto wrong = mount(first);
     if (auto made = wrong.empty() ? mounted_at(first) : std::nullopt) {
         // Without this note the halt would not find a mount that the user has moved.
-        if (!(std::ofstream(own + "/identity") << identity_of(*made) << std::flush))
+        if (!(std::ofstream(own + "/identity") << identity_of(*made) << '\0' << inode_of_root(*made) << std::flush))
             wrong = own + "/identity can't be written: is /run full?";
         else if (::mount(first.c_str(), fixed_name(point.held).c_str(), nullptr, MS_MOVE, nullptr) != 0)
             wrong = kit::error_text(errno);
@@ -71,9 +71,12 @@ std::string mount_exactly(const std::string& directory, const mount_point& point
 
 std::optional<mount_entry> moved_from(const std::string& directory) {
     std::string wanted;
-    if (std::ifstream in(own_folder(directory) + "/identity"); !std::getline(in, wanted, '\0')) return std::nullopt;
+    std::string inode;
+    std::ifstream in(own_folder(directory) + "/identity");
+    if (!std::getline(in, wanted, '\0')) return std::nullopt;
+    std::getline(in, inode, '\0');
     for (auto& item : mounts_in("/proc/self/mountinfo"))
-        if (identity_of(item) == wanted && !mover_of(item.directory).empty()) return std::move(item);
+        if (is_same_mount(item, wanted, inode) && !mover_of(item.directory).empty()) return std::move(item);
     return std::nullopt;
 }
 

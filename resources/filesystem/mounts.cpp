@@ -39,6 +39,21 @@ std::string identity_of(const mount_entry& item) {
     return item.id + ' ' + item.device + ' ' + item.source + ' ' + item.root;
 }
 
+std::string inode_of_root(const mount_entry& item) {
+    const auto root = item.root == "/" ? std::nullopt : look_at(item.directory);
+    // All subvolumes of btrfs have the same inode number, but each has a device number of its own.
+    return root ? std::to_string(root->st_dev) + ' ' + std::to_string(root->st_ino) : "";
+}
+
+bool is_same_mount(const mount_entry& item, const std::string& identity, const std::string& inode) {
+    return identity_of(item) == identity ||
+           (!inode.empty() && identity.starts_with(item.id + ' ' + item.device + ' ') && inode_of_root(item) == inode);
+}
+
+bool is_recursive(const std::string& options) {
+    return options.find('R') != std::string::npos || options.find("--rec") != std::string::npos;
+}
+
 bool allows_read_only(std::string options) {
     std::replace_if(
         options.begin(), options.end(), [](char c) { return c == ',' || c == '=' || c == '"'; }, ' ');

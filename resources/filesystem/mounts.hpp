@@ -44,6 +44,13 @@ enum class same_source { yes, no, unknown };
 
 // The kernel reuses mount ids, so this has more than the id.
 [[nodiscard]] std::string identity_of(const mount_entry& item);
+// The identity of a bind mount changes when its source is renamed, but this does not. Empty for a whole file system.
+[[nodiscard]] std::string inode_of_root(const mount_entry& item);
+// Takes the results of these two functions from the time of the mount.
+[[nodiscard]] bool is_same_mount(const mount_entry& item, const std::string& identity, const std::string& inode);
+
+// True if these options of `umount` ask to unmount all that lies inside too.
+[[nodiscard]] bool is_recursive(const std::string& options);
 
 // True if these options of `mount` ask for read-only, or for a bind mount.
 [[nodiscard]] bool allows_read_only(std::string options);

@@ -19,6 +19,7 @@ struct start_note {
     std::string identity;
     std::string path;
     std::string anchor;
+    std::string inode;
 };
 
 std::string note_name(const std::string& key) { return std::to_string(std::hash<std::string>()(key)); }
@@ -33,7 +34,7 @@ std::string anchor_of(const std::filesystem::path& path) {
 start_note read_note(const std::string& name) {
     start_note note;
     std::ifstream in(notes_folder + name);
-    for (auto* field : {&note.identity, &note.path, &note.anchor}) std::getline(in, *field, '\0');
+    for (auto* field : {&note.identity, &note.path, &note.anchor, &note.inode}) std::getline(in, *field, '\0');
     return note;
 }
 
@@ -41,8 +42,8 @@ start_note read_note(const std::string& name) {
 
 void note_start(const std::string& key, const mount_entry& made) {
     (void)::mkdir(notes_folder, 0700);
-    std::ofstream(notes_folder + note_name(key))
-        << identity_of(made) << '\0' << made.directory << '\0' << anchor_of(made.directory);
+    std::ofstream(notes_folder + note_name(key)) << identity_of(made) << '\0' << made.directory << '\0'
+                                                 << anchor_of(made.directory) << '\0' << inode_of_root(made);
 }
 
 void forget_start(const std::string& key) { (void)::unlink((notes_folder + note_name(key)).c_str()); }
@@ -51,7 +52,7 @@ std::optional<mount_entry> started_for(const std::string& key) {
     const auto note = read_note(note_name(key));
     if (note.identity.empty()) return std::nullopt;
     for (auto& item : mounts_in("/proc/self/mountinfo"))
-        if (identity_of(item) == note.identity &&
+        if (is_same_mount(item, note.identity, note.inode) &&
             (item.directory == note.path || anchor_of(item.directory) == note.anchor))
             return std::move(item);
     return std::nullopt;
@@ -60,7 +61,7 @@ std::optional<mount_entry> started_for(const std::string& key) {
 bool is_started_for_another(const std::string& key, const mount_entry& item) {
     auto names_it = [&item](const std::string& name) {
         const auto note = read_note(name);
-        return note.identity == identity_of(item) && note.path == item.directory;
+        return note.path == item.directory && is_same_mount(item, note.identity, note.inode);
     };
     if (names_it(note_name(key))) return false;
     const auto all = kit::entries_of(notes_folder);

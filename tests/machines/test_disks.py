@@ -85,3 +85,23 @@ class Disks(MachinesCase):
         for process in ("-u bin sleep", "-o mainstay-guard"):
             with self.subTest(f"the pid file of another node names {process}"):
                 self.on("node1", f"pgrep {process} >/opt/pid; hactl package start shop; hactl package halt shop")
+
+    def test_bind_mounts_whose_source_changes(self):
+        self.form_as_the_readme_says()
+        text = ("package_name b\nnode_name node1\nfs_name /srv/s\nfs_directory /srv/d\nfs_type none\n"
+                "fs_mount_opt -o bind\nfs_umount_opt -A\n")
+        self.machines.write("node1", "/root/b.conf", text)
+        self.on("node1", "mkdir /srv/s /srv/d")
+        self.assertIn("would unmount other", self.refused("node1", "hactl package add b.conf"))
+        self.on("node1", "sed -i s/-A/-R/ b.conf; hactl package add b.conf")
+        with self.subTest("renamed"):
+            self.on("node1", "mv /srv/s /srv/old; mkdir -p /srv/s/sub; hactl package halt b")
+            self.refused("node1", "findmnt /srv/d")
+        with self.subTest("a mount inside of it"):
+            self.on("node1", "hactl package start b; mount -t tmpfs other /srv/s/sub; hactl package halt b")
+            self.on("node1", "umount /srv/s/sub")
+        with self.subTest("a mount over it"):
+            self.on("node1", "hactl package start b; mount -t tmpfs other /srv/s; systemctl reload mainstay")
+            self.until("node1", "hactl status --json", "hides the package's files")
+            self.assertIn("covers it", self.refused("node1", "hactl package halt b"))
+            self.on("node1", "umount /srv/s; hactl package halt b")

@@ -250,6 +250,12 @@ void check_unmount(const filesystem_config& item, problems& found) {
     for (std::string word; words >> word;) {
         bool lazy = (word.size() > 2 && std::string_view("--lazy").starts_with(word)) ||
                     (word.size() > 1 && word[0] == '-' && word[1] != '-' && word.find('l') != std::string::npos);
+        const bool has_letters = word.size() > 1 && word[0] == '-' && word[1] != '-';
+        // The rest of a word after -t, -O or -N is the value of that option.
+        if (word.starts_with("--all") || word.starts_with("--fa") ||
+            (has_letters && word.find_first_of("aA") < word.find_first_of("tON")))
+            add_error(found, position(item.lines, "fs_umount_opt", item.where), "fs_umount_opt",
+                      word + " would unmount other file systems, or not this one", "no such option");
         if (!lazy) continue;
         add_error(found, position(item.lines, "fs_umount_opt", item.where), "fs_umount_opt",
                   word + " leaves the file system to whoever works there, and another node would mount it beside him",
