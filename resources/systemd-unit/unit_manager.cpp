@@ -51,6 +51,8 @@ void check(int code, const std::string& what, const sd_bus_error* told = nullptr
 
 constexpr const char* order_drop_in = "50-mainstay.conf";
 
+constexpr const char* stays_until_halt = "[Unit]\nBefore=mainstay.service\nIgnoreOnIsolate=yes\n";
+
 std::filesystem::path drop_in_of(const std::string& unit, const std::string& name) {
     return "/run/systemd/system/" + unit + ".d/" + name;
 }
@@ -215,14 +217,13 @@ bool unit_manager::let_cluster_stop(const std::string& unit) {
     if (is_of_cluster(unit)) return true;
     // The order would have a cycle, and systemd might break it by leaving out the stop of the cluster.
     if (comes_after_cluster(unit)) return false;
-    add_drop_in(unit, order_drop_in, "[Unit]\nBefore=mainstay.service\n");
+    add_drop_in(unit, order_drop_in, stays_until_halt);
     return true;
 }
 
 void unit_manager::keep_until_halt(const std::string& unit) {
     constexpr const char* name = "50-mainstay-served.conf";
-    if (!has_drop_in(unit, name) && !comes_after_cluster(unit))
-        add_drop_in(unit, name, "[Unit]\nBefore=mainstay.service\n");
+    if (!has_drop_in(unit, name) && !comes_after_cluster(unit)) add_drop_in(unit, name, stays_until_halt);
 }
 
 void unit_manager::add_drop_in(const std::string& unit, const std::string& name, const std::string& text) {

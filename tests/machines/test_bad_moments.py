@@ -74,6 +74,7 @@ class BadMoments(MachinesCase):
         self.form_as_the_readme_says()
         self.on("node1", "systemctl revert nginx")
         self.until("node1", ORDER, "mainstay.service")
+        self.on("node1", "systemctl isolate multi-user.target; systemctl is-active nginx")
         self.until("node2", "systemctl show -p DropInPaths nginx", "zz-mainstay-lock.conf")
         said = self.on("node2", "systemctl stop mainstay; hactl node reset --yes")
         self.refused("node2", "systemctl daemon-reload; systemctl start nginx; systemctl is-active nginx")
