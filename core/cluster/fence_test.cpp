@@ -201,12 +201,21 @@ problems against_swapped_targets(const state& now, const cluster_config& wanted)
 std::string against_swapped_test(const state& now, const std::string& node) {
     const auto target = now.nodes.find(now.find_node(node));
     if (target == now.nodes.end() || target->second.status != node_status::up) return {};
-    for (const auto& device : now.config.cluster.stonith) {
-        const auto alarm = now.alarms.find(wrong_device_alarm(device.name, node));
-        if (alarm == now.alarms.end()) continue;
-        for (const auto& [name, item] : now.packages)
-            if (item.active() && alarm->second.text.starts_with(seen_to_switch(node, now.node_name(item.owner))))
-                return "package " + name + " runs on " + now.node_name(item.owner) + ", and " + alarm->second.text;
+    auto alarm_that = [&now](const std::string& meant, const std::string& hit) {
+        for (const auto& device : now.config.cluster.stonith)
+            if (const auto alarm = now.alarms.find(wrong_device_alarm(device.name, meant));
+                alarm != now.alarms.end() && alarm->second.text.starts_with(seen_to_switch(meant, hit)))
+                return alarm->second.text;
+        return std::string();
+    };
+    for (const auto& [name, item] : now.packages) {
+        if (!item.active()) continue;
+        const auto owner = now.node_name(item.owner);
+        if (auto text = alarm_that(node, owner); !text.empty())
+            return fmt::format("package {} runs on {}, and {}", name, owner, text);
+        if (auto text = alarm_that(owner, node); !text.empty())
+            return fmt::format("package {} runs on {}, and the settings of the two nodes may be swapped: {}", name,
+                               owner, text);
     }
     return {};
 }

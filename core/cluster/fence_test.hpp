@@ -65,7 +65,8 @@ struct swapped_target {
 };
 [[nodiscard]] std::vector<swapped_target> swapped_targets(const state& now, const cluster_config& wanted);
 [[nodiscard]] problems against_swapped_targets(const state& now, const cluster_config& wanted);
-// Refuses the fence of a node that is up, if its settings were seen to switch off a node that runs packages now.
+// Refuses the fence of a node that is up, if its settings were seen to switch off a node that runs packages now,
+// or the other way round.
 [[nodiscard]] std::string against_swapped_test(const state& now, const std::string& node);
 
 // If two fenced nodes are off together, both boot although their addresses or outlets may be swapped. So these fences
