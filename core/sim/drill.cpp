@@ -201,7 +201,7 @@ void drill::lose_package(const node::node& witness) {
 
 // An orderly stop must not do more harm than the loss of the node.
 void drill::stop_service(const node::node& witness) {
-    const auto name = witness.name();
+    const auto name = std::string(witness.name());  // it has to outlast the daemon
     if (!witness.state().detached.empty()) return;
     auto packages = is_promised(witness, name) ? running(witness.state()) : places();
     std::erase_if(packages, [&name](const auto& item) { return item.first.ends_with('@' + name); });
