@@ -165,3 +165,12 @@ TEST_CASE_METHOD(device_lab, "the address of the wrong power strip is remembered
     configure(with("stonith_param host wrong\nstonith_param timeout 9s\n"));
     CHECK(cluster::is_distrusted(state, "strip"));
 }
+
+TEST_CASE_METHOD(device_lab, "a test of either swapped outlet could hit the package on the other node") {
+    fail_over_from(n1);
+    boot(n1, {2, 2});
+    configure(with_outlets("3", "1") + "package_name extra\n");
+    run("extra", n3);
+    CHECK_THAT(cluster::against_swapped_test(state, "n1"), Catch::Contains("package extra runs on n3"));
+    CHECK(cluster::against_swapped_test(state, "n2").empty());
+}
