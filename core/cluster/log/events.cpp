@@ -244,6 +244,12 @@ void describe(story& told, const cluster_event& body) {
     }
     if (body.event == "tie_broken" && body.source.empty())
         return told.say(body.event, "the arbitrator has granted a tie to " + told.node(body.node));
+    if (body.event == "node_lost" && body.source.empty()) {
+        told.out.node = detail_of(body, "target");
+        return told.say(body.event, "node " + told.out.node + " lost: " + told.state.node_name(body.node) +
+                                        " last heard it " + detail_of(body, "seconds") +
+                                        " s before it was switched off");
+    }
     if (body.event == tie_fence_failed_event)
         return told.say(body.event, body.severity,
                         "half of the voters were not heard, and " + told.node(body.node) + " could not switch off " +

@@ -179,6 +179,19 @@ void fence_for_tie(turn& now, tie_attempt& attempt, std::vector<cluster::fence_r
     attempt.again = now.at + (attempt.fencing ? refused_again : now.times.heartbeat_interval);
 }
 
+// No leader has seen this loss, so nothing else would tell the history and the notifiers of it.
+void tell_of_loss(turn& now, node_id target) {
+    const auto* known = now.heard.find(target);
+    const auto logged = now.state.nodes.find(target);
+    if (known == nullptr || known->heard == time_point::min() || logged == now.state.nodes.end() ||
+        logged->second.status != cluster::node_status::up || !logged->second.fence_asked_by.empty())
+        return;
+    const auto seconds = std::chrono::round<std::chrono::seconds>(now.at - known->heard).count();
+    // With the severity "alarm" it would stay in the status. It is told as an alarm all the same.
+    now.submit(cluster::cluster_event{
+        now.self.id, "", "node_lost", "info", {{"target", logged->second.name}, {"seconds", std::to_string(seconds)}}});
+}
+
 // A newer voter set than any that this node knows is committed: the others have gone on, and start elsewhere what ran
 // here. A machine that was paused has a lease that its own clock, which stood still, believes in for long after that.
 bool is_passed_by(const view& now, std::uint64_t version, const std::string& said) {
@@ -309,6 +322,8 @@ void ties::fence_ended(turn& now, const fence_news& news) {
                                        "tie_fence_late",
                                        "warning",
                                        {{"target", now.state.node_name(news.node)}, {"device", news.result.device}}});
+        else
+            tell_of_loss(now, news.node);
         now.log.proven({news.node, news.boot, news.result.device, news.result.detail}, now.at);
     } else {
         now.out.say("error", "fencing " + now.state.node_name(news.node) + " " + to_string(news.result.outcome) + ": " +
