@@ -5,8 +5,10 @@ usage: demo.py [portal]
 Exit code 0 only when the client was served before and after, and never by two nodes: the answers, the station that
 answers for the address, and a file that all nodes can write are watched from outside.
 """
+import glob
 import os
 import re
+import stat
 import sys
 import time
 
@@ -60,6 +62,12 @@ def install_nginx(disk):
     os.makedirs(os.path.dirname(site), exist_ok=True)
     with open(site, "w") as f:
         f.write(NGINX_SITE)
+    # As after `systemctl disable nginx`. Such a device hides a file of the host in the node's /etc.
+    for link in glob.glob("rc?.d/S*nginx", root_dir="/etc"):
+        hidden = f"{disk}/etc.changes/{link}"
+        os.makedirs(os.path.dirname(hidden), exist_ok=True)
+        if not os.path.lexists(hidden):
+            os.mknod(hidden, stat.S_IFCHR)
 
 
 class Demo(Cluster):
