@@ -185,12 +185,32 @@ void warn_of_lost_monitor(const package_config& before, const package_config& af
                         " any more, the next start waits for it, and the status can't foresee that. Try a move");
 }
 
-void warn_of_replaced_service(const package_config& before, const package_config& after, problems& found) {
+// Returns a script of `after` that has never started in this running package, or empty.
+std::string untried_script(const cluster::state& now, const package_config& before, const package_config& after) {
+    const auto coming = parts_only_in(after, before);
+    const auto failed = cluster::parts_warned_of(now, after.name, "script_not_started");
+    for (const auto& script : external_scripts_of(after))
+        if (std::count(coming.begin(), coming.end(), script) > 0 ||
+            std::count(failed.begin(), failed.end(), name_of(script)) > 0)
+            return name_of(script);
+    return {};
+}
+
+// The former service ends before any new part is tried.
+void judge_replaced_service(const cluster::state& now, const package_config& before, const package_config& after,
+                            problems& found) {
     auto is_service = [](const part& item) { return item.kind == part_kind::service; };
     const auto going = parts_only_in(before, after);
     const auto coming = parts_only_in(after, before);
     const auto successor = std::find_if(coming.begin(), coming.end(), is_service);
     if (successor == coming.end() || std::none_of(going.begin(), going.end(), is_service)) return;
+    if (const auto script = untried_script(now, before, after); !script.empty())
+        return checking::add_error(
+            found, after.where, "package_name",
+            script + " has not started yet. If it fails, the new command of " + name_of(*successor) +
+                " runs without it, when the former service has ended already",
+            "two steps: add the script, wait for package_changed in hactl history, then change the service. Or halt "
+            "the package first");
     checking::add_warning(found, after.where, "package_name",
                           "the new command of " + name_of(*successor) +
                               " can't be tried first. If it is wrong, package " + after.name + " fails on each node");
@@ -401,7 +421,7 @@ problems against_untried_settings(const cluster::state& now, const configuration
         if (item.active()) {
             refuse_addresses_left_in_commands(*before, after, wanted, found);
             warn_of_lost_monitor(*before, after, found);
-            warn_of_replaced_service(*before, after, found);
+            judge_replaced_service(now, *before, after, found);
         }
         if (after.run_script_timeout != before->run_script_timeout)
             warn_of_short_limit(after, "run_script_timeout", after.run_script_timeout, item.start_took, found);

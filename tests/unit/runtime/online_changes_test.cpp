@@ -108,6 +108,31 @@ TEST_CASE("the cluster is not renamed while a package with a check moves") {
     CHECK(has_errors(runtime::against_untried_settings(lab.state, renamed)));
 }
 
+TEST_CASE("a service is not replaced before a new script has started") {
+    const auto head = small::configuration_text() + "package_name a\n";
+    const std::string script = "external_script /opt/s\n";
+    const std::string former = "service_name one\nservice_cmd /opt/server 1\n";
+    const std::string newer = "service_name one\nservice_cmd /opt/server 2\n";
+    small::cluster_lab lab(head + former);
+    auto is_refused = [&](const std::string& lines) {
+        return has_errors(runtime::against_untried_settings(lab.state, cluster::parse_canonical(head + lines).value()));
+    };
+    CHECK_FALSE(is_refused(script + newer));
+    lab.run("a", small::n1);
+    CHECK(is_refused(script + newer));
+    CHECK_FALSE(is_refused(script + former));
+    REQUIRE(lab.say(cluster::configure{head + script + former, {}}).accepted);
+    CHECK_FALSE(is_refused(script + newer));
+    REQUIRE(lab.say(cluster::cluster_event{small::n1,
+                                           "",
+                                           "script_not_started",
+                                           "warning",
+                                           {{"package", "a"}, {"part", "external_script /opt/s"}, {"said", "exit 1"}}})
+                .accepted);
+    CHECK(is_refused(script + newer));
+    CHECK_FALSE(is_refused(newer));
+}
+
 TEST_CASE("a change warns if it may remove the monitor of a generic resource") {
     const auto without = small::configuration_text() + "package_name a\ngeneric_resource_name lun\n";
     small::cluster_lab lab(without + "service_name one\nservice_cmd /opt/monitor\n");
