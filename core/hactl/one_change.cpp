@@ -78,6 +78,11 @@ bool starts_a_part(const json& change) {
            (has(": runs ") && line.ends_with(" start"));
 }
 
+bool stops_a_script(const json& change) {
+    const auto line = change.is_string() ? change.get<std::string>() : "";
+    return line.find(": runs ") != std::string::npos && line.ends_with(" stop");
+}
+
 // Such a service counts its restarts from 0.
 bool is_new_service(const one_change& change, const std::string& package, const std::string& service) {
     const auto* before = find_package(change.before, package);
@@ -109,7 +114,7 @@ void await_new_parts(const context& c, const one_change& change) {
             return is_given(change, package) && is_set(package, "awaits_part");
         });
         if (!std::exchange(waited, waits) && !waits) return;
-        if (moment == 0 && !c.to.json) c.to.err("the change is in force; waiting for its services\n");
+        if (moment == 0 && !c.to.json) c.to.err("the change is in force; waiting for its scripts and services\n");
     }
 }
 
@@ -187,6 +192,9 @@ std::string failed_packages(const context& c, const one_change& change, bool sta
         for (const auto& part : member(package, "not_added"))
             out += fmt::format(". Package {} runs without {}: see hactl status", instance,
                                part.is_string() ? part.get<std::string>() : "");
+        for (const auto& part : member(package, "not_stopped"))
+            out += fmt::format(". The stop of {} has failed, so what it has started may still run: see hactl status",
+                               part.is_string() ? part.get<std::string>() : "");
         for (const auto& service : member(package, "services"))
             if (starts_parts && text_of(service, "state") == "failed")
                 out += fmt::format(". Service {} does not stay up, and {} runs without it: see hactl status",
@@ -239,10 +247,11 @@ exit_code finish_change(const context& c, const one_change& change, const std::s
     if (!applied || !is_set(*applied, "changed", true)) return show_result(c, applied);
     const auto& changes = member(*applied, "changes");
     bool starts = std::any_of(changes.begin(), changes.end(), starts_a_part);
-    auto failed = change.given.empty() ? std::string() : failed_packages(c, change, starts, running);
-    if (starts && !failed.empty()) {
+    bool waits = starts || std::any_of(changes.begin(), changes.end(), stops_a_script);
+    auto failed = change.given.empty() ? std::string() : failed_packages(c, change, waits, running);
+    if (waits && !failed.empty()) {
         if (!c.to.json) show_changes(c, *applied);
-        return refuse(c, done + failed + way_back(c, change, former));
+        return refuse(c, done + failed + (starts ? way_back(c, change, former) : ""));
     }
     (*applied)["text"] = done + failed;
     return show_result(c, applied);

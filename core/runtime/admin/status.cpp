@@ -356,6 +356,16 @@ private:
         return of_node ? std::max(item.phase_by.when, found->second.status_by.when) : item.phase_by.when;
     }
 
+    // A change has taken a script out of the running package, and its stop has not ended yet.
+    [[nodiscard]] bool stops_a_script(const std::string& instance) const {
+        const auto& item = state_.packages.at(instance);
+        const auto leaving = state_.leaving.find(instance);
+        return item.phase == package_phase::running && leaving != state_.leaving.end() &&
+               leaving->second.generation == item.generation &&
+               std::any_of(leaving->second.parts.begin(), leaving->second.parts.end(),
+                           [](const auto& part) { return part.first.starts_with("external_"); });
+    }
+
     // After a restart in place the log still says `running`, but clients are not served.
     void mark_unready(const std::string& instance, json& package) const {
         if (package["state"] != "running") return;
@@ -433,7 +443,9 @@ private:
         for (const auto& address : relocatable_addresses(state_.config.cluster, config))
             out["addresses"].push_back(address.address);
         for (auto& part : cluster::parts_not_added(state_, instance)) out["not_added"].push_back(std::move(part));
-        if (cluster::awaits_a_part(state_, instance)) out["awaits_part"] = true;
+        for (auto& part : cluster::parts_warned_of(state_, instance, "script_not_stopped"))
+            out["not_stopped"].push_back(std::move(part));
+        if (cluster::awaits_a_part(state_, instance) || stops_a_script(instance)) out["awaits_part"] = true;
         if (cluster::is_away(state_, instance)) out["node_is_away"] = true;
         out["start_took_us"] = item.start_took ? json(item.start_took->count()) : json(nullptr);
         out["halt_took_us"] = item.halt_took ? json(item.halt_took->count()) : json(nullptr);
