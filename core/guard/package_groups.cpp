@@ -16,6 +16,8 @@ namespace mainstay::guard {
 
 namespace {
 
+constexpr std::string_view group_prefix = "mainstay-";  // the guard's identity follows, a dash, and the package
+
 std::string whole_file(const std::string& path) {
     std::ifstream in(path);
     return {std::istreambuf_iterator<char>(in), {}};
@@ -36,10 +38,16 @@ std::string own_group(const std::string& cgroup, const std::string& mounts) {
     return {};
 }
 
+std::string package_of_group(const std::string& name) {
+    if (!name.starts_with(group_prefix)) return {};
+    const auto end = name.find_first_not_of("0123456789.", group_prefix.size());
+    return end != std::string::npos && name[end] == '-' ? name.substr(end + 1) : "";
+}
+
 void package_groups::open(const std::string& guard) {
     auto own = own_group(whole_file("/proc/self/cgroup"), whole_file("/proc/self/mounts"));
     bool usable = !own.empty() && ::access((own + "/cgroup.procs").c_str(), W_OK) == 0;
-    prefix_ = usable ? own + "/mainstay-" + guard + '-' : "";
+    prefix_ = usable ? own + '/' + std::string(group_prefix) + guard + '-' : "";
     packages_.clear();
     std::error_code wrong;
     // A guard that takes over detached packages goes on with their groups.

@@ -35,5 +35,7 @@ private:
 
 // Takes the texts of /proc/self/cgroup and /proc/self/mounts. Returns our directory in the cgroup v2 tree, or empty.
 [[nodiscard]] std::string own_group(const std::string& cgroup, const std::string& mounts);
+// Returns the package whose group has this name, or empty.
+[[nodiscard]] std::string package_of_group(const std::string& name);
 
 }  // namespace mainstay::guard

@@ -111,7 +111,7 @@ constexpr std::array kinds{
     event_kind{"active_twice", severity::alarm,
                "a package ran on a node while another one had taken it over: compare the data that both have written"},
     event_kind{"program_missing", severity::alarm,
-               "a node lacks a script or program of a package, and could not run it; or has it again"},
+               "a node lacks a script, a program or a free port for a package, and could not run it; or has it again"},
     event_kind{"unit_unlocked", severity::alarm,
                "a node could not lock the systemd unit of a package; or has locked it now"},
     event_kind{"clock_off", severity::alarm,

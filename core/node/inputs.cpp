@@ -6,6 +6,7 @@
 #include "cluster/configuration.hpp"
 #include "node/node.hpp"
 #include "node/peers/fork.hpp"
+#include "node/survey.hpp"
 
 namespace mainstay::node {
 namespace {
@@ -70,7 +71,7 @@ void node::take(turn& now, const input& item) {
                            leaving_.emplace(now.at, asked.patience, active_packages().empty());
                    },
                    [&](const ask_programs& asked) {
-                       fencing_.ask_devices_again();  // a configuration is checked: a good moment for that
+                       if (is_of_a_check(asked.paths)) fencing_.ask_devices_again();
                        transport_.transmit(now, asked.to, program_question{self_.name, asked.id, asked.paths});
                    },
                    [&](const tell_programs& told) {

@@ -39,7 +39,7 @@ bool questions::receive(turn& now, const wire_body& body) {
             now.out.drop();
         } else {
             now.out.add(look_at_programs{asked->asker, asked->id, asked->paths});
-            return true;
+            return is_of_a_check(asked->paths);
         }
     } else if (const auto* told = std::get_if<program_answer>(&body)) {
         now.out.add(programs_told{told->node, told->id, told->seen});

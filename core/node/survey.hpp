@@ -12,6 +12,14 @@ inline constexpr std::size_t survey_paths_max = 16;
 // A disk may have to wake up before its node can answer, and systemd needs seconds to load many units.
 inline constexpr waiting_times survey_times{.repeat = duration{300'000}, .patience = duration{15'000'000}};
 
+// Asks which TCP ports a package has open. Its name and the names of its units follow. A former build answers
+// `missing`.
+inline constexpr std::string_view ports_prefix = "ports:";
+// Standbys ask for ports all the time. Any other question shows that an administrator checks a configuration.
+[[nodiscard]] inline bool is_of_a_check(const std::vector<std::string>& paths) {
+    return paths.empty() || !paths.front().starts_with(ports_prefix);
+}
+
 struct paths_asked {
     std::string node;
     std::uint64_t id = 0;

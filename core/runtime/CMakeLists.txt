@@ -18,11 +18,14 @@ mainstay_library(runtime
   links_health.cpp
   links_receiving.cpp
   links_sending.cpp
+  listeners.cpp
   machine_watch.cpp
   node_reports.cpp
   own_files.cpp
   plugin_catalog.cpp
   plugin_hosts.cpp
+  port_watch.cpp
+  ports.cpp
   printed_secrets.cpp
   processes.cpp
   program_files.cpp

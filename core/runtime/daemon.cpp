@@ -31,7 +31,9 @@
 #include "model/node_changes.hpp"
 #include "model/serviceguard/translate.hpp"
 #include "model/timing.hpp"
+#include "node/survey.hpp"
 #include "runtime/admin/server.hpp"
+#include "runtime/admin/standing.hpp"
 #include "runtime/beside.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/configuration_files.hpp"
@@ -444,6 +446,14 @@ private:
         around.new_request = [this] { return new_host_request(); };
         around.unlocked = [this] { return units_.unlocked(); };
         around.key_in_use = [this] { return key_change_->key_in_use(); };
+        around.ask = [this](const port_watch::questions& where, looks_handler done) {
+            // A serial cable has no room for questions that can wait.
+            const auto links = links_->status();
+            std::vector<std::string> left_out;
+            for (const auto& [name, paths] : where)
+                if (!is_heard_over_a_network(*node_, links, name, boot_now())) left_out.push_back(name);
+            surveys_->begin(where, left_out, std::move(done));
+        };
         machine_ = std::make_unique<machine_watch>(loop_, options_, std::move(around));
     }
 
@@ -692,7 +702,7 @@ private:
     }
     void act(const node::look_at_programs& item) {
         surveys_->look(item);
-        machine_->look_at_programs_now();
+        if (node::is_of_a_check(item.paths)) machine_->look_at_programs_now();
     }
     void act(const node::programs_told& item) { surveys_->told(item); }
     void act(const node::validate_script& item) { validations_->validate(item); }

@@ -80,7 +80,8 @@ machine_watch::machine_watch(boost::asio::io_context& loop, options places, edge
       mount_reader_(loop),
       process_reader_(loop),
       program_reader_(loop),
-      service_reader_(loop) {
+      service_reader_(loop),
+      ports_(loop, places_.node, {around_.ask, [this] { tell({told_.parts}); }}) {
     if (struct stat info{}; ::stat((places_.state_dir + store_name).c_str(), &info) == 0)
         store_identity_ = identity_of(info);
 }
@@ -95,6 +96,7 @@ void machine_watch::look() {
                                   look_for_lost_addresses(*here);
                                   read_mounts_then_look_for_strays(std::move(*here));
                               });
+    if (around_.core().settled()) ports_.look(around_.core().state(), packages_begun());
     auto found = std::make_shared<service_files>();
     auto read = [found, places = places_, store = store_identity_, key = around_.key_in_use(),
                  cluster = around_.core().state().config.cluster] {
@@ -126,6 +128,7 @@ void machine_watch::look_between() {
 // The server of a package that is added now is often still running, and its start deals with that.
 void machine_watch::configuration_changed() {
     programs_changed_ = true;
+    ports_.configuration_changed();
     if (early_looks_ > 0) early_looks_ = early_looks_max;
 }
 
@@ -149,6 +152,7 @@ bool machine_watch::is_starting(const std::string& package) const {
 }
 
 void machine_watch::halted(const std::string& package) {
+    if (ports_.halted(package)) tell({told_.parts});
     // A start that is undone may have failed because of a stray part, which is then still there.
     if (is_starting(package) && told_.parts.contains(package)) return;
     // The next start may follow at once, and has to know of a copy that somebody has started meanwhile.
@@ -283,6 +287,7 @@ void machine_watch::tell(node::strays_seen now) {
     now.not_seen_down = servers_.not_seen_down();
     now.missing = missing_;
     now.missing.merge(servers_.unloadable());
+    now.missing.merge(ports_.taken());
     now.programs_seen = programs_seen_;
     now.unlocked = around_.unlocked();
     if (now == told_) return;

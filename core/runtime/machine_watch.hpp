@@ -1,5 +1,6 @@
 // Looks every few seconds at what can change on this machine without Mainstay: parts of packages that it has by itself,
-// programs and addresses that are gone, and what the service needs for its next start. Use it only from the loop.
+// programs and addresses that are gone, ports that are taken, and what the service needs for its next start. Use it
+// only from the loop.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +14,7 @@
 #include "runtime/beside.hpp"
 #include "runtime/host_addresses.hpp"
 #include "runtime/options.hpp"
+#include "runtime/port_watch.hpp"
 #include "runtime/stray_parts.hpp"
 #include "runtime/stray_servers.hpp"
 
@@ -28,6 +30,7 @@ public:
         std::function<request_id()> new_request;
         std::function<std::map<std::string, std::string>()> unlocked;
         std::function<std::string()> key_in_use;  // its name
+        port_watch::asker ask;
     };
     machine_watch(boost::asio::io_context& loop, options places, edge around);
 
@@ -77,6 +80,7 @@ private:
     beside process_reader_;
     beside program_reader_;
     beside service_reader_;
+    port_watch ports_;
     std::string store_identity_;  // of the file that the daemon has opened. A copy in its place gets none of its writes
     std::uint64_t looks_ = 0;
     int early_looks_ = 0;

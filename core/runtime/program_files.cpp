@@ -26,9 +26,11 @@
 #include "model/rules/service_copies.hpp"
 #include "model/rules/shell_needs.hpp"
 #include "model/rules/unit_lacks.hpp"
+#include "node/survey.hpp"
 #include "runtime/host_addresses.hpp"
 #include "runtime/options.hpp"
 #include "runtime/plugin_catalog.hpp"
+#include "runtime/ports.hpp"
 #include "runtime/stray_parts.hpp"
 #include "runtime/stray_services.hpp"
 #include "runtime/subnet_watch.hpp"
@@ -296,7 +298,10 @@ std::vector<program_seen> look_at_programs(const std::vector<std::string>& paths
     for (const auto& path : paths)
         if (path.starts_with(copy_prefix)) lines.insert(path.substr(copy_prefix.size()));
     auto copies = running_copies(lines);
+    const auto listeners = node::is_of_a_check(paths) ? std::vector<listener>() : listeners_here();
     auto look = [&](const std::string& path) {
+        if (path.starts_with(node::ports_prefix))
+            return as_answer({.doubt = ports_answer(path, listeners, family_of_unit)});
         if (path.starts_with(copy_prefix)) return as_answer({.doubt = copies[path.substr(copy_prefix.size())]});
         if (path.starts_with(commands_prefix)) return look_at_commands(path.substr(commands_prefix.size()), systemd);
         if (path.starts_with(lacks_prefix)) return as_answer({.doubt = lack_asked_for(path, systemd)});

@@ -68,7 +68,9 @@ class Changes(MachinesCase):
             self.assertNotIn("metric 50", self.on("node1", "hactl package halt g112; ip route"))
         with self.subTest("a script whose stop fails"):
             self.on("node1", "rm /opt/stays.pid; sed -i 's/^stop.*/stop) exit 1 ;;/' /opt/stays")
-            self.package("change", PACKAGE.replace("external_script /opt/stays\n", ""))
+            self.machines.write("node1", "/root/b.conf", PACKAGE.replace("external_script /opt/stays\n", ""))
+            self.assertIn("The stop of external_script /opt/stays has failed",
+                          self.refused("node1", "hactl package change b.conf"))
             self.until("node1", "pgrep -cx tail", "0")
         with self.subTest("a service that ends again and again"):
             self.machines.write("node1", "/root/b.conf", "package_name b\nnode_name node1\nservice_name b\n"
@@ -107,6 +109,20 @@ class Changes(MachinesCase):
             self.on("node1", "systemctl stop mainstay")
             self.on("node2", "systemctl start --no-block mainstay")
             self.until("node2", "hactl package remove new || echo exit $?", "exit 4")
+
+    def test_a_port_that_is_taken_on_the_standby_ends_the_protection(self):
+        self.form_as_the_readme_says()
+        self.on("node2", "echo 'pid /run/shop.pid; daemon off; events {} http { server { listen 80; } }' >/etc/shop")
+        self.machines.write("node1", "/root/shop.conf", "package_name shop\nnode_name node2\nservice_name shop\n"
+                                                        "service_cmd /usr/sbin/nginx -c /etc/shop\n")
+        self.on("node1", "hactl package add shop.conf")
+        self.until("node1", "hactl status", "TCP port 80, and package shop has that port there")
+        self.assertIn("web has nowhere to go", self.on("node1", "hactl status", check=False))
+        self.refused("node1", "hactl node halt node1")
+        self.on("node1", "hactl package halt shop")
+        self.until("node1", "hactl history", "node2 has what package web needs")
+        self.on("node2", "systemd-run -u other nginx -c /etc/shop")
+        self.until("node1", "hactl status", "TCP port 80, and other.service has that port there")
 
     def package(self, verb, text):
         self.machines.write("node1", "/root/app.conf", text)

@@ -11,6 +11,14 @@ bool is_heard(const node::node& core, const link_status& link, const peer_status
            now - peer.heard <= std::max(core.times().member_timeout, 4 * link.beat_period) + link_status_period;
 }
 
+bool is_heard_over_a_network(const node::node& core, const std::vector<link_status>& links, const std::string& name,
+                             time_point now) {
+    for (const auto& link : links)
+        for (const auto& peer : link.peers)
+            if (peer.name == name && link.plugin != "heartbeat-serial" && is_heard(core, link, peer, now)) return true;
+    return false;
+}
+
 std::string needs_as_relay(const cluster::state& state, const policy::standing& now, node_id node) {
     for (const auto& pair : now.apart) {
         auto joins_them = [&](node_id middle) {

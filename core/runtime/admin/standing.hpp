@@ -10,6 +10,8 @@
 namespace mainstay::runtime {
 
 [[nodiscard]] bool is_heard(const node::node& core, const link_status& link, const peer_status& peer, time_point now);
+[[nodiscard]] bool is_heard_over_a_network(const node::node& core, const std::vector<link_status>& links,
+                                           const std::string& name, time_point now);
 
 [[nodiscard]] policy::standing standing_of(const node::node& core, const std::vector<link_status>& links,
                                            time_point now);

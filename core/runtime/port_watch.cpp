@@ -1,0 +1,77 @@
+#include "runtime/port_watch.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "node/survey.hpp"
+#include "runtime/unit_files.hpp"
+
+namespace mainstay::runtime {
+
+port_watch::port_watch(boost::asio::io_context& loop, std::string own_node, edge around)
+    : own_node_(std::move(own_node)), around_(std::move(around)), reader_(loop) {}
+
+void port_watch::look(const cluster::state& state, const std::set<std::string>& begun) {
+    ask_owners(state, begun);
+    std::map<std::string, std::vector<tcp_port>> needed;
+    for (const auto& [name, item] : elsewhere_)
+        if (!item.ports.empty()) needed[name] = item.ports;
+    if (reads_ || (needed.empty() && taken_.empty())) return;
+    auto found = std::make_shared<std::map<std::string, taken_port>>();
+    auto read = [found, needed = std::move(needed), config = state.config, begun] {
+        const auto here = listeners_here();
+        for (const auto& [name, ports] : needed)
+            if (auto port = first_taken_port(config, *find_package(config, name), ports, here, begun, family_of_unit))
+                found->emplace(name, std::move(*port));
+    };
+    reads_ = reader_.run(std::move(read), [this, found] {
+        reads_ = false;
+        taken_ = std::move(*found);
+        around_.changed();
+    });
+}
+
+// A package that is down is forgotten, because its server may get other ports before its next start.
+void port_watch::ask_owners(const cluster::state& state, const std::set<std::string>& begun) {
+    constexpr int longest_pause = 12;
+    auto former = std::exchange(elsewhere_, {});
+    questions due;
+    for (const auto& package : state.config.packages) {
+        const auto now = state.packages.find(package.name);  // a multi-node package is not found
+        if (now == state.packages.end() || !now->second.active() || begun.contains(package.name) ||
+            !package.may_run_on(own_node_))
+            continue;
+        auto& item = elsewhere_[package.name] = std::move(former[package.name]);
+        if (item.generation != now->second.generation) item = {std::move(item.ports), now->second.generation};
+        if (now->second.phase != cluster::package_phase::running || --item.looks_left > 0) continue;
+        item.looks_left = std::exchange(item.pause, std::min(2 * item.pause, longest_pause));
+        due[state.node_name(now->second.owner)].push_back(ports_question(package));
+    }
+    if (!due.empty()) around_.ask(due, [this](const program_looks& answers) { take(answers); });
+}
+
+// What a silent node has said before still holds.
+void port_watch::take(const program_looks& answers) {
+    for (const auto& [node, look] : answers)
+        for (const auto& [question, seen] : look.seen) {
+            const auto name = question.substr(0, question.find(' ')).substr(node::ports_prefix.size());
+            if (auto item = elsewhere_.find(name); item != elsewhere_.end()) item->second.ports = ports_in(seen.digest);
+        }
+}
+
+void port_watch::configuration_changed() {
+    for (auto& [name, item] : elsewhere_) item = {std::move(item.ports), item.generation};
+}
+
+bool port_watch::halted(const std::string& package) {
+    return std::erase_if(taken_, [&package](const auto& item) { return item.second.holder == package; }) > 0;
+}
+
+std::map<std::string, std::string> port_watch::taken() const {
+    std::map<std::string, std::string> all;
+    for (const auto& [name, item] : taken_) all[name] = item.text;
+    return all;
+}
+
+}  // namespace mainstay::runtime
