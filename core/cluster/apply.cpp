@@ -28,10 +28,17 @@ bool is_told_already(const state& current, const consensus::entry& item, const d
     return stands && std::next(first) != current.alarms.end() && std::next(first)->first.starts_with(begin);
 }
 
+// Each notifier has its own limit, so that one that hangs takes no room from the others.
+bool has_room_for_notice(const state& current, const std::string& notifier) {
+    constexpr std::ptrdiff_t notices_max = 1000;
+    return std::count_if(current.notices.begin(), current.notices.end(), [&notifier](const auto& notice) {
+               return std::count(notice.notifiers.begin(), notice.notifiers.end(), notifier) > 0;
+           }) < notices_max;
+}
+
 // Notes in the state which notifiers want to hear of an entry. So exactly one sender delivers each notice, and a new
 // leader knows which ones are still owed.
 void queue_notices(state& current, log_index index, const consensus::entry& item, const applied& outcome) {
-    constexpr std::size_t notices_max = 1000;
     if (current.config.cluster.notifiers.empty() || outcome.duplicate) return;
     auto what = describe(current, item, outcome);
     // A notice about a notice would cause another one, without end.
@@ -46,7 +53,7 @@ void queue_notices(state& current, log_index index, const consensus::entry& item
         bool fenced = what.event == "tie_broken" && std::holds_alternative<consensus::voter_set>(item.body);
         bool wanted =
             notifier.events.empty() ? what.severity == "alarm" : names(what.event) || (fenced && names("node_fenced"));
-        if (wanted) notice.notifiers.push_back(notifier.name);
+        if (wanted && has_room_for_notice(current, notifier.name)) notice.notifiers.push_back(notifier.name);
     }
     // Each try fails in the same way, so one notice is enough until a fence succeeds.
     auto alarm = current.alarms.find(subject_of(alarm_kind::fence_failed, what.node));
@@ -54,7 +61,7 @@ void queue_notices(state& current, log_index index, const consensus::entry& item
     bool repeated = what.event == "fence_failed" && alarm != current.alarms.end() && fence != current.fences.end() &&
                     alarm->second.since != fence->second.confirmed;
     if (repeated || is_told_already(current, item, what)) return;
-    if (notice.notifiers.empty() || current.notices.size() >= notices_max) return;
+    if (notice.notifiers.empty()) return;
     if (!what.node.empty()) notice.details.emplace_back("node", what.node);
     if (!what.package.empty()) notice.details.emplace_back("package", what.package);
     current.notices.push_back(std::move(notice));

@@ -145,6 +145,16 @@ TEST_CASE("the newest package entry is the newest start or halt decision") {
     CHECK(lab.state.newest_package_entry == lab.index);
 }
 
+TEST_CASE("a notifier that hangs takes no room from the others") {
+    cluster_lab lab(configuration_text("",
+                                       "notifier_name hangs\n  notifier_plugin notify-exec\n"
+                                       "notifier_name works\n  notifier_plugin notify-exec\n"));
+    lab.state.notices.assign(1000, {log_index{1}, "link_down", "", {}, {"hangs"}});
+    lab.lose(n1);
+    REQUIRE(lab.state.notices.size() == 1001);
+    CHECK(lab.state.notices.back().notifiers == std::vector<std::string>{"works"});
+}
+
 TEST_CASE("notices wait for each notifier that wants the event, and no longer") {
     cluster_lab lab(configuration_text("",
                                        "notifier_name all_alarms\n  notifier_plugin notify-exec\n"
