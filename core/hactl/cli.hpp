@@ -40,6 +40,7 @@ struct invocation {
     std::string until;
     std::string on;
     std::string at;
+    std::string since;
     std::string file;
     std::string plugin_dir;
     std::string state_dir;

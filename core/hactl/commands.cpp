@@ -71,6 +71,11 @@ json filter(const context& c) {
 exit_code history(context& c) {
     auto params = filter(c);
     params["limit"] = c.given.limit;
+    if (!c.given.since.empty()) {
+        auto moment = moment_past(c.given.since, ::time(nullptr));
+        if (!moment) return report(c, {exit_code::usage, moment.error().message, {}});
+        params["from_time"] = *moment * 1'000'000;
+    }
     return read(c, "history", params, [&c](const json& answer) {
         c.to.out(render_history(answer, c.to));
         return exit_code::done;
@@ -258,7 +263,7 @@ constexpr std::array table_of_commands{
             "fail-node return-node halt-node fail-link fail-package script fail-subnet resource on-battery move apply "
             "files",
             simulate, "--fail-node node1"},
-    command{"history", "", "show past events, their reasons, and who asked for them", 0, 0, "limit package node",
+    command{"history", "", "show past events, their reasons, and who asked for them", 0, 0, "limit since package node",
             history, "--package web --limit 100"},
     command{"report", "[FILE]", "write logs, history, configuration and versions of all nodes into one file", 0, 1, "",
             write_report, "/root/report.txt"},

@@ -80,6 +80,8 @@ po::options_description describe(invocation& out, raw_values& raw) {
     add("on", po::value(&out.on)->value_name("NODE"), "explain: show only the reasons for or against this node");
     add("at", po::value(&out.at)->value_name("TIME"),
         "explain: show the reasons at this past time: 18:30, '2025-12-01 18:30', 2h (ago)");
+    add("since", po::value(&out.since)->value_name("TIME"),
+        "show only what has happened since this time: 18:30, '2025-12-01 18:30', 2h (ago)");
     add("limit", po::value(&out.limit)->value_name("COUNT"), "show at most this many entries (default: 50)");
     add("file", po::value(&out.file)->value_name("FILE"),
         "key: write the key to this file (default: /etc/mainstay/key) | arbitrator: read the arbitrator's key from "

@@ -73,6 +73,7 @@ void history(admin_request& r) {
     history_question asked{r.text("package"), r.text("node"), {}, {}};
     if (auto before = r.number("before", -1); before >= 0) asked.before = log_index{static_cast<std::uint64_t>(before)};
     asked.limit = static_cast<std::size_t>(std::clamp<std::int64_t>(r.number("limit", 50), 1, 1000));
+    asked.from_time = {r.number("from_time", 0)};
     r.answer_text(history_json(r.core().history(), asked), note_of_age(r));
 }
 

@@ -45,7 +45,7 @@ std::string history_json(const std::deque<node::happened>& all, const history_qu
     bool more = false;
     for (auto item = all.rbegin(); item != all.rend() && !more; ++item) {
         bool wanted = !asked.before || item->index.value < asked.before->value;
-        if (!wanted || !is_about(*item, asked.package, asked.node)) continue;
+        if (!wanted || item->when < asked.from_time || !is_about(*item, asked.package, asked.node)) continue;
         more = list.size() == asked.limit;
         if (!more) list.push_back(entry(*item));
     }

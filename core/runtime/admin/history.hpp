@@ -15,6 +15,7 @@ struct history_question {
     std::string node;                 // empty = any
     std::optional<log_index> before;  // nothing = up to now
     std::size_t limit = 50;           // the newest that many; at least 1
+    wall_time from_time = {};
 };
 
 [[nodiscard]] bool is_about(const node::happened& item, const std::string& package, const std::string& node);

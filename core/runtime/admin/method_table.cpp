@@ -85,7 +85,7 @@ const std::vector<admin_method> table{
     {"explain", reads, monitor, {text("package").required(), text("node"), number("at")}, handlers::explain},
     {"proof", reads, monitor, {text("package").required()}, handlers::proof},
     {"timing", reads, monitor, {}, handlers::timing},
-    {"history", reads, monitor, {text("package"), text("node"), number("limit"), number("before")}, handlers::history},
+    {"history", reads, monitor, {text("package"), text("node"), number("limit"), number("before"), number("from_time")}, handlers::history},
     {"watch", reads, monitor, {text("package"), text("node"), number("since")}, handlers::watch},
     {"plugins.list", reads, root, {}, handlers::plugins_list},
     {"plugins.info", reads, root, {text("name").required()}, handlers::plugins_info},

@@ -624,6 +624,9 @@ TEST_CASE("history: newest last, with a limit and a place to go on from") {
     CHECK(part["more"] == true);
     CHECK(part["entries"][0]["index"] == 2);
     CHECK(item.call("history", {{"before", 2}})["result"]["entries"].size() == 1);
+    const auto newest = whole["entries"].back()["time"].get<std::int64_t>();
+    CHECK_FALSE(item.call("history", {{"from_time", newest}})["result"]["entries"].empty());
+    CHECK(item.call("history", {{"from_time", newest + 1}})["result"]["entries"].empty());
     CHECK(item.call("history", {{"package", "web"}})["result"]["entries"].empty());
     CHECK(item.call("history", {{"limit", -5}})["result"]["entries"].size() == 1);
 }
