@@ -267,7 +267,7 @@ void machine_watch::look_for_missing_programs() {
         [config, missing, at_boot, places = places_, begun = packages_begun()] {
             *missing = missing_programs(*config, places.node, *missing);
             missing->merge(missing_plugins(*config, places.node, places.plugin_dir));
-            missing->merge(taken_mount_points(*config, places.node, begun));
+            missing->merge(mounts_bound_to_fail(*config, places.node, begun));
             *at_boot = disks_in_fstab(*config, places.node);
             for (auto& text : scripts_at_boot(*config, places.node)) at_boot->push_back(std::move(text));
         },

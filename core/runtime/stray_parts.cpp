@@ -66,6 +66,28 @@ bool is_behind_a_link(std::filesystem::path path) {
     return false;
 }
 
+// The directory of a bind mount, or an image. Empty if the source is something else, or may come with another mount.
+std::string local_source_of(const configuration& config, const package_config& package, const filesystem_config& item) {
+    const auto path = plain_path(item.name);
+    if (!item.name.starts_with('/') || item.name.starts_with("//") || !item.server.empty() || lies_in(path, "/dev") ||
+        !package.dependencies.empty() || is_behind_a_link(path))
+        return {};
+    for (const auto& other : config.packages)
+        for (const auto& mount : other.filesystems)
+            if (const auto above = plain_path(mount.directory); path == above || lies_in(path, above)) return {};
+    return path;
+}
+
+// `device` is mounted on the item's directory. False if that may be the item itself, which a start takes over.
+bool is_another_mount(const filesystem_config& item, const std::string& source, const std::string& device) {
+    std::error_code unknown;
+    if (item.type == "tmpfs") return true;
+    if (std::filesystem::is_directory(source, unknown))
+        return !std::filesystem::equivalent(source, item.directory, unknown) && !unknown;
+    const auto own = number_of(item.name);
+    return !own.empty() && own != device;
+}
+
 bool is_full(const char* directory) {
     struct statvfs room {};
     return ::statvfs(directory, &room) == 0 &&
@@ -178,8 +200,8 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
     return found;
 }
 
-std::map<std::string, std::string> taken_mount_points(const configuration& config, const std::string& node,
-                                                      const std::set<std::string>& begun) {
+std::map<std::string, std::string> mounts_bound_to_fail(const configuration& config, const std::string& node,
+                                                        const std::set<std::string>& begun) {
     // Packages that exclude each other may share a directory.
     std::multiset<std::string> directories;
     for (const auto& package : config.packages)
@@ -193,8 +215,11 @@ std::map<std::string, std::string> taken_mount_points(const configuration& confi
             continue;
         for (const auto& item : package.filesystems) {
             const auto directory = plain_path(item.directory);
+            const auto source = local_source_of(config, package, item);
+            if (!source.empty() && ::access(source.c_str(), F_OK) != 0 && errno == ENOENT)
+                (found[package.name] = source).append(" is missing on ") += node;
             if (!device_at.contains(directory) || directories.count(directory) > 1) continue;
-            if (auto own = number_of(item.name); !own.empty() && own != device_at.at(directory))
+            if (is_another_mount(item, source, device_at.at(directory)))
                 (found[package.name] = "another file system is mounted on ").append(directory).append(" on ") += node;
         }
     }

@@ -39,10 +39,10 @@ using mounted_devices = std::map<std::string, std::string>;
 [[nodiscard]] std::map<std::string, std::string> missing_plugins(const configuration& config, const std::string& node,
                                                                  const std::string& plugin_dir);
 
-// The same for a disk whose mount point has another file system.
-[[nodiscard]] std::map<std::string, std::string> taken_mount_points(const configuration& config,
-                                                                    const std::string& node,
-                                                                    const std::set<std::string>& begun);
+// The same for a mount point that has another file system, and for a directory or image that is missing.
+[[nodiscard]] std::map<std::string, std::string> mounts_bound_to_fail(const configuration& config,
+                                                                      const std::string& node,
+                                                                      const std::set<std::string>& begun);
 
 // The plugin instances of those addresses of the `running` packages that this machine does not have.
 [[nodiscard]] std::vector<std::string> lost_addresses(const configuration& config, const std::set<std::string>& running,

@@ -1,5 +1,6 @@
 #include "units/lacks.hpp"
 
+#include <grp.h>
 #include <pwd.h>
 #include <sys/stat.h>
 
@@ -94,13 +95,22 @@ std::string interpreter_to_miss(const settings& unit, const std::string& program
 }
 
 // A number needs no account.
-bool lacks_its_user(const settings& unit) {
-    const auto name = unit.one("User");
-    if (name.find_first_not_of("0123456789") == std::string::npos || !unit.one("DynamicUser").empty()) return false;
+template <class Entry>
+bool is_unknown_name(const std::string& name, int (*look_up)(const char*, Entry*, char*, std::size_t, Entry**)) {
+    if (name.find_first_not_of("0123456789") == std::string::npos) return false;
     std::vector<char> texts(65536);
-    passwd entry{};
-    passwd* found = nullptr;
-    return ::getpwnam_r(name.c_str(), &entry, texts.data(), texts.size(), &found) == 0 && found == nullptr;
+    Entry entry{};
+    Entry* found = nullptr;
+    return look_up(name.c_str(), &entry, texts.data(), texts.size(), &found) == 0 && found == nullptr;
+}
+
+// "the user NAME", "the group NAME", or empty.
+std::string missing_account(const settings& unit) {
+    if (!unit.one("DynamicUser").empty()) return {};
+    if (is_unknown_name(unit.one("User"), ::getpwnam_r)) return "the user " + unit.one("User");
+    for (const auto& name : unit.all_of({"Group", "SupplementaryGroups"}))
+        if (is_unknown_name(name, ::getgrnam_r)) return "the group " + name;
+    return {};
 }
 
 class lack_finder {
@@ -119,7 +129,8 @@ public:
             if (name != needed_.front() && has_condition(unit)) continue;
             if (auto program = missing_program(unit); !program.empty())
                 return needs(name, program, "missing or not executable");
-            if (!may_get_users_ && lacks_its_user(unit)) return needs(name, "the user " + unit.one("User"), "missing");
+            if (auto account = may_get_users_ ? "" : missing_account(unit); !account.empty())
+                return needs(name, account, "missing");
             for (const auto& file : demanded_files(unit))
                 if (auto fault = lasting_fault_of(file); !fault.empty())
                     return needs(name, (file.is_negated ? "the absence of " : "") + file.path, fault.c_str());

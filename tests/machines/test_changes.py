@@ -104,6 +104,8 @@ class Changes(MachinesCase):
                          "systemctl daemon-reload; hactl cluster check", check=False)
         self.until("node1", "hactl status --json", "serve is not in the PATH")
         self.until("node1", "hactl status --json", "needs the user nosuch")
+        self.on("node2", "sed -i s/User/Group/ /etc/systemd/system/nginx.service.d/a.conf; systemctl daemon-reload")
+        self.until("node1", "hactl status --json", "needs the group nosuch")
         with self.subTest("a node without a quorum does not know what is there"):
             self.on("node2", "systemctl stop mainstay")
             self.on("node1", "systemctl stop mainstay")

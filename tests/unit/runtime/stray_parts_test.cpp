@@ -25,6 +25,21 @@ TEST_CASE("an address that the machine has is no package's, unless it is at work
     CHECK(stray_parts(config, {}, host_addresses(), {}).empty());
 }
 
+TEST_CASE("a standby misses the source of a bind mount, and sees another file system on its mount point") {
+    configuration config;
+    auto& package = config.packages.emplace_back();
+    package.name = "web";
+    package.filesystems.push_back({.name = "/etc", .directory = "/nowhere/data", .type = "none"});
+    CHECK(mounts_bound_to_fail(config, "n1", {}).empty());
+    package.filesystems.push_back({.name = "/nowhere/data/part", .directory = "/nowhere/more", .type = "none"});
+    CHECK(mounts_bound_to_fail(config, "n1", {}).empty());
+    package.filesystems.front().name = "/nowhere/source";
+    CHECK(mounts_bound_to_fail(config, "n1", {})["web"] == "/nowhere/source is missing on n1");
+    CHECK(mounts_bound_to_fail(config, "n1", {"web"}).empty());
+    package.filesystems = {{.name = "/etc", .directory = "/proc", .type = "none"}};
+    CHECK(mounts_bound_to_fail(config, "n1", {})["web"] == "another file system is mounted on /proc on n1");
+}
+
 TEST_CASE("a service's program in $SGCONF is missed although the package has a script") {
     configuration config;
     auto& package = config.packages.emplace_back();
