@@ -98,7 +98,19 @@ class TwoGuests(WithServer):
     def make(self):
         lab = self.cluster(SERVER + "fencing none\n")
         lab.text = lab.text[:lab.text.index("stonith_name power")] + SERVER + "fencing none\n"
+        lab.environment["MAINSTAY_HARDWARE_CLOCK"] = "/var/clock"
+        prepare = lab.prepare
+        lab.prepare = lambda name, disk: (prepare(name, disk), lab.write(name, "/var/clock", "1000000\n"))
         return lab
+
+    def test_a_guest_notices_that_its_hardware_clock_went_on_without_it(self):
+        def has_noticed():
+            return "this machine stood still" in self.lab.run("node2", "cat", "/var/log/mainstay/mainstayd.log").stdout
+        self.assertFalse(has_noticed())
+        with open(self.lab.path("node2", "/var/clock"), "r+") as clock:
+            clock.write("1000600")
+        self.lab.wait("node2 knows that it was paused", has_noticed)
+        self.lab.wait_nodes({"node1": "running", "node2": "running"})
 
     def test_the_programs_of_one_hang_and_its_kernel_still_answers_for_the_address(self):
         self.lab.wait("the voter set names the arbitrator", self.taken_up)

@@ -60,6 +60,16 @@ def a_package_is_in_maintenance(site, dice):
 
 
 @deed(1)
+def a_package_is_started_partly(site, dice):
+    package = dice.choice(["web", "db"])
+    steps = dice.choice([["--to", "address"], ["--without", "service"]])
+    for words in (["disable"], ["maintenance", "on"], ["halt"], ["start", *steps], ["halt", "--partial"],
+                  ["maintenance", "off"]):
+        insist(site, dice, "package", *words, package)
+    yield Due(packages=[package], down=[package])
+
+
+@deed(1)
 def the_key_is_changed(site, dice):
     insist(site, dice, "cluster", "key", "new", "--yes")
     yield Due()

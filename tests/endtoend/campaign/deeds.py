@@ -236,6 +236,25 @@ def a_link_is_down_for_a_while(site, dice):
     site.mend(node, link)
 
 
+@deed(2)
+def the_cable_to_the_clients_is_pulled(site, dice):
+    node = anyone(site, dice)
+    moved = site.on(node)
+    site.cut(node, site.links[0], carrier=True)
+    site.wait(f"the packages have left {node}", lambda: not site.on(node))
+    yield Due(packages=moved)
+    site.mend(node, site.links[0])
+
+
+@deed(1)
+def a_network_fails_that_the_status_can_do_without(site, dice):
+    links = [link for link in site.links if site.survives("link", link)]
+    for link in links[:1]:
+        site.split(*([node] for node in site.names), link=link)
+        for_a_while(dice, 2, 12)
+        yield Due()
+
+
 def server_of(site, package):
     """The first process of what serves the package, outside's number."""
     node = site.owner(package)
@@ -302,6 +321,17 @@ def a_fencing_device_is_broken_when_it_is_needed(site, dice):
     yield Due(packages=moved if len(site.names) > 2 else site.clients, shot=[node], up=False)
     site.fault(node)
     yield Due(packages=moved if len(site.names) > 2 else site.clients, shot=[node])
+
+
+@deed(1)
+def a_dead_node_is_certified_down(site, dice):
+    node = anyone(site, dice)
+    moved = site.on(node) if len(site.names) > 2 else site.clients
+    site.fault(node, "fail")
+    site.power_off(node)
+    line = ["cluster", "run", "--certify-down", node, "--yes"]
+    until_taken(site, "cluster run", lambda: site.hactl(site.living()[0], *line, check=False, limit_s=200))
+    yield Due(packages=moved, shot=[node])
 
 
 # --- in the end

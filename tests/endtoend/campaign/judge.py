@@ -28,6 +28,7 @@ class Judge:
         self.events_seen = 0
         self.looked = time.monotonic()
         self.excused = set()  # an outage that was due may end after the look
+        self.has_seen_damage = False  # no busy machine excuses that
 
     def look(self, due):
         """Problems since the last look, when `due` is what was done meanwhile."""
@@ -51,7 +52,7 @@ class Judge:
             except LabError:
                 pass
             problems += [f"{name} does not run: {self.site.package(name).get('reason')}" for name in missing]
-        problems += self.undeserved(due) + self.outages(due) + self.twice()
+        problems += self.undeserved(due) + self.outages(due) + self.as_damage(self.twice())
         self.looked, self.excused = time.monotonic(), due.packages
         return problems
 
@@ -106,6 +107,10 @@ class Judge:
 
     # --- harm
 
+    def as_damage(self, problems):
+        self.has_seen_damage = self.has_seen_damage or bool(problems)
+        return problems
+
     def undeserved(self, due):
         events = self.site.events()
         new, self.events_seen = events[self.events_seen:], len(events)
@@ -131,4 +136,4 @@ class Judge:
         kept = {e["n"] for e in self.site.clients["db"].events() if e["what"] == "row"}
         there = {int(n) for n in re.findall(r'n = "(\d+)"', self.site.ask_database("select n from kept"))}
         lost = sorted(kept - there)
-        return [f"{len(lost)} of {len(kept)} acknowledged rows are lost: {lost[:5]}"] if lost else []
+        return self.as_damage([f"{len(lost)} of {len(kept)} acknowledged rows are lost: {lost[:5]}"] if lost else [])

@@ -9,7 +9,8 @@ After each one a judge (judge.py) compares what status says with what clients ge
 whatever is active twice, for nodes that were switched off without a reason, for rows that were acknowledged and are
 gone. A lab ends with its first problem, or after 25 deeds. --seed S makes the same things happen in the same order;
 --only: deeds whose name has that word. --twice: a lab that finds a problem is made again with the same seed, and only
-what it finds then counts as failed: for a machine that is busy with other things as well.
+what it finds then counts as failed: for a machine that is busy with other things as well. A package that was active
+twice, or a lost row, always counts.
 """
 import os
 import random
@@ -46,10 +47,10 @@ def problems_of(site, judge, name, dice):
     return judge.look(Due(packages=last.packages, shot=last.shot))
 
 
-def live(site, seed, end, names):
+def live(site, judge, seed, end, names):
     """One lab until `end`: (deeds that went well, problems)."""
     dice = random.Random(seed)
-    judge, done = Judge(site), 0
+    done = 0
     site.begin()
     judge.wait_rest()
     judge.look(Due(packages=site.clients))
@@ -76,8 +77,9 @@ def one_lab(seed, end, names):
     dice = random.Random(f"lab {seed}")
     site = Site(nodes=dice.choice([2, 3, 3]), member_timeout="1s")
     say(f"==> lab {seed}: {len(site.names)} nodes")
+    judge = Judge(site)
     try:
-        done, problems = live(site, seed, end, names)
+        done, problems = live(site, judge, seed, end, names)
     except (LabError, OSError) as problem:
         done, problems = 0, [f"the cluster does not form: {problem}"]
     for problem in problems:
@@ -87,7 +89,7 @@ def one_lab(seed, end, names):
         site.keep_logs(where)
         say(f"        again: ./dev campaign --seed {seed}; the nodes' logs: {where}")
     site.down()
-    return done, bool(problems)
+    return done, bool(problems), judge.has_seen_damage
 
 
 def option(arguments, name, default):
@@ -106,10 +108,10 @@ def main(arguments):
         return 2
     passed = failed = 0
     while time.monotonic() < end:
-        done, bad = one_lab(seed, end, names)
-        if bad and "--twice" in arguments:
+        done, bad, damage = one_lab(seed, end, names)
+        if bad and not damage and "--twice" in arguments:
             say("        once more, to see whether it was the machine")
-            again, bad = one_lab(seed, time.monotonic() + 300, names)
+            again, bad, _ = one_lab(seed, time.monotonic() + 300, names)
             done += again
         passed, failed, seed = passed + done, failed + bad, seed + 1
     print(f"{passed} passed, {failed} failed, 0 skipped")
