@@ -316,7 +316,8 @@ void forecaster::tell(std::string text, std::string event, std::string severity,
 }
 
 bool forecaster::is_lost(const cluster::package_state& item) const {
-    return item.phase == cluster::package_phase::running && !item.failing && !serves(item);
+    return !runs_its_packages(item.owner) ||
+           (item.phase == cluster::package_phase::running && !item.failing && !serves(item));
 }
 
 // Notes after each step which packages serve clients.

@@ -3,6 +3,7 @@
 
 #include "cluster/alarms.hpp"
 #include "cluster/configuration.hpp"
+#include "cluster/subnet_outage.hpp"
 #include "cluster/tie_preference.hpp"
 #include "model/address.hpp"
 #include "policy/forecaster.hpp"
@@ -131,13 +132,15 @@ std::string forecaster::fail_link(const link_fails& item) {
 }
 
 void forecaster::lose_subnets(node_id node, const std::set<std::string>& subnets) {
-    bool waits = false;
+    duration wait{0};
     for (const auto& subnet : subnets) {
         subnets_lost_.emplace(node, subnet);
-        waits = waits || state_.has_subnet_grace(node, subnet);
+        if (!state_.has_subnet_grace(node, subnet)) continue;
+        const bool awaits_others = cluster::may_be_out_everywhere(state_, node, subnet);
+        wait = std::max(wait, subnet_grace + (awaits_others ? cluster::reports_differ : duration{0}));
     }
     follow_services();
-    if (waits) to(later(subnet_grace));
+    if (wait.count() > 0) to(later(wait));
 }
 
 std::set<std::string> forecaster::subnets_gone(node_id node) const {
@@ -172,7 +175,9 @@ std::vector<node_id> forecaster::losers(node_id node) const {
     if (voters_.voters.size() == 2 && votes(node)) {
         auto other = voters_.voters.front().node == node ? voters_.voters.back().node : voters_.voters.front().node;
         bool out_of_reach = cluster::serves_nobody(state_, state_.node_name(node), subnets_gone(node));
-        wins = !out_of_reach && cluster::preferred_in_tie(state_, {node}, {other});
+        const auto ahead = wait_in_tie({other}, {node}) - wait_in_tie({node}, {other});
+        wins = !out_of_reach &&
+               (ahead.count() == 0 ? cluster::preferred_in_tie(state_, {node}, {other}) : ahead.count() > 0);
         auto can_win = [this](node_id self, node_id against) {
             if (voters_.kind == consensus::tie_break::proof) return !working_level(against, self).empty();
             const auto& list = state_.config.cluster.arbitrators;

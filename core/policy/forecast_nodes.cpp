@@ -5,6 +5,7 @@
 #include "cluster/fail_fast.hpp"
 #include "cluster/failed_starts.hpp"
 #include "cluster/fence_test.hpp"
+#include "cluster/subnet_outage.hpp"
 #include "cluster/tie_preference.hpp"
 #include "cluster/unfit_node.hpp"
 #include "consensus/voters.hpp"
@@ -32,25 +33,29 @@ node_id holder_of_address(const cluster::state& known, const std::string& packag
     return {};
 }
 
-bool is_known_to_serve_nobody(const cluster::state& known, node_id node) {
-    std::set<std::string> down;
-    if (const auto own = known.subnets.find(node); own != known.subnets.end())
+}  // namespace
+
+duration forecaster::wait_in_tie(const std::vector<node_id>& half, const std::vector<node_id>& silent) const {
+    auto down = subnets_gone(half.front());
+    if (const auto own = state_.subnets.find(half.front()); own != state_.subnets.end())
         for (const auto& [subnet, seen] : own->second)
             if (!seen.up) down.insert(subnet);
-    return cluster::serves_nobody(known, known.node_name(node), down);
+    const bool comes_last = half.size() == 1 && cluster::serves_nobody(state_, state_.node_name(half.front()), down);
+    return cluster::wait_in_tie(state_, voters_.kind, cluster::preferred_in_tie(state_, half, silent), comes_last,
+                                from_.tie_wait.value_or(times_.tie_break_delay));
 }
-
-}  // namespace
 
 bool forecaster::alive(node_id node) const {
     auto found = state_.nodes.find(node);
     return found != state_.nodes.end() && found->second.status == node_status::up && !dead_.contains(node);
 }
 
+bool forecaster::runs_its_packages(node_id node) const {
+    return alive(node) || (state_.is_detached(node) && !dead_.contains(node)) || cut_off_.contains(node);
+}
+
 bool forecaster::serves(const cluster::package_state& item) const {
-    bool there = alive(item.owner) || (state_.is_detached(item.owner) && !dead_.contains(item.owner)) ||
-                 cut_off_.contains(item.owner);
-    return item.phase == package_phase::running && !item.failing && there &&
+    return item.phase == package_phase::running && !item.failing && runs_its_packages(item.owner) &&
            (!stopped_ || !alive(item.owner) || outlasts_quorum(item.owner));
 }
 
@@ -91,8 +96,14 @@ bool forecaster::report_lacks() {
         const auto& config = *state_.find_package(name);
         auto missing = state_.lacks(config, item.owner);
         std::erase_if(missing, [](const auto& lack) { return lack.unknown; });  // as in runner::lacks
-        if (missing.empty()) continue;
         auto owner = item.owner;
+        // The faults of a forecast come one after the other, so they are never the outage of a switch.
+        auto is_out = [&](const std::string& subnet) {
+            return !subnets_lost_.contains({owner, subnet}) && cluster::is_subnet_out_everywhere(state_, owner, subnet);
+        };
+        if (cluster::waits_for_its_subnets(state_, config, owner, is_out))
+            std::erase_if(missing, [](const auto& lack) { return lack.what == report::subnet_down; });
+        if (missing.empty()) continue;
         if (config.node_fail_fast) {
             die(owner, "node_fail_fast_enabled: " + missing.front().text);
         } else {
@@ -347,10 +358,7 @@ bool forecaster::break_tie(const std::vector<consensus::voter>& here) {
         voters_.kind == consensus::tie_break::proof && std::any_of(silent.begin(), silent.end(), [this](node_id id) {
             return state_.nodes.contains(id) && state_.nodes.at(id).status == cluster::node_status::fenced;
         });
-    if (!has_proof)
-        to(later(cluster::wait_in_tie(state_, voters_.kind, cluster::preferred_in_tie(state_, half, silent),
-                                      half.size() == 1 && is_known_to_serve_nobody(state_, half.front()),
-                                      from_.tie_wait.value_or(times_.tie_break_delay))));
+    if (!has_proof) to(later(wait_in_tie(half, silent)));
     if (voters_.kind == consensus::tie_break::arbitrator) {
         to(later("tie-break by the arbitrator"));
         tell(state_.node_name(leader) + " is granted the decision by the arbitrator", "tie_broken", "alarm", leader);

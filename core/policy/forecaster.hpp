@@ -75,6 +75,7 @@ private:
     // Chooses the voter set that survives the most losses, with the real code of consensus (R7, R8).
     void tend_voters();
     [[nodiscard]] bool tie_works(consensus::tie_break kind) const;
+    [[nodiscard]] duration wait_in_tie(const std::vector<node_id>& half, const std::vector<node_id>& silent) const;
     [[nodiscard]] bool has_endless_lease(node_id node) const;
     [[nodiscard]] bool outlasts_quorum(node_id node) const {
         return state_.is_detached(node) || has_endless_lease(node);
@@ -102,6 +103,7 @@ private:
     [[nodiscard]] bool alive(node_id node) const;
     [[nodiscard]] bool serves(const cluster::package_state& item) const;
     // The package's node is lost. The log still has the package there, but it serves no client.
+    [[nodiscard]] bool runs_its_packages(node_id node) const;
     [[nodiscard]] bool is_lost(const cluster::package_state& item) const;
     void says(const std::string& name, cluster::report what, std::string detail);
 

@@ -489,7 +489,8 @@ bool plan::may_fail_back(std::size_t index) const {
          !package_mounted_inside(*state_, item.name()).empty()))
         return false;
     return std::all_of(item.of->dependents.begin(), item.of->dependents.end(), [&](std::size_t other) {
-        return !all_[other].now->active() || all_[other].of->rank > item.of->rank;
+        const auto& now = *all_[other].now;
+        return !now.active() || now.owner == lost_ || all_[other].of->rank > item.of->rank;
     });
 }
 

@@ -167,6 +167,12 @@ void drill::lose_node_in_haste(const node::node& witness) {
     if (const auto seen = foresee(*asked, policy::nothing_new{}))
         for (const auto& item : seen->packages)
             if (item.before && item.after && !place_of(item.name).empty()) staying[item.name] = place_of(item.name);
+    // The promise is about the nodes that are up. One that joins later may get a package, and its client can't follow.
+    const auto& state = asked->state();
+    if (std::any_of(state.nodes.begin(), state.nodes.end(), [this](const auto& item) {
+            return item.second.status != cluster::node_status::up && world_.powered(item.second.name);
+        }))
+        std::erase_if(staying, [&](const auto& item) { return !state.find_package(item.first)->dependencies.empty(); });
     try_promise(victim, std::move(staying));
 }
 

@@ -1,4 +1,5 @@
-"""Commands that are harmless on a good network, given while a node gets no log, or is heard only through another."""
+"""Commands that are harmless on a good network, given while a node gets no log, or is heard only through another. And
+a switch that restarts."""
 from case import MachinesCase
 from machines import sh
 from page import Page
@@ -41,6 +42,24 @@ class BadNetwork(MachinesCase):
         self.on("node3", "ip link set eth0 mtu 1500")
         self.until("node3", "systemctl is-active attach-mainstay", "inactive")
         self.until("node1", "hactl status | grep -q detached || echo attached", "attached")
+
+    def test_the_web_example_outlasts_its_switch_and_a_server_that_hangs_up(self):
+        self.form_as_the_readme_says(networks=2)
+        self.on("node1", "sed 's/interval 5/interval 1/' /usr/share/doc/mainstay/examples/web/web.conf >b.conf; "
+                         "hactl package change b.conf")
+        self.until("node1", "hactl history", "has passed its check")
+        self.on("node1", "echo 'server { listen 80 default_server; return 444; }' >/etc/nginx/sites-enabled/default; "
+                         "systemctl reload nginx")
+        self.until("node1", "grep -c ' 444 ' /var/log/nginx/access.log | sed 's/^[4-9]$/often/'", "often")
+        server = self.on("node1", "cat /run/nginx.pid")
+        for node in self.machines.names:
+            sh("ip", "-n", self.machines.hub, "link", "set", f"{node}-eth0", "down")
+        self.until("node2", "hactl status --json", "clients can't reach web")
+        for node in reversed(self.machines.names):
+            sh("ip", "-n", self.machines.hub, "link", "set", f"{node}-eth0", "up")
+            self.until(node, "hactl history --limit 4", f"is up on {node}")
+        self.runs_on("node1")
+        self.assertEqual(self.on("node1", "cat /run/nginx.pid"), server)
 
     def test_the_node_in_the_middle_is_not_taken_away(self):
         self.form_of_three()

@@ -324,9 +324,10 @@ verdict wait_for_run(const waiting& now, const std::string& name) {
     auto where = now.state.node_name(item->owner);
     if (item->phase == package_phase::running && item->generation > now.before) {
         bool stays = !item->switching && !item->maintained;
-        return verdict::done("package " + name + " runs on " + where + partly_running(now, name) +
-                             (stays ? "; its switching is off, so it starts nowhere else: hactl package enable " + name
-                                    : std::string()));
+        return verdict::done(
+            "package " + name + " runs on " + where + partly_running(now, name) +
+            (stays ? "; its switching is off, so it stays down after any failure: hactl package enable " + name
+                   : std::string()));
     }
     if (item->phase == package_phase::halt_failed)
         return verdict::failed("package " + name + " failed to halt on " + where + ": " + item->phase_by.reason);

@@ -76,6 +76,20 @@ void conditions::report(turn& now, const std::map<std::string, runner>& runners)
     report_strays(now, runners);
 }
 
+void conditions::follow_log(const view& now) {
+    for (auto& [subnet, own] : subnets_) own.follow_log(now.state, now.self.id, subnet, now.at);
+}
+
+// A new daemon may not have read the reports of the other nodes yet, or not have looked at its interfaces.
+bool conditions::waits_for_switch(const view& now, const package_config& config) const {
+    return cluster::waits_for_its_subnets(now.state, config, now.self.id, [&](const std::string& subnet) {
+        if (!now.settled()) return true;
+        const auto own = subnets_.find(subnet);
+        return own == subnets_.end() ? cluster::is_subnet_out_everywhere(now.state, now.self.id, subnet)
+                                     : own->second.is_awaited(now.at);
+    });
+}
+
 std::vector<cluster::lacking> conditions::lacking(const view& now, const package_config& config) const {
     auto list = now.state.lacks(config, now.self.id);
     // After an outage of the network, our word "down" may reach the log when the subnet is up again. And
@@ -84,7 +98,8 @@ std::vector<cluster::lacking> conditions::lacking(const view& now, const package
         const auto own = subnets_.find(each.subnet);
         return own != subnets_.end() && (own->second.is_up() || own->second.is_in_grace(now.at));
     };
-    if (!list.empty() && std::all_of(config.monitored_subnets.begin(), config.monitored_subnets.end(), is_up))
+    if (!list.empty() && (std::all_of(config.monitored_subnets.begin(), config.monitored_subnets.end(), is_up) ||
+                          waits_for_switch(now, config)))
         std::erase_if(list, [](const auto& each) { return each.what == cluster::report::subnet_down; });
     return list;
 }
@@ -226,6 +241,7 @@ bool conditions::keeps_loss_back(const view& now, const package_config& config) 
 }
 
 bool conditions::went_with_subnet(const view& now, const package_config& config, const std::string& failure) const {
+    if (waits_for_switch(now, config)) return true;
     const auto all = monitored_addresses(now, config);
     return std::any_of(all.begin(), all.end(), [&](const auto& item) {
         auto seen = subnets_.find(item.subnet);

@@ -19,6 +19,8 @@ public:
     void seen(const strays_seen& item) { strays_ = item; }
     void seen(const view& now, const plugin_event& item);
     void report(turn& now, const std::map<std::string, runner>& runners);
+    // Call it before lacking(), whenever the state may have changed.
+    void follow_log(const view& now);
     // What the package lacks on this node.
     [[nodiscard]] std::vector<cluster::lacking> lacking(const view& now, const package_config& config) const;
     [[nodiscard]] std::set<std::string> subnets_down() const;
@@ -27,13 +29,15 @@ public:
     [[nodiscard]] bool has_subnet_down(const view& now, const package_config& config) const;
     // A subnet of the package is down, and this node does not report that yet.
     [[nodiscard]] bool keeps_loss_back(const view& now, const package_config& config) const;
-    // The package has failed because a restart of the network took one of its addresses along.
+    // The package has failed because a restart of the network took one of its addresses along, or while it waited for
+    // a switch.
     [[nodiscard]] bool went_with_subnet(const view& now, const package_config& config,
                                         const std::string& failure) const;
 
     MAINSTAY_FIELDS(subnets_, strays_, event_sources_, lacks_said_, reasons_, batteries_)
 
 private:
+    [[nodiscard]] bool waits_for_switch(const view& now, const package_config& config) const;
     void report_subnets(turn& now);
     void report_strays(turn& now, const std::map<std::string, runner>& runners);
     void report_of_package(turn& now, const std::string& package, const char* event, const std::string& said);

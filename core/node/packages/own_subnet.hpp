@@ -1,6 +1,10 @@
 // One monitored subnet as this machine sees it, and from when its loss counts.
 #pragma once
 
+#include <algorithm>
+#include <utility>
+
+#include "cluster/subnet_outage.hpp"
 #include "model/timing.hpp"
 
 namespace mainstay::node {
@@ -18,14 +22,31 @@ public:
     [[nodiscard]] bool is_in_grace(time_point now) const { return !up_ && now < grace_end_; }
     // The subnet is down or was down lately. An address that went with it may be missed only now.
     [[nodiscard]] bool was_down_lately(time_point now) const { return !up_ || now - 4 * subnet_grace < well_from_; }
-    [[nodiscard]] time_point deadline(time_point now) const { return is_in_grace(now) ? grace_end_ : never; }
 
-    MAINSTAY_FIELDS(up_, well_from_, grace_end_)
+    // Looks whether the other nodes have lost the subnet too (cluster/subnet_outage.hpp).
+    void follow_log(const cluster::state& state, node_id self, const std::string& subnet, time_point now) {
+        const bool was_down = std::exchange(down_in_log_, cluster::is_subnet_down_on(state, self, subnet));
+        if (cluster::is_subnet_out_everywhere(state, self, subnet))
+            awaited_until_ = never;
+        else if (awaited_until_ == never)
+            awaited_until_ = now + cluster::ports_return_within;
+        else if (down_in_log_ && !was_down && cluster::may_be_out_everywhere(state, self, subnet))
+            awaited_until_ = std::max(awaited_until_, now + cluster::reports_differ);
+    }
+    [[nodiscard]] bool is_awaited(time_point now) const { return now < awaited_until_; }
+
+    [[nodiscard]] time_point deadline(time_point now) const {
+        return std::min(is_in_grace(now) ? grace_end_ : never, is_awaited(now) ? awaited_until_ : never);
+    }
+
+    MAINSTAY_FIELDS(up_, well_from_, grace_end_, down_in_log_, awaited_until_)
 
 private:
     bool up_ = true;
     time_point well_from_ = time_point::min();
     time_point grace_end_ = time_point::min();
+    bool down_in_log_ = false;
+    time_point awaited_until_ = time_point::min();  // running packages stay so long
 };
 
 }  // namespace mainstay::node

@@ -606,6 +606,7 @@ void packages::halt_all(turn& now) {
 }
 
 void packages::tell_conditions(turn& now) {
+    conditions_.follow_log(now);
     for (auto& [name, item] : runners_) {
         auto found = now.state.packages.find(name);
         if (found == now.state.packages.end()) continue;

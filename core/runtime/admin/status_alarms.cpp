@@ -1,12 +1,16 @@
 #include "runtime/admin/status_alarms.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
+#include <map>
 #include <nlohmann/json.hpp>
 
 #include "cluster/fence_test.hpp"
 #include "cluster/silent_subnet.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/stray_words.hpp"
+#include "cluster/subnet_outage.hpp"
 #include "cluster/unfit_node.hpp"
 #include "cluster/wrong_settings.hpp"
 #include "runtime/admin/standing.hpp"
@@ -49,6 +53,7 @@ public:
         add_changing_links(alarms);
         add_unanswered_links(alarms);
         add_unreached_packages(alarms);
+        add_packages_without_subnet(alarms);
         add_failed_fence_tests(alarms);
         add_own_troubles(alarms);
         add_unwatched(alarms);
@@ -157,6 +162,27 @@ private:
                               " in their network is down. Try its address; if that is silent: hactl package move " +
                               config.name}});
         }
+    }
+
+    void add_packages_without_subnet(json& alarms) const {
+        std::map<std::string, std::string> names;  // by subnet
+        for (const auto& config : state_.config.packages) {
+            const auto item = state_.packages.find(config.name);
+            if (item == state_.packages.end() || !is_fresh()) continue;
+            std::string lost;
+            if (cluster::waits_for_its_subnets(state_, config, item->second.owner, [&lost](const std::string& subnet) {
+                    lost = subnet;
+                    return true;
+                }))
+                names[lost].append(names[lost].empty() ? "" : ", ").append(config.name);
+        }
+        for (const auto& [subnet, packages] : names)
+            alarms.push_back(
+                {{"severity", "critical"},
+                 {"since", nullptr},
+                 {"text", fmt::format("clients can't reach {}, because subnet {} is down. While no other node has that "
+                                      "subnet, a package stays where it runs: look at the switch",
+                                      packages, subnet)}});
     }
 
     void add_stall(json& alarms) const {

@@ -88,7 +88,8 @@ TEST_CASE("a start is done when it runs, failed when it can't") {
         lab.happens("web runs", "web");
         CHECK(lab.end(1) == "done");
         CHECK(lab.said ==
-              "package web runs on n1; its switching is off, so it starts nowhere else: hactl package enable web");
+              "package web runs on n1; its switching is off, so it stays down after any failure: hactl package enable "
+              "web");
     }
     SECTION("fails for good") {
         lab.report("web", cluster::report::start_exit_1, "no disk");
