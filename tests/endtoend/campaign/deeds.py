@@ -7,6 +7,7 @@ import os
 import signal
 import time
 
+from cluster import program
 from lab import LabError
 
 from campaign.judge import Due
@@ -238,12 +239,28 @@ def a_link_is_down_for_a_while(site, dice):
 
 @deed(2)
 def the_cable_to_the_clients_is_pulled(site, dice):
-    node = anyone(site, dice)
+    node = site.owner(any_package(site, dice))
     moved = site.on(node)
     site.cut(node, site.links[0], carrier=True)
     site.wait(f"the packages have left {node}", lambda: not site.on(node))
     yield Due(packages=moved)
     site.mend(node, site.links[0])
+
+
+@deed(1)
+def the_switch_of_the_clients_restarts(site, dice):
+    def generations():
+        return {name: site.package(name)["generation"] for name in site.clients}
+    before = generations()
+    for node in site.names:
+        site.cut(node, site.links[0], carrier=True)
+    for_a_while(dice, 1, 15)
+    for node in dice.sample(site.names, len(site.names)):
+        site.mend(node, site.links[0])
+        for_a_while(dice, 0, 2)
+    yield Due(packages=site.clients)
+    if generations() != before:
+        raise LabError(f"packages were restarted: the generations were {before}, and are {generations()}")
 
 
 @deed(1)
@@ -329,8 +346,8 @@ def a_dead_node_is_certified_down(site, dice):
     moved = site.on(node) if len(site.names) > 2 else site.clients
     site.fault(node, "fail")
     site.power_off(node)
-    line = ["cluster", "run", "--certify-down", node, "--yes"]
-    until_taken(site, "cluster run", lambda: site.hactl(site.living()[0], *line, check=False, limit_s=200))
+    line = [program("hactl"), "cluster", "run", "--certify-down", node]
+    until_taken(site, "cluster run", lambda: site.run(site.living()[0], *line, check=False, limit_s=200, text=node))
     yield Due(packages=moved, shot=[node])
 
 
