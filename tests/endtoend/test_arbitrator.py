@@ -24,10 +24,10 @@ arbitrator_name tie
 class Tie(MainstayCase):
     nodes = 2
 
-    def cluster(self, extra):
+    def cluster(self, extra, kind=Cluster):
         def package(lab):
             return echo_package(nodes=("node1", "node2"), shared=lab.shared)
-        return Cluster(nodes=2, packages={"web": package}, extra=extra)
+        return kind(nodes=2, packages={"web": package}, extra=extra)
 
     def known(self):
         """What the arbitrator keeps of the cluster."""
@@ -93,14 +93,23 @@ class WithServer(Tie):
         return clusters[0] if clusters else None
 
 
+class Guests(Cluster):
+    """A file is the hardware clock of each node."""
+    def prepare(self, name, disk):
+        super().prepare(name, disk)
+        self.write(name, "/var/clock", "1000000\n")
+        self.write(name, "/var/mainstayd",
+                   f'#!/bin/sh\nMAINSTAY_HARDWARE_CLOCK=/var/clock exec {program("mainstayd")} "$@"\n', 0o755)
+
+    def boot_command(self, node):
+        return ["/var/mainstayd" if word == program("mainstayd") else word for word in super().boot_command(node)]
+
+
 class TwoGuests(WithServer):
     """Rented machines that nobody can switch off from here."""
     def make(self):
-        lab = self.cluster(SERVER + "fencing none\n")
+        lab = self.cluster(SERVER + "fencing none\n", Guests)
         lab.text = lab.text[:lab.text.index("stonith_name power")] + SERVER + "fencing none\n"
-        lab.environment["MAINSTAY_HARDWARE_CLOCK"] = "/var/clock"
-        prepare = lab.prepare
-        lab.prepare = lambda name, disk: (prepare(name, disk), lab.write(name, "/var/clock", "1000000\n"))
         return lab
 
     def test_a_guest_notices_that_its_hardware_clock_went_on_without_it(self):
