@@ -207,9 +207,10 @@ struct strays_seen {
     std::map<std::string, std::string> unlocked;  // why the unit of a package has no lock
     bool complete = true;        // false: this daemon has not looked often enough to say that something is gone
     bool programs_seen = false;  // `missing` is complete already
+    bool ports_seen = true;      // false: this daemon does not know yet which ports the packages of other nodes need
     std::set<std::string> not_seen_down;  // packages with a server that runs, or whose status is still awaited
     bool operator==(const strays_seen&) const = default;
-    MAINSTAY_FIELDS(complete, programs_seen, parts, missing, unlocked, not_seen_down)
+    MAINSTAY_FIELDS(complete, programs_seen, ports_seen, parts, missing, unlocked, not_seen_down)
 };
 
 // All heartbeat links of this node, each with its fault on this machine in words: device gone, set down, nothing can be

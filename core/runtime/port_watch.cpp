@@ -6,6 +6,7 @@
 
 #include "node/survey.hpp"
 #include "runtime/unit_files.hpp"
+#include "units/settings.hpp"
 
 namespace mainstay::runtime {
 
@@ -15,18 +16,26 @@ port_watch::port_watch(boost::asio::io_context& loop, std::string own_node, edge
 void port_watch::look(const cluster::state& state, const std::set<std::string>& begun) {
     ask_owners(state, begun);
     std::map<std::string, std::vector<tcp_port>> needed;
-    for (const auto& [name, item] : elsewhere_)
+    bool knows_all = true;
+    for (const auto& [name, item] : elsewhere_) {
         if (!item.ports.empty()) needed[name] = item.ports;
-    if (reads_ || (needed.empty() && taken_.empty())) return;
+        knows_all = knows_all && (item.is_known || state.packages.at(name).phase != cluster::package_phase::running);
+    }
+    if (reads_ || (needed.empty() && taken_.empty() && has_seen_all_)) return;
     auto found = std::make_shared<std::map<std::string, taken_port>>();
     auto read = [found, needed = std::move(needed), config = state.config, begun] {
         const auto here = listeners_here();
+        units::timely_systemd systemd;
+        const unit_ties ties{family_of_unit, [&systemd](const std::string& unit) {
+                                 return systemd.settings_of(unit).all_of({"Conflicts", "ConflictedBy"});
+                             }};
         for (const auto& [name, ports] : needed)
-            if (auto port = first_taken_port(config, *find_package(config, name), ports, here, begun, family_of_unit))
+            if (auto port = first_taken_port(config, *find_package(config, name), ports, here, begun, ties))
                 found->emplace(name, std::move(*port));
     };
-    reads_ = reader_.run(std::move(read), [this, found] {
+    reads_ = reader_.run(std::move(read), [this, found, knows_all] {
         reads_ = false;
+        has_seen_all_ = has_seen_all_ || knows_all;
         taken_ = std::move(*found);
         around_.changed();
     });
@@ -56,12 +65,15 @@ void port_watch::take(const program_looks& answers) {
     for (const auto& [node, look] : answers)
         for (const auto& [question, seen] : look.seen) {
             const auto name = question.substr(0, question.find(' ')).substr(node::ports_prefix.size());
-            if (auto item = elsewhere_.find(name); item != elsewhere_.end()) item->second.ports = ports_in(seen.digest);
+            const auto item = elsewhere_.find(name);
+            if (item == elsewhere_.end()) continue;
+            item->second.ports = ports_in(seen.digest);
+            item->second.is_known = true;
         }
 }
 
 void port_watch::configuration_changed() {
-    for (auto& [name, item] : elsewhere_) item = {std::move(item.ports), item.generation};
+    for (auto& [name, item] : elsewhere_) item = {std::move(item.ports), item.generation, item.is_known};
 }
 
 bool port_watch::halted(const std::string& package) {

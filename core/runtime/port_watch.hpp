@@ -33,12 +33,15 @@ public:
     bool halted(const std::string& package);
     // By package: why it could not start here.
     [[nodiscard]] std::map<std::string, std::string> taken() const;
+    // False until each package that runs elsewhere has been looked at once.
+    [[nodiscard]] bool has_seen_all() const { return has_seen_all_; }
 
 private:
     // A server may open its ports late, so a new generation is asked often, and then less and less.
     struct package_ports {
         std::vector<tcp_port> ports;
         mainstay::generation generation;
+        bool is_known = false;
         int looks_left = 0;
         int pause = 1;  // in looks
     };
@@ -49,6 +52,7 @@ private:
     edge around_;
     beside reader_;
     bool reads_ = false;
+    bool has_seen_all_ = false;
     std::map<std::string, package_ports> elsewhere_;  // the packages that run on other nodes and may come here
     std::map<std::string, taken_port> taken_;
 };

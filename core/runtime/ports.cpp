@@ -1,7 +1,9 @@
 #include "runtime/ports.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <sstream>
+#include <utility>
 
 #include "base/unit_name.hpp"
 #include "model/parts.hpp"
@@ -27,16 +29,32 @@ public:
     [[nodiscard]] bool has(const listener& item) const {
         return item.package.empty() ? units_.contains(item.unit) : item.package == package_;
     }
+    [[nodiscard]] bool has_any(const std::vector<std::string>& units) const {
+        return std::any_of(units.begin(), units.end(), [this](const auto& unit) { return units_.contains(unit); });
+    }
 
 private:
     std::string package_;
     std::set<std::string> units_;
 };
 
-bool ports_collide(const tcp_port& one, const tcp_port& other) {
-    const ip_address any{.v6 = one.address.v6};
-    return one.number == other.number && one.address.v6 == other.address.v6 &&
-           (one.address == other.address || one.address == any || other.address == any);
+// Nothing if no node has that address in the configuration.
+std::optional<ip_subnet> subnet_of_node_address(const cluster_config& cluster, const ip_address& address) {
+    for (const auto& node : cluster.nodes)
+        for (const auto& interface : node.interfaces)
+            for (const auto* list : {&interface.heartbeat_ip, &interface.stationary_ip})
+                for (const auto& text : *list)
+                    if (const auto own = parse_subnet(text); own && own->network == address) return network_of(*own);
+    return std::nullopt;
+}
+
+// A server that listens on the address of its node would listen on ours here.
+bool ports_collide(const cluster_config& cluster, const tcp_port& needed, const tcp_port& open) {
+    if (needed.number != open.number || needed.address.v6 != open.address.v6) return false;
+    const ip_address any{.v6 = needed.address.v6};
+    if (needed.address == open.address || needed.address == any || open.address == any) return true;
+    const auto subnet = subnet_of_node_address(cluster, needed.address);
+    return subnet && subnet == subnet_of_node_address(cluster, open.address);
 }
 
 // A script or a plugin may stop the other program first, or take it over.
@@ -84,36 +102,46 @@ std::string ports_question(const package_config& package) {
 std::string ports_answer(const std::string& question, const std::vector<listener>& here, const unit_family& family_of) {
     constexpr std::size_t bytes_max = 500;  // the answers for several packages share a message
     const port_owner asked(question, family_of);
-    std::set<std::pair<std::uint16_t, ip_address>> ports;
+    std::set<tcp_port> ports;
     for (const auto& item : here)
-        if (item.port.number < first_port_by_chance && asked.has(item))
-            ports.emplace(item.port.number, item.port.address);
+        if (item.port.number < first_port_by_chance && asked.has(item)) ports.insert(item.port);
+    // Each address is followed by its ports.
     std::string text;
-    for (const auto& [number, address] : ports)
-        if (text.size() < bytes_max) text.append(std::to_string(number)).append(" ").append(to_string(address)) += ' ';
+    std::optional<ip_address> address;
+    for (auto port = ports.begin(); port != ports.end() && text.size() < bytes_max; ++port) {
+        if (std::exchange(address, port->address) != port->address) text.append(to_string(port->address)) += ' ';
+        text.append(std::to_string(port->number)) += ' ';
+    }
     return text;
 }
 
 std::vector<tcp_port> ports_in(const std::string& answer) {
     std::vector<tcp_port> ports;
     std::istringstream words(answer);
-    std::uint16_t number = 0;
-    for (std::string text; words >> number >> text;)
-        if (auto address = parse_address(text)) ports.push_back({*address, number});
+    std::optional<ip_address> address;
+    for (std::string word; words >> word;) {
+        std::uint16_t number = 0;
+        if (const auto next = parse_address(word))
+            address = next;
+        else if (address && std::from_chars(word.data(), word.data() + word.size(), number).ec == std::errc())
+            ports.push_back({*address, number});
+    }
     return ports;
 }
 
 std::optional<taken_port> first_taken_port(const configuration& config, const package_config& package,
                                            const std::vector<tcp_port>& needed, const std::vector<listener>& here,
-                                           const std::set<std::string>& begun, const unit_family& family_of) {
+                                           const std::set<std::string>& begun, const unit_ties& ties) {
     for (const auto& item : here) {
         if (std::none_of(needed.begin(), needed.end(),
-                         [&](const auto& port) { return ports_collide(port, item.port); }))
+                         [&](const auto& port) { return ports_collide(config.cluster, port, item.port); }))
             continue;
-        // The package's own unit runs here. That is the alarm stray_part, and a start takes such a unit over.
-        if (port_owner(ports_question(package), family_of).has(item)) continue;
-        const auto head = "it needs TCP port " + std::to_string(item.port.number) + ", and ";
-        const auto* other = package_with(item, config, begun, family_of);
+        // The package's own unit runs here. That is the alarm stray_part, and a start takes such a unit over. Or the
+        // start would stop the other unit.
+        const port_owner own(ports_question(package), ties.family_of);
+        if (own.has(item) || (!item.unit.empty() && own.has_any(ties.conflicts_of(item.unit)))) continue;
+        const auto head = node::needs_port + std::to_string(item.port.number) + ", and ";
+        const auto* other = package_with(item, config, begun, ties.family_of);
         if (other != nullptr && !may_be_kept_apart(config, package, *other))
             return taken_port{head + "package " + other->name +
                                   " has that port there. Let each server listen only on the address of its package",

@@ -15,6 +15,11 @@ namespace mainstay::runtime {
 
 // Returns a unit and the units that start and stop with it.
 using unit_family = std::function<std::set<std::string>(const std::string& unit)>;
+struct unit_ties {
+    unit_family family_of;
+    // Returns the units whose start makes systemd stop this one.
+    std::function<std::vector<std::string>(const std::string& unit)> conflicts_of;
+};
 
 [[nodiscard]] std::string ports_question(const package_config& package);
 [[nodiscard]] std::string ports_answer(const std::string& question, const std::vector<listener>& here,
@@ -30,7 +35,6 @@ struct taken_port {
 [[nodiscard]] std::optional<taken_port> first_taken_port(const configuration& config, const package_config& package,
                                                          const std::vector<tcp_port>& needed,
                                                          const std::vector<listener>& here,
-                                                         const std::set<std::string>& begun,
-                                                         const unit_family& family_of);
+                                                         const std::set<std::string>& begun, const unit_ties& ties);
 
 }  // namespace mainstay::runtime

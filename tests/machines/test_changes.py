@@ -121,6 +121,9 @@ class Changes(MachinesCase):
         self.until("node1", "hactl status", "TCP port 80, and package shop has that port there")
         self.assertIn("web has nowhere to go", self.on("node1", "hactl status", check=False))
         self.refused("node1", "hactl node halt node1")
+        self.on("node2", "systemctl reload mainstay")
+        self.on("node2", "hactl cluster check", check=False)  # the new daemon has looked at its programs after this
+        self.assertNotIn("has what package web needs", self.on("node1", "hactl history"))
         self.on("node1", "hactl package halt shop")
         self.until("node1", "hactl history", "node2 has what package web needs")
         self.on("node2", "systemd-run -u other nginx -c /etc/shop")

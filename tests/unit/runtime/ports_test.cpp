@@ -22,6 +22,10 @@ listener open_port(const char* address, std::uint16_t number, std::string packag
 
 std::set<std::string> with_its_worker(const std::string& unit) { return {unit, "worker-of-" + unit}; }
 
+std::vector<std::string> conflicts_of(const std::string& unit) {
+    return {unit == "sorry.service" ? "nginx.service" : "shutdown.target"};
+}
+
 }  // namespace
 
 TEST_CASE("the kernel lists a port that is open here, until it is closed") {
@@ -54,7 +58,10 @@ TEST_CASE("a node names the ports of a package's processes and units, except tho
                            open_port("0.0.0.0", 40000, "web")};
     CHECK(ports_in(ports_answer("ports:web nginx.service", here, with_its_worker)) ==
           std::vector{here[0].port, here[1].port});
-    CHECK(ports_in("80 nonsense 99999 ::").empty());
+    CHECK(ports_in("80 nonsense :: 99999").empty());
+    std::vector<listener> many;
+    for (std::uint16_t number = 9000; number < 9090; ++number) many.push_back(open_port("0.0.0.0", number, "web"));
+    CHECK(ports_in(ports_answer("ports:web", many, with_its_worker)).size() == many.size());
 }
 
 TEST_CASE("a port counts as taken only if the start would meet its holder") {
@@ -64,7 +71,7 @@ TEST_CASE("a port counts as taken only if the start would meet its holder") {
             cluster::parse_canonical(small::configuration_text() + "package_name shop\npackage_name site\n" + site)
                 .value();
         const auto taken = first_taken_port(config, *find_package(config, "site"), {open_port(needed, 80, "").port},
-                                            {there}, {"shop"}, with_its_worker);
+                                            {there}, {"shop"}, {with_its_worker, conflicts_of});
         return taken ? taken->text : "";
     };
     const auto shop = open_port("10.77.0.101", 80, "shop");
@@ -72,6 +79,9 @@ TEST_CASE("a port counts as taken only if the start would meet its holder") {
     CHECK_THAT(said_of("0.0.0.0", shop), Catch::Contains("port 80, and package shop has"));
     CHECK_THAT(said_of("10.77.0.100", apache), Catch::Contains("apache2.service has"));
     CHECK_THAT(said_of("127.0.0.1", open_port("127.0.0.1", 80, "")), Catch::Contains("a program of uid 33"));
+    CHECK_FALSE(said_of("10.77.0.1", open_port("10.77.0.2", 80, "shop")).empty());
+    CHECK(said_of("10.77.0.1", shop).empty());
+    CHECK(said_of("0.0.0.0", open_port("0.0.0.0", 80, "", "sorry.service")).empty());
     CHECK(said_of("10.77.0.100", shop).empty());
     CHECK(said_of("::", shop).empty());
     CHECK(said_of("0.0.0.0", open_port("0.0.0.0", 81, "shop")).empty());
