@@ -156,9 +156,15 @@ exit_code cluster_join(context& c) {
     c.to.err(text_of(*answer, "notes"));
     if (auto in = come_in(c); !in) return refuse(c, in.error().message);
     // Only now can the machine be asked: it may lack a script, or start a package's server by itself.
-    if (auto now = begin_change(c))
+    if (auto now = begin_change(c)) {
         if (auto checked = ask_daemon(c, "cluster.check", request_of(c, *now)))
             c.to.err(render_problems(member(*checked, "problems"), c.to));
+        const auto& cluster = now->before.cluster;
+        if (cluster.nodes.size() == 3 && cluster.on_quorum_loss == cluster_config::quorum_loss::reset)
+            c.to.err(
+                "note: with three nodes, a node that hears no other one resets itself if it runs packages. Put the "
+                "heartbeat links on two switches, or set on_quorum_loss halt\n");
+    }
     return say_done(c,
                     fmt::format("{} is a node of {}. hactl status shows what the cluster survives", c.around.node,
                                 text_of(*answer, "cluster")),
