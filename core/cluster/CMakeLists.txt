@@ -17,7 +17,6 @@ mainstay_library(cluster
   silent_subnet.cpp
   state.cpp
   staying.cpp
-  subnet_outage.cpp
   tie_preference.cpp
   wrong_settings.cpp
   log/commands.cpp

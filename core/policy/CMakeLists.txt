@@ -19,5 +19,6 @@ mainstay_library(policy
   replaced_links.cpp
   restarts.cpp
   start_in_doubt.cpp
+  subnet_outage.cpp
   LINK mainstay_cluster)
 mainstay_small(mainstay_policy)

@@ -3,10 +3,10 @@
 
 #include "cluster/alarms.hpp"
 #include "cluster/configuration.hpp"
-#include "cluster/subnet_outage.hpp"
 #include "cluster/tie_preference.hpp"
 #include "model/address.hpp"
 #include "policy/forecaster.hpp"
+#include "policy/subnet_outage.hpp"
 
 namespace mainstay::policy {
 
@@ -136,8 +136,8 @@ void forecaster::lose_subnets(node_id node, const std::set<std::string>& subnets
     for (const auto& subnet : subnets) {
         subnets_lost_.emplace(node, subnet);
         if (!state_.has_subnet_grace(node, subnet)) continue;
-        const bool awaits_others = cluster::may_be_out_everywhere(state_, node, subnet);
-        wait = std::max(wait, subnet_grace + (awaits_others ? cluster::reports_differ : duration{0}));
+        const bool awaits_others = may_be_out_everywhere(state_, node, subnet);
+        wait = std::max(wait, subnet_grace + (awaits_others ? reports_differ : duration{0}));
     }
     follow_services();
     if (wait.count() > 0) to(later(wait));

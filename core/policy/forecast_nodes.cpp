@@ -5,7 +5,6 @@
 #include "cluster/fail_fast.hpp"
 #include "cluster/failed_starts.hpp"
 #include "cluster/fence_test.hpp"
-#include "cluster/subnet_outage.hpp"
 #include "cluster/tie_preference.hpp"
 #include "cluster/unfit_node.hpp"
 #include "consensus/voters.hpp"
@@ -13,6 +12,7 @@
 #include "policy/forecaster.hpp"
 #include "policy/nested_mounts.hpp"
 #include "policy/start_in_doubt.hpp"
+#include "policy/subnet_outage.hpp"
 
 namespace mainstay::policy {
 
@@ -97,11 +97,7 @@ bool forecaster::report_lacks() {
         auto missing = state_.lacks(config, item.owner);
         std::erase_if(missing, [](const auto& lack) { return lack.unknown; });  // as in runner::lacks
         auto owner = item.owner;
-        // The faults of a forecast come one after the other, so they are never the outage of a switch.
-        auto is_out = [&](const std::string& subnet) {
-            return !subnets_lost_.contains({owner, subnet}) && cluster::is_subnet_out_everywhere(state_, owner, subnet);
-        };
-        if (cluster::waits_for_its_subnets(state_, config, owner, is_out))
+        if (!awaited_subnets(state_, config).empty() && !has_a_way_out(state_, config))
             std::erase_if(missing, [](const auto& lack) { return lack.what == report::subnet_down; });
         if (missing.empty()) continue;
         if (config.node_fail_fast) {

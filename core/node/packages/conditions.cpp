@@ -8,6 +8,7 @@
 #include "cluster/unfit_node.hpp"
 #include "model/relocatable_addresses.hpp"
 #include "node/requests.hpp"
+#include "node/survey.hpp"
 
 namespace mainstay::node {
 
@@ -80,14 +81,15 @@ void conditions::follow_log(const view& now) {
     for (auto& [subnet, own] : subnets_) own.follow_log(now.state, now.self.id, subnet, now.at);
 }
 
-// A new daemon may not have read the reports of the other nodes yet, or not have looked at its interfaces.
-bool conditions::waits_for_switch(const view& now, const package_config& config) const {
-    return cluster::waits_for_its_subnets(now.state, config, now.self.id, [&](const std::string& subnet) {
-        if (!now.settled()) return true;
+// A new daemon may not have read the reports of the other nodes yet.
+bool conditions::waits_for_subnet(const view& now, const package_config& config) const {
+    const auto down = policy::awaited_subnets(now.state, config);
+    auto is_awaited = [&](const std::string& subnet) {
         const auto own = subnets_.find(subnet);
-        return own == subnets_.end() ? cluster::is_subnet_out_everywhere(now.state, now.self.id, subnet)
-                                     : own->second.is_awaited(now.at);
-    });
+        return own != subnets_.end() && own->second.is_awaited(now.at);
+    };
+    return !down.empty() && (!now.settled() || !policy::has_a_way_out(now.state, config) ||
+                             std::all_of(down.begin(), down.end(), is_awaited));
 }
 
 std::vector<cluster::lacking> conditions::lacking(const view& now, const package_config& config) const {
@@ -99,7 +101,7 @@ std::vector<cluster::lacking> conditions::lacking(const view& now, const package
         return own != subnets_.end() && (own->second.is_up() || own->second.is_in_grace(now.at));
     };
     if (!list.empty() && (std::all_of(config.monitored_subnets.begin(), config.monitored_subnets.end(), is_up) ||
-                          waits_for_switch(now, config)))
+                          waits_for_subnet(now, config)))
         std::erase_if(list, [](const auto& each) { return each.what == cluster::report::subnet_down; });
     return list;
 }
@@ -163,6 +165,8 @@ void conditions::report_of_package(turn& now, const std::string& package, const 
     auto subject = package + ' ' + event + ' ' + now.self.name;
     auto alarm = now.state.alarms.find(subject);
     bool stands = alarm != now.state.alarms.end();
+    if (stands && said.empty() && !strays_.ports_seen && alarm->second.text.find(needs_port) != std::string::npos)
+        return;
     // After a repair the next lack may show. The log may alter a text, so we also compare with what we last sent.
     bool is_outdated = stands && std::string_view(event) == cluster::program_event &&
                        !alarm->second.text.ends_with(said) && lacks_said_[package] != said;
@@ -241,7 +245,7 @@ bool conditions::keeps_loss_back(const view& now, const package_config& config) 
 }
 
 bool conditions::went_with_subnet(const view& now, const package_config& config, const std::string& failure) const {
-    if (waits_for_switch(now, config)) return true;
+    if (waits_for_subnet(now, config)) return true;
     const auto all = monitored_addresses(now, config);
     return std::any_of(all.begin(), all.end(), [&](const auto& item) {
         auto seen = subnets_.find(item.subnet);

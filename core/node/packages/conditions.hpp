@@ -30,14 +30,14 @@ public:
     // A subnet of the package is down, and this node does not report that yet.
     [[nodiscard]] bool keeps_loss_back(const view& now, const package_config& config) const;
     // The package has failed because a restart of the network took one of its addresses along, or while it waited for
-    // a switch.
+    // its subnet.
     [[nodiscard]] bool went_with_subnet(const view& now, const package_config& config,
                                         const std::string& failure) const;
 
     MAINSTAY_FIELDS(subnets_, strays_, event_sources_, lacks_said_, reasons_, batteries_)
 
 private:
-    [[nodiscard]] bool waits_for_switch(const view& now, const package_config& config) const;
+    [[nodiscard]] bool waits_for_subnet(const view& now, const package_config& config) const;
     void report_subnets(turn& now);
     void report_strays(turn& now, const std::map<std::string, runner>& runners);
     void report_of_package(turn& now, const std::string& package, const char* event, const std::string& said);

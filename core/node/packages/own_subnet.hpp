@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/subnet_outage.hpp"
 #include "model/timing.hpp"
+#include "policy/subnet_outage.hpp"
 
 namespace mainstay::node {
 
@@ -23,15 +23,14 @@ public:
     // The subnet is down or was down lately. An address that went with it may be missed only now.
     [[nodiscard]] bool was_down_lately(time_point now) const { return !up_ || now - 4 * subnet_grace < well_from_; }
 
-    // Looks whether the other nodes have lost the subnet too (cluster/subnet_outage.hpp).
+    // The log may show another node with the subnet, although all nodes hang on one switch (policy/subnet_outage.hpp).
     void follow_log(const cluster::state& state, node_id self, const std::string& subnet, time_point now) {
-        const bool was_down = std::exchange(down_in_log_, cluster::is_subnet_down_on(state, self, subnet));
-        if (cluster::is_subnet_out_everywhere(state, self, subnet))
-            awaited_until_ = never;
-        else if (awaited_until_ == never)
-            awaited_until_ = now + cluster::ports_return_within;
-        else if (down_in_log_ && !was_down && cluster::may_be_out_everywhere(state, self, subnet))
-            awaited_until_ = std::max(awaited_until_, now + cluster::reports_differ);
+        const bool was_down = std::exchange(down_in_log_, policy::is_subnet_down_on(state, self, subnet));
+        const bool had_others = std::exchange(has_others_, policy::has_another_node_the_subnet(state, self, subnet));
+        if (has_others_ && !had_others && was_down_lately(now))
+            awaited_until_ = now + policy::ports_return_within;
+        else if (down_in_log_ && !was_down && policy::may_be_out_everywhere(state, self, subnet))
+            awaited_until_ = std::max(awaited_until_, now + policy::reports_differ);
     }
     [[nodiscard]] bool is_awaited(time_point now) const { return now < awaited_until_; }
 
@@ -39,13 +38,14 @@ public:
         return std::min(is_in_grace(now) ? grace_end_ : never, is_awaited(now) ? awaited_until_ : never);
     }
 
-    MAINSTAY_FIELDS(up_, well_from_, grace_end_, down_in_log_, awaited_until_)
+    MAINSTAY_FIELDS(up_, well_from_, grace_end_, down_in_log_, has_others_, awaited_until_)
 
 private:
     bool up_ = true;
     time_point well_from_ = time_point::min();
     time_point grace_end_ = time_point::min();
     bool down_in_log_ = false;
+    bool has_others_ = true;
     time_point awaited_until_ = time_point::min();  // running packages stay so long
 };
 

@@ -10,9 +10,9 @@
 #include "cluster/silent_subnet.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/stray_words.hpp"
-#include "cluster/subnet_outage.hpp"
 #include "cluster/unfit_node.hpp"
 #include "cluster/wrong_settings.hpp"
+#include "policy/subnet_outage.hpp"
 #include "runtime/admin/standing.hpp"
 #include "runtime/admin/status_hints.hpp"
 
@@ -154,7 +154,7 @@ private:
                 is_fault_of_other = is_fault_of_other || (is_other && has_subnet_down(config, id));
                 if (link.empty()) link = cluster::silent_link_of(state_, config, id);
             }
-            if (link.empty() || is_fault_of_other) continue;
+            if (link.empty() || is_fault_of_other || has_subnet_down(config, item->second.owner)) continue;
             alarms.push_back(
                 {{"severity", "warning"},
                  {"since", nullptr},
@@ -165,24 +165,19 @@ private:
     }
 
     void add_packages_without_subnet(json& alarms) const {
-        std::map<std::string, std::string> names;  // by subnet
-        for (const auto& config : state_.config.packages) {
-            const auto item = state_.packages.find(config.name);
-            if (item == state_.packages.end() || !is_fresh()) continue;
-            std::string lost;
-            if (cluster::waits_for_its_subnets(state_, config, item->second.owner, [&lost](const std::string& subnet) {
-                    lost = subnet;
-                    return true;
-                }))
-                names[lost].append(names[lost].empty() ? "" : ", ").append(config.name);
-        }
-        for (const auto& [subnet, packages] : names)
-            alarms.push_back(
-                {{"severity", "critical"},
-                 {"since", nullptr},
-                 {"text", fmt::format("clients can't reach {}, because subnet {} is down. While no other node has that "
-                                      "subnet, a package stays where it runs: look at the switch",
-                                      packages, subnet)}});
+        if (!is_fresh()) return;
+        std::map<std::string, std::string> names;  // by subnet and node
+        for (const auto& config : state_.config.packages)
+            for (const auto& subnet : policy::awaited_subnets(state_, config)) {
+                auto& list = names[subnet + " is down on " + state_.node_name(state_.packages.at(config.name).owner)];
+                list.append(list.empty() ? "" : ", ").append(config.name);
+            }
+        for (const auto& [loss, packages] : names)
+            alarms.push_back({{"severity", "critical"},
+                              {"since", nullptr},
+                              {"text", fmt::format("clients can't reach {}, because subnet {}. A package stays there "
+                                                   "until another node can take it: look at the cables and the switch",
+                                                   packages, loss)}});
     }
 
     void add_stall(json& alarms) const {
