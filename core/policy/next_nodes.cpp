@@ -176,6 +176,11 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
     if (auto wait = node && node != owner ? against_unready_need(state, move.package, node) : ""; !wait.empty())
         return "package " + move.package + " stays: " + wait +
                ". Try again when it does, or halt the package and start it there";
+    if (auto link = move.node.empty() ? link_against_move(state, move.package, owner, node) : ""; !link.empty())
+        return fmt::format(
+            "package {0} would go to {1}, where link {2} in the network of its clients is down. To try it all the "
+            "same: hactl package move {0} {1}",
+            move.package, state.node_name(node), link);
     auto lack = cluster::why_unfit(state, move.package, node);
     if (node == owner || lack.empty()) return {};
     return lack + ". The node looks again every 5 s. To try it all the same: hactl package halt " + move.package +
