@@ -73,6 +73,8 @@ policy::standing standing_of(const node& core, time_point now, wall_time wall) {
             out.voters.insert(item.node);
             if (!has_store(state, item)) out.without_store.insert(item.node);
         }
+        if (core.log().active().size() > 1)
+            for (const auto& item : core.log().active().front().set.voters) out.former_voters.insert(item.node);
         out.tie = set.kind == consensus::tie_break::proof        ? cluster_config::tie::proof
                   : set.kind == consensus::tie_break::arbitrator ? cluster_config::tie::arbitrator
                                                                  : cluster_config::tie::none;

@@ -17,9 +17,10 @@ namespace mainstay::policy {
 struct standing {
     node_id self;
     wall_time at;
-    std::set<node_id> present;                            // this node, and the nodes that it hears now
-    std::set<node_id> voters;                             // of the newest set
-    std::set<node_id> without_store;                      // voters that no longer have the store that votes (R7)
+    std::set<node_id> present;        // this node, and the nodes that it hears now
+    std::set<node_id> voters;         // of the newest set
+    std::set<node_id> former_voters;  // of the set before it, until the newest one is committed (R2)
+    std::set<node_id> without_store;  // voters that no longer have the store that votes (R7)
     cluster_config::tie tie = cluster_config::tie::none;  // never automatic
     std::string arbitrator;  // the arbitrator whose store the newest set names (R4a); empty = not known here
     // The newest set names no arbitrator, because none has answered since it was made.

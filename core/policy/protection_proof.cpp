@@ -170,6 +170,10 @@ std::string examiner::why_no_quorum(const std::set<node_id>& left) const {
         auto name = state_.node_name(voter);
         fenceable = fenceable || (!left.contains(voter) && !state_.is_detached(voter) && can_switch_off(name, askers));
     }
+    const auto& former = now_.former_voters;
+    if (2 * std::count_if(former.begin(), former.end(), [&left](node_id id) { return left.contains(id); }) <
+        std::ssize(former))
+        return "the change of the voters is not confirmed yet";
     auto all = now_.voters.size();
     if (2 * here > all) return {};
     bool broken = (now_.tie == cluster_config::tie::proof && fenceable) ||

@@ -18,8 +18,8 @@ public:
 
     // One command, fault or repair.
     void step(dice random);
-    // Waits until the log has been silent for so long.
-    void come_to_rest(int quiet_seconds = 8);
+    // Waits until the log has been silent for so long. The default outlasts a package's wait for its switch port.
+    void come_to_rest(int quiet_seconds = 12);
 
 private:
     using places = std::map<std::string, std::string>;  // the machine of each package; empty = none

@@ -10,7 +10,8 @@ TEST_CASE("the drills that have once shown an untrue word") {
                                         7000786,  // a node with a lost subnet asked the arbitrator after its lease
                                         8800000622,   // the forecast gave a tie to a node that had lost a subnet before
                                         8800000781,   // NEXT left out a failback that the loss releases
-                                        8800001454);  // the forecast left a starting package on its dead node
+                                        8800001454,   // the forecast left a starting package on its dead node
+                                        9900000332);  // Protection: counted on a vote that was not committed yet
     CAPTURE(seed);
     CHECK(mainstay::sim::run({.seed = seed, .drills = true}).violation == "");
 }
