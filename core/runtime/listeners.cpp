@@ -53,7 +53,7 @@ holders_by_group holders_here() {
     std::filesystem::path own = is_hybrid ? "/sys/fs/cgroup/unified" : "/sys/fs/cgroup";
     own += line.substr(line.find("::") + 2);
     add_holders(own, all);
-    if (own.parent_path().filename() == "system.slice") add_holders(own.parent_path(), all);
+    if (own.parent_path().filename() == "system.slice") add_holders(own.parent_path().parent_path(), all);
     return all;
 }
 

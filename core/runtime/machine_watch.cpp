@@ -289,7 +289,7 @@ void machine_watch::tell(node::strays_seen now) {
     now.missing.merge(servers_.unloadable());
     now.missing.merge(ports_.taken());
     now.programs_seen = programs_seen_;
-    now.ports_seen = ports_.has_seen_all();
+    now.ports_seen = ports_.has_looked();
     now.unlocked = around_.unlocked();
     if (now == told_) return;
     told_ = now;

@@ -10,19 +10,31 @@
 
 namespace mainstay::runtime {
 
+namespace {
+
+// What a former daemon has found. It holds until the package's node has answered this one.
+std::string words_of_alarm(const cluster::state& state, const std::string& package, const std::string& own_node) {
+    const auto alarm = state.alarms.find(package + ' ' + cluster::program_event + ' ' + own_node);
+    const auto begin = alarm == state.alarms.end() ? std::string::npos : alarm->second.text.find(node::needs_port);
+    return begin == std::string::npos ? "" : alarm->second.text.substr(begin);
+}
+
+}  // namespace
+
 port_watch::port_watch(boost::asio::io_context& loop, std::string own_node, edge around)
     : own_node_(std::move(own_node)), around_(std::move(around)), reader_(loop) {}
 
 void port_watch::look(const cluster::state& state, const std::set<std::string>& begun) {
     ask_owners(state, begun);
     std::map<std::string, std::vector<tcp_port>> needed;
-    bool knows_all = true;
+    auto found = std::make_shared<std::map<std::string, taken_port>>();
     for (const auto& [name, item] : elsewhere_) {
         if (!item.ports.empty()) needed[name] = item.ports;
-        knows_all = knows_all && (item.is_known || state.packages.at(name).phase != cluster::package_phase::running);
+        const bool is_awaited = !item.is_known && state.packages.at(name).active();
+        if (auto said = is_awaited ? words_of_alarm(state, name, own_node_) : ""; !said.empty())
+            (*found)[name].text = std::move(said);
     }
-    if (reads_ || (needed.empty() && taken_.empty() && has_seen_all_)) return;
-    auto found = std::make_shared<std::map<std::string, taken_port>>();
+    if (reads_ || (needed.empty() && taken_.empty() && has_looked_)) return;
     auto read = [found, needed = std::move(needed), config = state.config, begun] {
         const auto here = listeners_here();
         units::timely_systemd systemd;
@@ -33,29 +45,33 @@ void port_watch::look(const cluster::state& state, const std::set<std::string>& 
             if (auto port = first_taken_port(config, *find_package(config, name), ports, here, begun, ties))
                 found->emplace(name, std::move(*port));
     };
-    reads_ = reader_.run(std::move(read), [this, found, knows_all] {
+    reads_ = reader_.run(std::move(read), [this, found] {
         reads_ = false;
-        has_seen_all_ = has_seen_all_ || knows_all;
+        has_looked_ = true;
         taken_ = std::move(*found);
         around_.changed();
     });
 }
 
-// A package that is down is forgotten, because its server may get other ports before its next start.
+// A package that is down keeps the ports that it had last.
 void port_watch::ask_owners(const cluster::state& state, const std::set<std::string>& begun) {
     constexpr int longest_pause = 12;
     auto former = std::exchange(elsewhere_, {});
     questions due;
     for (const auto& package : state.config.packages) {
         const auto now = state.packages.find(package.name);  // a multi-node package is not found
-        if (now == state.packages.end() || !now->second.active() || begun.contains(package.name) ||
-            !package.may_run_on(own_node_))
-            continue;
+        if (now == state.packages.end() || !package.may_run_on(own_node_)) continue;
+        const bool runs = now->second.phase == cluster::package_phase::running;
+        if (runs && begun.contains(package.name)) continue;
         auto& item = elsewhere_[package.name] = std::move(former[package.name]);
-        if (item.generation != now->second.generation) item = {std::move(item.ports), now->second.generation};
-        if (now->second.phase != cluster::package_phase::running || --item.looks_left > 0) continue;
+        if (item.generation != now->second.generation)
+            item = {std::move(item.ports), now->second.generation, item.is_known};
+        if (!runs || --item.looks_left > 0) continue;
         item.looks_left = std::exchange(item.pause, std::min(2 * item.pause, longest_pause));
-        due[state.node_name(now->second.owner)].push_back(ports_question(package));
+        const auto& owner = state.nodes.at(now->second.owner);
+        auto& daemon = daemons_[owner.name];
+        if (daemon.boot != owner.boot) daemon = {owner.boot};
+        if (daemon.knows_question) due[owner.name].push_back(ports_question(package));
     }
     if (!due.empty()) around_.ask(due, [this](const program_looks& answers) { take(answers); });
 }
@@ -64,6 +80,7 @@ void port_watch::ask_owners(const cluster::state& state, const std::set<std::str
 void port_watch::take(const program_looks& answers) {
     for (const auto& [node, look] : answers)
         for (const auto& [question, seen] : look.seen) {
+            if (seen.what == program_seen::kind::missing) daemons_[node].knows_question = false;
             const auto name = question.substr(0, question.find(' ')).substr(node::ports_prefix.size());
             const auto item = elsewhere_.find(name);
             if (item == elsewhere_.end()) continue;

@@ -33,8 +33,7 @@ public:
     bool halted(const std::string& package);
     // By package: why it could not start here.
     [[nodiscard]] std::map<std::string, std::string> taken() const;
-    // False until each package that runs elsewhere has been looked at once.
-    [[nodiscard]] bool has_seen_all() const { return has_seen_all_; }
+    [[nodiscard]] bool has_looked() const { return has_looked_; }
 
 private:
     // A server may open its ports late, so a new generation is asked often, and then less and less.
@@ -45,6 +44,11 @@ private:
         int looks_left = 0;
         int pause = 1;  // in looks
     };
+    // A former build takes each question for a check of the configuration, and asks its fencing devices.
+    struct other_daemon {
+        boot_id boot;
+        bool knows_question = true;
+    };
     void ask_owners(const cluster::state& state, const std::set<std::string>& begun);
     void take(const program_looks& answers);
 
@@ -52,9 +56,10 @@ private:
     edge around_;
     beside reader_;
     bool reads_ = false;
-    bool has_seen_all_ = false;
-    std::map<std::string, package_ports> elsewhere_;  // the packages that run on other nodes and may come here
+    bool has_looked_ = false;
+    std::map<std::string, package_ports> elsewhere_;  // the packages that may come here
     std::map<std::string, taken_port> taken_;
+    std::map<std::string, other_daemon> daemons_;  // by node
 };
 
 }  // namespace mainstay::runtime

@@ -14,8 +14,8 @@ namespace mainstay::runtime {
 
 namespace {
 
-// From here on Linux chooses ports by chance. A server that has got one of them would get another one next time.
-constexpr std::uint16_t first_port_by_chance = 32768;
+// From here on Linux chooses ports at random. A server that has got one of them would get another one next time.
+constexpr std::uint16_t first_random_port = 32768;
 
 // The listeners that a question is about.
 class port_owner {
@@ -104,7 +104,7 @@ std::string ports_answer(const std::string& question, const std::vector<listener
     const port_owner asked(question, family_of);
     std::set<tcp_port> ports;
     for (const auto& item : here)
-        if (item.port.number < first_port_by_chance && asked.has(item)) ports.insert(item.port);
+        if (item.port.number < first_random_port && asked.has(item)) ports.insert(item.port);
     // Each address is followed by its ports.
     std::string text;
     std::optional<ip_address> address;

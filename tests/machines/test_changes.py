@@ -122,7 +122,7 @@ class Changes(MachinesCase):
         self.assertIn("web has nowhere to go", self.on("node1", "hactl status", check=False))
         self.refused("node1", "hactl node halt node1")
         self.on("node2", "systemctl reload mainstay")
-        self.on("node2", "hactl cluster check", check=False)  # the new daemon has looked at its programs after this
+        self.until("node2", "hactl cluster check && echo checked", "checked")  # the new daemon has seen its programs
         self.assertNotIn("has what package web needs", self.on("node1", "hactl history"))
         self.on("node1", "hactl package halt shop")
         self.until("node1", "hactl history", "node2 has what package web needs")

@@ -25,7 +25,7 @@ TEST_CASE("an address that the machine has is no package's, unless it is at work
     CHECK(stray_parts(config, {}, host_addresses(), {}).empty());
 }
 
-TEST_CASE("a standby misses the source of a bind mount, and sees another file system on its mount point") {
+TEST_CASE("a standby notices a missing source of a bind mount, and another file system on its mount point") {
     configuration config;
     auto& package = config.packages.emplace_back();
     package.name = "web";
