@@ -136,8 +136,14 @@ void forecaster::lose_subnets(node_id node, const std::set<std::string>& subnets
     for (const auto& subnet : subnets) {
         subnets_lost_.emplace(node, subnet);
         if (!state_.has_subnet_grace(node, subnet)) continue;
-        const bool awaits_others = may_be_out_everywhere(state_, node, subnet);
-        wait = std::max(wait, subnet_grace + (awaits_others ? reports_differ : duration{0}));
+        wait = std::max(wait, subnet_grace);
+        for (const auto& package : state_.config.packages)
+            for (const auto& address : package.addresses)
+                if (const auto item = state_.packages.find(package.name);
+                    address.subnet == subnet && item != state_.packages.end() && item->second.active() &&
+                    item->second.owner == node)
+                    wait =
+                        std::max(wait, subnet_grace + wait_before_halt(state_, package, subnet).value_or(duration{0}));
     }
     follow_services();
     if (wait.count() > 0) to(later(wait));

@@ -97,7 +97,8 @@ bool forecaster::report_lacks() {
         auto missing = state_.lacks(config, item.owner);
         std::erase_if(missing, [](const auto& lack) { return lack.unknown; });  // as in runner::lacks
         auto owner = item.owner;
-        if (!awaited_subnets(state_, config).empty() && !has_a_way_out(state_, config))
+        if (const auto down = awaited_subnets(state_, config);
+            !down.empty() && !wait_before_halt(state_, config, down.front()))
             std::erase_if(missing, [](const auto& lack) { return lack.what == report::subnet_down; });
         if (missing.empty()) continue;
         if (config.node_fail_fast) {
@@ -117,6 +118,8 @@ void forecaster::tell_doubts(const std::string& name, node_id node) {
         warn("package " + name + ' ' + doubt->second + ": this start may fail, here and on each other node");
     if (cluster::has_failed_start(state_, name, node))
         warn("last start of " + there + " has failed: this one may fail too");
+    if (auto link = link_against_move(state_, name, before_[name], node); !link.empty())
+        warn("clients of " + there + " may not reach it, because link " + link + " in their network is down there");
     if (!copy_of_service_on(state_, name, node).empty())
         warn("start of " + there + " makes a second copy of a service that runs there outside of the cluster");
     if (may_find_mount_point_busy(state_, name, node) && !cluster::is_unfit(state_, name, node))

@@ -102,8 +102,8 @@ private:
 
     [[nodiscard]] bool alive(node_id node) const;
     [[nodiscard]] bool serves(const cluster::package_state& item) const;
-    // The package's node is lost. The log still has the package there, but it serves no client.
     [[nodiscard]] bool runs_its_packages(node_id node) const;
+    // The package's node is lost. The log still has the package there, but it serves no client.
     [[nodiscard]] bool is_lost(const cluster::package_state& item) const;
     void says(const std::string& name, cluster::report what, std::string detail);
 

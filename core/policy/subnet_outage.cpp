@@ -2,45 +2,20 @@
 
 #include <algorithm>
 
+#include "cluster/unfit_node.hpp"
 #include "policy/decide.hpp"
 
 namespace mainstay::policy {
 
 namespace {
 
-const cluster::subnet_status* subnet_on(const cluster::state& state, node_id node, const std::string& subnet) {
+bool is_subnet_down_on(const cluster::state& state, node_id node, const std::string& subnet) {
     const auto all = state.subnets.find(node);
-    const auto host = state.nodes.find(node);
-    if (all == state.subnets.end() || host == state.nodes.end() || host->second.status != cluster::node_status::up)
-        return nullptr;
-    const auto found = all->second.find(subnet);
-    return found == all->second.end() ? nullptr : &found->second;
-}
-
-std::vector<node_id> others_with_subnet(const cluster::state& state, node_id node, const std::string& subnet) {
-    std::vector<node_id> others;
-    for (const auto& [id, other] : state.nodes)
-        if (const auto* seen = subnet_on(state, id, subnet); id != node && seen != nullptr && seen->up)
-            others.push_back(id);
-    return others;
+    return all != state.subnets.end() && all->second.contains(subnet) && !all->second.at(subnet).up &&
+           state.nodes.at(node).status == cluster::node_status::up;
 }
 
 }  // namespace
-
-bool is_subnet_down_on(const cluster::state& state, node_id node, const std::string& subnet) {
-    const auto* seen = subnet_on(state, node, subnet);
-    return seen != nullptr && !seen->up;
-}
-
-bool has_another_node_the_subnet(const cluster::state& state, node_id node, const std::string& subnet) {
-    return !others_with_subnet(state, node, subnet).empty();
-}
-
-bool may_be_out_everywhere(const cluster::state& state, node_id node, const std::string& subnet) {
-    const auto others = others_with_subnet(state, node, subnet);
-    return !others.empty() &&
-           std::all_of(others.begin(), others.end(), [&](node_id id) { return state.has_subnet_grace(id, subnet); });
-}
 
 std::vector<std::string> awaited_subnets(const cluster::state& state, const package_config& package) {
     const auto item = state.packages.find(package.name);
@@ -58,12 +33,22 @@ std::vector<std::string> awaited_subnets(const cluster::state& state, const pack
     return down;
 }
 
-bool has_a_way_out(const cluster::state& state, const package_config& package) {
+std::optional<duration> wait_before_halt(const cluster::state& state, const package_config& package,
+                                         const std::string& subnet) {
+    // A node that runs packages reports the loss late, like the package's own node. If both have lost the subnet
+    // together, their reports come within this time.
+    constexpr duration reports_differ{500'000};
     const auto& item = state.packages.at(package.name);
-    return item.switching && std::any_of(state.nodes.begin(), state.nodes.end(), [&](const auto& node) {
-               return node.first != item.owner && package.may_run_on(node.second.name) &&
-                      judge(state, package, item, node.first).eligible;
-           });
+    std::optional<duration> shortest;
+    for (const auto& [id, node] : state.nodes) {
+        if (!item.switching || id == item.owner || !package.may_run_on(node.name) ||
+            !judge(state, package, item, id).eligible)
+            continue;
+        auto wait = state.has_subnet_grace(id, subnet) ? reports_differ : duration{0};
+        if (cluster::is_unfit(state, package.name, id)) wait = ports_return_within;
+        shortest = std::min(shortest.value_or(wait), wait);
+    }
+    return shortest;
 }
 
 }  // namespace mainstay::policy

@@ -116,11 +116,15 @@ class OneChange(MainstayCase):
         self.assertIn("lone runs without", self.hactl("node1", "edit", "lone", "--yes", code=1, variables=[editor]))
         self.lab.write("node1", "/var/stops", '#!/bin/sh\ntest $1 != stop || cat /var/go\n', 0o755)
         self.lab.run("node1", "mkfifo", "/var/go")
-        for edit in ("s/fails/stops/", "/stops/d"):
-            self.hactl("node1", "edit", "lone", "--yes", variables=[f"EDITOR=sed -i {edit}"])
+        self.hactl("node1", "edit", "lone", "--yes", variables=["EDITOR=sed -i s/fails/stops/"])
+        removal = self.lab.spawn("node1", "env", "EDITOR=sed -i /stops/d", program("hactl"), "edit", "lone", "--yes")
+        self.addCleanup(self.lab.end, removal)
+        self.lab.wait_process("node1", "cat", "/var/go")
         self.lab.write("node1", "/var/heir.conf", "package_name heir\nnode_name node1\nexternal_script /var/stops\n")
         self.assertIn("may still be there", self.hactl("node1", "package", "add", "/var/heir.conf", code=1))
+        self.assertIsNone(removal.poll())
         self.lab.run("node1", "sh", "-c", "echo >/var/go")
+        self.assertEqual(removal.wait(60), 0)
         self.hactl("node1", "package", "halt", "lone")
         self.hactl("node1", "package", "remove", "lone")
 

@@ -77,19 +77,22 @@ void conditions::report(turn& now, const std::map<std::string, runner>& runners)
     report_strays(now, runners);
 }
 
-void conditions::follow_log(const view& now) {
-    for (auto& [subnet, own] : subnets_) own.follow_log(now.state, now.self.id, subnet, now.at);
+void conditions::follow_log(const view& now, const std::map<std::string, runner>& runners) {
+    std::erase_if(waits_, [&runners](const auto& item) { return !runners.contains(item.first); });
+    if (!now.settled()) return;
+    for (const auto& [name, item] : runners) {
+        if (const auto down = policy::awaited_subnets(now.state, item.config()); !down.empty())
+            waits_[name].lacks(policy::wait_before_halt(now.state, item.config(), down.front()), now.at);
+        else if (const auto known = waits_.find(name); known != waits_.end())
+            known->second.has_subnet(now.at);
+    }
 }
 
 // A new daemon may not have read the reports of the other nodes yet.
 bool conditions::waits_for_subnet(const view& now, const package_config& config) const {
-    const auto down = policy::awaited_subnets(now.state, config);
-    auto is_awaited = [&](const std::string& subnet) {
-        const auto own = subnets_.find(subnet);
-        return own != subnets_.end() && own->second.is_awaited(now.at);
-    };
-    return !down.empty() && (!now.settled() || !policy::has_a_way_out(now.state, config) ||
-                             std::all_of(down.begin(), down.end(), is_awaited));
+    const auto wait = waits_.find(config.name);
+    return (!now.settled() || (wait != waits_.end() && wait->second.goes_on(now.at))) &&
+           !policy::awaited_subnets(now.state, config).empty();
 }
 
 std::vector<cluster::lacking> conditions::lacking(const view& now, const package_config& config) const {
@@ -116,6 +119,7 @@ std::set<std::string> conditions::subnets_down() const {
 time_point conditions::deadline(time_point at) const {
     auto due = never;
     for (const auto& [subnet, own] : subnets_) due = std::min(due, own.deadline(at));
+    for (const auto& [package, wait] : waits_) due = std::min(due, wait.deadline(at));
     return due;
 }
 
@@ -245,7 +249,7 @@ bool conditions::keeps_loss_back(const view& now, const package_config& config) 
 }
 
 bool conditions::went_with_subnet(const view& now, const package_config& config, const std::string& failure) const {
-    if (waits_for_subnet(now, config)) return true;
+    if (has_subnet_down(now, config)) return true;
     const auto all = monitored_addresses(now, config);
     return std::any_of(all.begin(), all.end(), [&](const auto& item) {
         auto seen = subnets_.find(item.subnet);

@@ -7,6 +7,7 @@
 
 #include "node/packages/own_subnet.hpp"
 #include "node/packages/runner.hpp"
+#include "node/packages/subnet_wait.hpp"
 #include "node/rewording.hpp"
 #include "node/turn.hpp"
 
@@ -20,7 +21,7 @@ public:
     void seen(const view& now, const plugin_event& item);
     void report(turn& now, const std::map<std::string, runner>& runners);
     // Call it before lacking(), whenever the state may have changed.
-    void follow_log(const view& now);
+    void follow_log(const view& now, const std::map<std::string, runner>& runners);
     // What the package lacks on this node.
     [[nodiscard]] std::vector<cluster::lacking> lacking(const view& now, const package_config& config) const;
     [[nodiscard]] std::set<std::string> subnets_down() const;
@@ -29,12 +30,12 @@ public:
     [[nodiscard]] bool has_subnet_down(const view& now, const package_config& config) const;
     // A subnet of the package is down, and this node does not report that yet.
     [[nodiscard]] bool keeps_loss_back(const view& now, const package_config& config) const;
-    // The package has failed because a restart of the network took one of its addresses along, or while it waited for
-    // its subnet.
+    // The package has failed while the subnet of an address was down, or a restart of the network took that address
+    // along.
     [[nodiscard]] bool went_with_subnet(const view& now, const package_config& config,
                                         const std::string& failure) const;
 
-    MAINSTAY_FIELDS(subnets_, strays_, event_sources_, lacks_said_, reasons_, batteries_)
+    MAINSTAY_FIELDS(subnets_, waits_, strays_, event_sources_, lacks_said_, reasons_, batteries_)
 
 private:
     [[nodiscard]] bool waits_for_subnet(const view& now, const package_config& config) const;
@@ -45,6 +46,7 @@ private:
     void repeat_batteries(turn& now);
 
     std::map<std::string, own_subnet> subnets_;
+    std::map<std::string, subnet_wait> waits_;  // by package
     strays_seen strays_{.complete = false};
     std::map<std::string, std::string> lacks_said_;  // by package: our last words for the alarm program_missing
     rewording reasons_;

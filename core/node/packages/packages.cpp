@@ -513,7 +513,7 @@ void packages::runner_says(turn& now, const std::string& name, runner& item) {
         if (what == report::halted && is_over(name, item.generation())) what = report::lease_ended;
         // The address failed because its network is down here. This node may run the package again when that is back.
         if (what == report::start_exit_2 && conditions_.has_subnet_down(now, item.config())) what = report::halted;
-        // A restart of the network takes the addresses along. That is no reason to avoid this node.
+        // An outage of the network ends services, and takes addresses along. That is no reason to avoid this node.
         if (what == report::service_failed && conditions_.went_with_subnet(now, item.config(), news.detail))
             what = report::subnet_down;
         auto& record = now.disk.record().packages[name];
@@ -606,7 +606,7 @@ void packages::halt_all(turn& now) {
 }
 
 void packages::tell_conditions(turn& now) {
-    conditions_.follow_log(now);
+    conditions_.follow_log(now, runners_);
     for (auto& [name, item] : runners_) {
         auto found = now.state.packages.find(name);
         if (found == now.state.packages.end()) continue;

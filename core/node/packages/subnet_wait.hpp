@@ -1,0 +1,39 @@
+// For how long a package stays on this node without the subnet of its address (policy/subnet_outage.hpp).
+#pragma once
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "policy/subnet_outage.hpp"
+
+namespace mainstay::node {
+
+class subnet_wait {
+public:
+    // The package lacks its subnet. `wait` is from policy::wait_before_halt().
+    void lacks(std::optional<duration> wait, time_point now) {
+        const bool is_new = !std::exchange(lacks_, true);
+        if (!wait)
+            until_ = never;
+        else if (until_ == never)
+            until_ = now + policy::ports_return_within;
+        else if (is_new)
+            until_ = std::max(until_, now + *wait);
+    }
+    // The time goes on, because a port that has just come back may go once more.
+    void has_subnet(time_point now) {
+        lacks_ = false;
+        if (until_ == never) until_ = now + policy::ports_return_within;
+    }
+    [[nodiscard]] bool goes_on(time_point now) const { return now < until_; }
+    [[nodiscard]] time_point deadline(time_point now) const { return goes_on(now) ? until_ : never; }
+
+    MAINSTAY_FIELDS(lacks_, until_)
+
+private:
+    bool lacks_ = false;
+    time_point until_ = time_point::min();
+};
+
+}  // namespace mainstay::node
