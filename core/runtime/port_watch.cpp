@@ -29,9 +29,10 @@ void port_watch::look(const cluster::state& state, const std::set<std::string>& 
     std::map<std::string, std::vector<tcp_port>> needed;
     auto found = std::make_shared<std::map<std::string, taken_port>>();
     for (const auto& [name, item] : elsewhere_) {
-        if (!item.ports.empty()) needed[name] = item.ports;
-        const bool is_awaited = !item.is_known && state.packages.at(name).active();
-        if (auto said = is_awaited ? words_of_alarm(state, name, own_node_) : ""; !said.empty())
+        // A package may be halted on purpose, so that another one can have its port. That raises no new alarm.
+        const bool is_active = state.packages.at(name).active();
+        if (!item.ports.empty() && (is_active || taken_.contains(name))) needed[name] = item.ports;
+        if (auto said = is_active && !item.is_known ? words_of_alarm(state, name, own_node_) : ""; !said.empty())
             (*found)[name].text = std::move(said);
     }
     if (reads_ || (needed.empty() && taken_.empty() && has_looked_)) return;
