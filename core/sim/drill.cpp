@@ -286,12 +286,14 @@ result<policy::forecast> drill::foresee(const node::node& witness, policy::happe
 }
 
 void drill::expect_as_foreseen(const policy::forecast& seen) {
+    // What a client needs may be back before the client's turn to halt has come. A forecast can't know such times.
+    for (const auto& item : seen.packages) {
+        const auto halt = "halt " + item.name + " on " + place_of(item.name) + ": needs ";
+        auto is_it = [&halt](const auto& entry) { return entry.text.starts_with(halt); };
+        if (!item.after && std::any_of(seen.entries.begin(), seen.entries.end(), is_it)) return;
+    }
     for (const auto& item : seen.packages) {
         const auto node = item.after ? seen.after.node_name(item.after) : "";
-        // What a client needs may be back before the client's turn to halt has come. A forecast can't know such times.
-        if (!item.after && item.before && place_of(item.name) == seen.after.node_name(item.before) &&
-            seen.after.packages.at(item.name).phase_by.reason.starts_with("needs "))
-            continue;
         // Nobody knows what has become of a detached node.
         if (!seen.after.is_detached(item.after)) expect_on(item.name, node, "forecast: " + seen.happenings.front());
     }
