@@ -75,7 +75,6 @@ class BackToBack(QuorumCase):
     nodes = 2
 
     def test_pulled_cables_leave_exactly_one(self):
-        before = self.prober.answered_by()
         boots = {n: self.boots(n) for n in self.lab.names}
         for name in self.lab.names:
             self.lab.cut(name, carrier=True)
@@ -87,8 +86,10 @@ class BackToBack(QuorumCase):
         # The one whose end is pulled first may still have handed the package on.
         self.assertEqual(sorted(self.boots(n) - boots[n] for n in self.lab.names), [0, 1])
         left = next(n for n in self.lab.names if self.boots(n) == boots[n])
-        # Without a cable there were no clients either: the package has waited for its subnet on the node that was left.
-        self.lab.wait("the client is answered again", lambda: self.prober.answered_by()[1] > before[1])
+        # If the package ran on the node that was left, it has stayed: no other node could start it.
+        # So the test waits for new answers, not for a new start.
+        self.lab.wait_running("web", left)
+        self.prober.wait_served(20)
         self.assertEqual(self.prober.answered_by()[0], left)
         self.check_safety()
 
