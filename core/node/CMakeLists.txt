@@ -30,6 +30,7 @@ mainstay_library(node
   lead/notices.cpp
   lead/on_its_way.cpp
   lead/second_chance.cpp
+  packages/active_twice.cpp
   packages/conditions.cpp
   packages/exit_text.cpp
   packages/health.cpp

@@ -5,6 +5,7 @@
 #include "base/mutation.hpp"
 #include "cluster/configuration.hpp"
 #include "node/node.hpp"
+#include "node/packages/active_twice.hpp"
 #include "node/peers/fork.hpp"
 #include "node/survey.hpp"
 
@@ -61,7 +62,7 @@ void node::take(turn& now, const input& item) {
                                 "this machine stood still for about " +
                                     std::to_string(paused.pause.count() / 1'000'000) +
                                     " s, or its hardware clock was set: what it was told before counts no more");
-                       packages_.woke_up(now, paused.pause);
+                       note_pause(now, packages_.runners(), paused.pause);
                        if (!mutated(mutation::sleep_unnoticed))
                            lease_.dates().stood_still(now.at, paused.pause, now.times.member_timeout);
                    },

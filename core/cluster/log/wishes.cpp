@@ -213,7 +213,6 @@ void forgive(state& current, const std::string& name, package_state& item) {
     item.failed = false;
     item.failovers.clear();
     current.alarms.erase(subject_of(alarm_kind::failover_limit, name));
-    current.alarms.erase(subject_of(alarm_kind::active_twice, name));
 }
 
 void drop_wish(package_state& item) {
@@ -544,6 +543,7 @@ void apply(fold& at, const package_switching& body) {
         if (body.enabled) forgive(at.state, name, item);
         const bool by_stop = is_shutdown(at.entry.actor);
         if (by_stop) keep_failed_start_over_stop(at.state, name, at.entry.origin);
+        if (body.enabled && !by_stop) at.state.alarms.erase(subject_of(alarm_kind::active_twice, name));
         for (node_id node : nodes)
             if (body.enabled && !by_stop && (!id || node == id)) forget_failed_start(at.state, name, node);
         if (body.node.empty()) {

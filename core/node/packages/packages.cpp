@@ -6,12 +6,12 @@
 #include "base/assert.hpp"
 #include "base/mutation.hpp"
 #include "cluster/dependents.hpp"
-#include "cluster/fence_test.hpp"
 #include "cluster/plan_id.hpp"
 #include "model/address.hpp"
 #include "model/events.hpp"
 #include "model/relocatable_addresses.hpp"
 #include "model/rules/validations.hpp"
+#include "node/packages/active_twice.hpp"
 #include "node/packages/lease.hpp"
 #include "node/peers/hearing.hpp"
 #include "node/requests.hpp"
@@ -266,7 +266,7 @@ bool packages::are_at_work() const {
 
 bool packages::reconcile(turn& now) {
     if (record_is_lost(now) || !now.state.formed() || now.out.resets_node()) return false;
-    bool waits = waits_to_begin_ || now.lease.has_lapsed() || !recovered_.empty();
+    bool waits = waits_to_begin_ || now.lease.has_lapsed() || !recovered_.empty() || !now.disk.record().paused.empty();
     if (!busy_ && !waits && reconciled_ == now.state.applied) return false;
     busy_ = true;
     waits_to_begin_ = false;
@@ -291,7 +291,8 @@ bool packages::reconcile(turn& now) {
                     !found->second.active() || found->second.owner != now.self.id;
         bool behind = found != now.state.packages.end() && found->second.generation < runner.generation();
         if (!over || behind || runner.phase() == runner_phase::over || unbegun_.contains(name)) continue;
-        if (found != now.state.packages.end() && found->second.generation > runner.generation())
+        if (found != now.state.packages.end() && found->second.generation > runner.generation() &&
+            runner.phase() == runner_phase::running)
             say_active_twice(now, name);
         runner.halt(now.out);
     }
@@ -359,39 +360,6 @@ void packages::tell_parts_gone(turn& now) {
         }
     }
     parts_told_ = std::move(told);
-}
-
-// The lease should have ended the package before another node could start it. Either the clock of this machine stood
-// still, or a proof was false. Whoever looks at the data has to know that, even a week later.
-void packages::say_active_twice(turn& now, const std::string& name) {
-    const auto& item = runners_.at(name);
-    const auto& other = now.state.packages.at(name);
-    if (!now.settled() || item.phase() != runner_phase::running || other.owner == now.self.id) return;
-    ran_until_.erase(name);
-    now.submit(cluster::active_twice(now.state, now.self.id, name));
-}
-
-// The wall clock has stood still too. The lease lasts for one more member_timeout.
-void packages::woke_up(const view& now, duration pause) {
-    for (const auto& [name, runner] : runners_)
-        if (runner.phase() != runner_phase::over)
-            ran_until_[name] = {runner.generation(), {now.wall.us + (pause + now.times.member_timeout).count()}};
-}
-
-// A machine that hears nobody after its pause halts its packages first. It learns only later who had taken them over.
-void packages::look_back_at_pause(turn& now) {
-    if (!now.settled()) return;
-    std::erase_if(ran_until_, [&](const auto& ran) {
-        auto found = now.state.packages.find(ran.first);
-        if (found == now.state.packages.end()) return true;
-        const auto& item = found->second;
-        if (item.generation <= ran.second.first) return false;
-        bool rests_on_time =
-            item.proof == cluster::proof_kind::assumed || item.proof == cluster::proof_kind::lease_expired;
-        if (rests_on_time && item.owner != now.self.id && item.start_by.when < ran.second.second)
-            now.submit(cluster::active_twice(now.state, now.self.id, ran.first));
-        return true;
-    });
 }
 
 bool packages::is_over(const std::string& name, generation number) const {

@@ -62,22 +62,18 @@ public:
     void probe_addresses(turn& now, const cluster::fence_request& request);
     void mark_generations_over(const view& now);
     void halt_all(turn& now);
-    // This machine was paused, and its packages run on now.
-    void woke_up(const view& now, duration pause);
     // cmrunserv, cmhaltserv, cmmodnet (SG 4.5).
     void script_asks(turn& now, const admin_call& call, script_call asked);
     bool let_go(turn& now);
 
     MAINSTAY_FIELDS(runners_, unbegun_, unreported_, ended_, recovered_, living_, record_lost_, conditions_,
-                    parts_told_, probes_, free_, busy_, waits_to_begin_, reconciled_, due_, last_return_, ran_until_,
-                    lets_go_for_, settles_until_, switched_off_)
+                    parts_told_, probes_, free_, busy_, waits_to_begin_, reconciled_, due_, last_return_, lets_go_for_,
+                    settles_until_, switched_off_)
 
 private:
     void follow_log(turn& now, const std::string& name, const cluster::package_state& item);
     void announce_after_a_return(const view& now);
     void tell_parts_gone(turn& now);
-    void say_active_twice(turn& now, const std::string& name);
-    void look_back_at_pause(turn& now);
     bool was_free(const view& now, const std::string& address);
     void begin_generation(turn& now, const std::string& name, const cluster::package_state& item);
     void adopt_recovered(turn& now);
@@ -100,11 +96,9 @@ private:
     bool record_lost_ = false;  // packages may be active here that the record does not name
     conditions conditions_;
     std::set<std::pair<std::string, log_index>>
-        parts_told_;                            // INSTANCE/PART that is gone, and the entry that took it out
-    std::map<request_id, std::string> probes_;  // addresses that are probed while their node is fenced
-    std::map<std::string, time_point> free_;    // addresses that nobody answered for then
-    // The generations that ran on after a pause, and about when they ended by the clocks of the others.
-    std::map<std::string, std::pair<generation, wall_time>> ran_until_;
+        parts_told_;                                  // INSTANCE/PART that is gone, and the entry that took it out
+    std::map<request_id, std::string> probes_;        // addresses that are probed while their node is fenced
+    std::map<std::string, time_point> free_;          // addresses that nobody answered for then
     std::map<std::string, time_point> switched_off_;  // when a failed start was reported
     bool busy_ = true;
     bool waits_to_begin_ = false;  // a generation waits for the lease, or for this life to be in the log

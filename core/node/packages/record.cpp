@@ -154,14 +154,17 @@ bytes stored_form(const local_record& record) {
     codec::writer writer(out);
     writer.put(all.generations);
     writer.put(record.joined);
+    // The last fields are rare. An earlier version can read the record whenever they are empty.
+    const bool has_more = !record.outlived_by.empty() || !record.paused.empty();
     if (!record.packages.empty()) {
         writer.put(all.by_script);
         writer.put(all.own);
         writer.put(all.scripts);
         writer.put(all.storage);
-        if (!all.newer.empty() || !record.outlived_by.empty()) writer.put(all.newer);
+        if (!all.newer.empty() || has_more) writer.put(all.newer);
     }
-    if (!record.outlived_by.empty()) writer.put(record.outlived_by);
+    if (has_more) writer.put(record.outlived_by);
+    if (!record.paused.empty()) writer.put(record.paused);
     return out;
 }
 
@@ -179,6 +182,7 @@ std::optional<local_record> read_stored_form(std::string_view stored) {
         if (reader.ok() && !reader.at_end()) reader.get(all.newer);
     }
     if (reader.ok() && !reader.at_end()) reader.get(record->outlived_by);
+    if (reader.ok() && !reader.at_end()) reader.get(record->paused);
     if (!reader.ok() || !reader.at_end()) {
         record.reset();
         return record;

@@ -10,6 +10,7 @@
 
 #include "base/codec.hpp"
 #include "base/ids.hpp"
+#include "base/time.hpp"
 #include "node/packages/situation.hpp"
 
 namespace mainstay::node {
@@ -35,7 +36,15 @@ struct local_record {
     std::map<std::string, active> packages;
     std::optional<cluster_membership> joined;
     std::vector<std::string> outlived_by;  // these nodes have made another cluster without this one
-    MAINSTAY_FIELDS(packages, joined, outlived_by)
+    // A generation that ran on after a pause of this machine. It is kept over a boot, until the log has shown whether
+    // another node had taken the package over by then.
+    struct after_pause {
+        mainstay::generation generation;
+        wall_time ran_until;  // roughly, by the clocks of the other nodes
+        MAINSTAY_FIELDS(generation, ran_until)
+    };
+    std::map<std::string, after_pause> paused;
+    MAINSTAY_FIELDS(packages, joined, outlived_by, paused)
 };
 
 // The form on disk. It stays readable for the version before, so that an upgrade can be taken back.

@@ -33,7 +33,7 @@ void tell_refusal(const admin_request& r, const access_question& asked) {
 }
 
 // Says when only root may do this to the package, or is empty. After a failed halt, `enable` may have a stopped node
-// fenced. The alarm active_twice ends with a start, a halt or an enable, and root has to see it first.
+// fenced. After the alarm active_twice the data may be damaged, and root has to look at it first.
 std::string when_only_for_root(const cluster::state& now, const access_question& asked) {
     const auto* package = find_package(now.config, asked.package);
     for (const auto& name : package == nullptr ? std::vector<std::string>() : now.instances(*package)) {

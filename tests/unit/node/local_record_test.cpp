@@ -49,6 +49,17 @@ TEST_CASE("the nodes that have made another cluster come back from the record, w
     }
 }
 
+TEST_CASE("what ran on after a pause comes back from the record, behind all that older versions read") {
+    for (auto record : {with_every_kind(), local_record{}}) {
+        const auto before = stored_form(record);
+        record.paused["web"] = {generation{3}, wall_time{77}};
+        CHECK(stored_form(record).starts_with(before));
+        auto back = read_stored_form(stored_form(record));
+        REQUIRE(back);
+        CHECK(encode(*back) == encode(record));
+    }
+}
+
 TEST_CASE("a kind of part without a table of its own comes back too, behind all that older versions read") {
     auto record = with_every_kind();
     record.packages["db"].parts.push_back({{part_kind::resource, "nginx"}, false});
