@@ -130,6 +130,12 @@ void check_times(const cluster_config& cluster, problems& found) {
         add_warning(found, at("lease_halt_timeout"), "lease_halt_timeout",
                     "has no effect with on_quorum_loss reset: nothing is halted, the node resets");
     }
+    constexpr duration usual_fence_min = std::chrono::seconds(1);
+    for (const auto& device : cluster.stonith)
+        if (device.timeout < usual_fence_min)
+            add_warning(found, position(device.lines, "stonith_timeout", device.where), "stonith_timeout",
+                        duration_text(device.timeout) +
+                            " is too short for most devices: a fence that takes longer fails, and packages stay down");
 }
 
 void check_node_addresses(const cluster_config& cluster, problems& found) {
@@ -312,7 +318,8 @@ void check_watchdogs(const cluster_config& cluster, problems& found) {
         add_warning(found, position(node.lines, "watchdog_device", node.where), "watchdog_device",
                     "no fencing device can switch off node " + node.name + ": when it is lost, its packages wait " +
                         milliseconds(lease_proof_of(times, node.watchdog_timeout).total()) +
-                        " or more for its lease and its watchdog (hactl timing)");
+                        " or more for its lease and its watchdog (hactl timing). On a virtual machine that can be "
+                        "paused, a watchdog is no proof");
     }
 }
 
