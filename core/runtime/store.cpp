@@ -29,6 +29,12 @@ constexpr const char* unreadable_record =
     "wrote it, install that version again. Otherwise run systemctl stop mainstay and hactl node reset, then reboot "
     "this machine";
 
+auto damaged(const std::string& how) {
+    return fail("damaged: " + how +
+                ". If the cluster runs on other nodes, run systemctl stop mainstay and hactl node reset "
+                "here, then reboot this machine");
+}
+
 // Of this life of the machine: others are over.
 bool names_packages(const bytes& local, std::uint32_t machine) {
     auto record = node::read_stored_form(local);
@@ -107,7 +113,8 @@ struct store::database {
         if (sqlite3_exec(handle, sql, nullptr, nullptr, &text) == SQLITE_OK) return {};
         std::string why = text == nullptr ? sqlite3_errmsg(handle) : text;
         sqlite3_free(text);
-        return fail(why);
+        const auto code = sqlite3_errcode(handle);
+        return code == SQLITE_NOTADB || code == SQLITE_CORRUPT ? damaged(why) : fail(why);
     }
     // What can't be read must never pass for what was never there: a node that forgets its term or its
     // name could vote twice. `unreadable` says what the first such key is.
@@ -133,7 +140,7 @@ struct store::database {
         auto said = read.row() ? read.blob(0) : bytes(sqlite3_errmsg(handle));
         if (said == "ok") return {};
         std::replace(said.begin(), said.end(), '\n', ' ');
-        return fail("damaged: " + said);
+        return damaged(said);
     }
     bool set(std::string_view key, std::string_view value) {
         if (key != std::string_view(sum_key)) sum.meta(std::string(key), value);
@@ -154,7 +161,7 @@ struct store::database {
         if (!meta.ended() || !log.ended()) return fail(sqlite3_errmsg(handle));
         auto known = decode<std::pair<std::uint64_t, std::uint64_t>>(get(sum_key));
         bool differs = known && known->first == transactions && known->second != sum.value();
-        return differs ? fail("damaged: what it holds is not what was stored") : result<void>();
+        return differs ? damaged("what it holds is not what was stored") : result<void>();
     }
 };
 
@@ -216,9 +223,9 @@ result<void> store::read_identity(const std::string& kernel_boot) {
     identity_.local = db.get("local");
     auto former_kernel = db.get("kernel_boot");
     transactions_ = db.value<std::uint64_t>("transactions");
-    if (!db.unreadable.empty()) return fail("can't be read, " + db.unreadable);
-    if (format.empty() && identity_.store) return fail("has no format number");
-    if (!format.empty() && (!identity_.store || !identity_.boot)) return fail("has lost the node's identity");
+    if (!db.unreadable.empty()) return damaged("can't be read, " + db.unreadable);
+    if (format.empty() && identity_.store) return damaged("it has no format number");
+    if (!format.empty() && (!identity_.store || !identity_.boot)) return damaged("it has lost the node's identity");
     compare_with_mark(former_kernel == kernel_boot);
     // A second start of the daemon knows no more of what is active here: only another life of the machine ends it.
     identity_.record_lost = identity_.record_lost || db.get("record_lost") == kernel_boot;
@@ -278,13 +285,13 @@ result<void> store::read_log() {
         auto entry = decode<consensus::entry>(read.blob(1));
         auto wanted = identity_.log.last().value + 1;
         if (!entry || read.number(0) != wanted)
-            return fail("log entry " + std::to_string(wanted) + " is missing or unreadable");
+            return damaged("log entry " + std::to_string(wanted) + " is missing or unreadable");
         identity_.log.log.push_back(std::move(*entry));
     }
-    if (!read.ended()) return fail(std::string("the log can't be read to its end: ") + sqlite3_errmsg(db.handle));
-    if (identity_.log.commit > identity_.log.last()) return fail("the commit mark is beyond the log");
+    if (!read.ended()) return damaged(std::string("the log can't be read to its end: ") + sqlite3_errmsg(db.handle));
+    if (identity_.log.commit > identity_.log.last()) return damaged("the commit mark is beyond the log");
     if (identity_.log.before > identity_.log.snapshot.index || identity_.log.snapshot.index > identity_.log.last())
-        return fail("the snapshot and the log do not meet");
+        return damaged("the snapshot and the log do not meet");
     return {};
 }
 

@@ -372,7 +372,7 @@ TEST_CASE("what can't be trusted is refused with the file's name") {
     SECTION("no database at all") {
         std::ofstream(dir.path + "/mainstay.db", std::ios::trunc) << std::string(5'000, 'x');
         std::remove((dir.path + "/mainstay.db-wal").c_str());
-        CHECK(refusal(dir).find("mainstay.db") != std::string::npos);
+        CHECK_THAT(refusal(dir), Catch::Contains("mainstay.db: damaged: ") && Catch::Contains("hactl node reset"));
     }
 }
 
