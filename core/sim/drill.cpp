@@ -167,7 +167,7 @@ void drill::lose_node_in_haste(const node::node& witness) {
     if (const auto seen = foresee(*asked, policy::nothing_new{}))
         for (const auto& item : seen->packages)
             if (item.before && item.after && !place_of(item.name).empty()) staying[item.name] = place_of(item.name);
-    // The promise is about the nodes that are up. One that joins later may get a package, and its client can't follow.
+    // The forecast covers only the nodes that are up. A node that joins later may get a package.
     const auto& state = asked->state();
     if (std::any_of(state.nodes.begin(), state.nodes.end(), [this](const auto& item) {
             return item.second.status != cluster::node_status::up && world_.powered(item.second.name);

@@ -6,6 +6,7 @@
 
 #include "cluster/fail_fast.hpp"
 #include "cluster/service_warnings.hpp"
+#include "cluster/silent_subnet.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/unfit_node.hpp"
 #include "model/relocatable_addresses.hpp"
@@ -434,7 +435,8 @@ private:
         out["failovers"] = failovers(config, item);
         auto next = nodes.of(instance);
         if (next &&
-            (cluster::is_unfit(state_, instance, next) || !policy::awaited_resource(state_, instance, next).empty()))
+            (cluster::is_unfit(state_, instance, next) || !policy::awaited_resource(state_, instance, next).empty() ||
+             !cluster::silent_link_of(state_, config, next).empty()))
             out["next_is_unfit"] = true;
         if (!next && item.switching && !config.everywhere() && state_.node_list(config).size() > 1)
             out["no_standby"] = true;

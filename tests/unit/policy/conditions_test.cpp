@@ -1,5 +1,6 @@
 // Placement with monitored subnets, generic resources and maintenance.
 #include "policy/next_nodes.hpp"
+#include "policy/subnet_outage.hpp"
 #include "policy_lab.hpp"
 
 using namespace mainstay;
@@ -213,4 +214,17 @@ TEST_CASE("a failed halt that is repeated while its node leaves does not get tha
     lab.view.silent[n2] = true;
     REQUIRE(lab.all<cluster::node_lost>().size() == 1);
     CHECK(lab.all<cluster::fence_request>().empty());
+}
+
+TEST_CASE("a package waits for its own switch port while the other nodes are unfit") {
+    needy_lab lab;
+    lab.all_up(n1, "n1");
+    lab.all_up(n2, "n2");
+    lab.run("mail", n1);
+    auto wait = [&lab] { return policy::wait_before_halt(lab.state, *lab.state.find_package("mail"), "10.77.0.0/24"); };
+    CHECK(wait() == duration{0});
+    lab.state.alarms["mail program_missing n2"].text = "/bin/true is missing";
+    CHECK(wait() == policy::ports_return_within);
+    lab.subnet(n2, false);
+    CHECK_FALSE(wait());
 }

@@ -288,3 +288,13 @@ TEST_CASE("the plan of an attach shows that a package has lost its subnet meanwh
     INFO(timeline(seen));
     CHECK(package(seen, "db").after != n1);
 }
+
+TEST_CASE("the plan of a move warns if the clients may not reach the new node") {
+    forecast_lab lab(configuration_text() + "  ip_subnet 10.77.0.0/24\n  ip_address 10.77.0.100\n");
+    for (node_id node : {n1, n2, n3}) lab.state.subnets[node]["10.77.0.0/24"].up = true;
+    lab.run("db", n1);
+    lab.state.alarms[cluster::link_alarm("eth0", "n2")].text = "down";
+    auto plan_to = [&lab](const char* node) { return timeline(lab.see({command(cluster::package_move{"db", node})})); };
+    CHECK_THAT(plan_to("n2"), Catch::Contains("clients of db on n2 may not reach it"));
+    CHECK_THAT(plan_to("n3"), !Catch::Contains("may not reach it"));
+}

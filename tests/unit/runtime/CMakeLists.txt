@@ -8,6 +8,7 @@ add_executable(test_runtime
   online_changes_test.cpp
   own_files_test.cpp
   plugin_hosts_test.cpp
+  port_watch_test.cpp
   ports_test.cpp
   printed_secrets_test.cpp
   program_surveys_test.cpp
