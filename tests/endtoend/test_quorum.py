@@ -7,23 +7,10 @@ import sqlite3
 import tempfile
 import unittest
 
-from cluster import program
+from cluster import end_of_journal, program
 from mainstay_case import ADDRESS, PORT, AddressWatch, Cluster, MainstayCase, Prober, echo_package
 
 TRIES = int(os.environ.get("MAINSTAY_TRIES", "20"))
-
-
-def end_of_journal(path):
-    """Where SQLite wrote last: the file is longer than what is in it, and goes on with what was written earlier."""
-    with open(path, "rb") as f:
-        head = f.read(32)
-        frame = 24 + int.from_bytes(head[8:12], "big")
-        end = 32
-        while True:
-            f.seek(end + 8)
-            if f.read(8) != head[16:24]:
-                return end
-            end += frame
 
 
 class QuorumCase(MainstayCase):

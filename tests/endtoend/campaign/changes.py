@@ -1,7 +1,10 @@
 """More deeds (see deeds.py): the administrator changes one thing while clients are served, and takes it back."""
-from cluster import PROGRAMS, program
+import re
 
-from campaign.deeds import any_package, anyone, deed, for_a_while, until_taken
+from cluster import PROGRAMS, program
+from lab import LabError
+
+from campaign.deeds import any_package, anyone, applied, deed, for_a_while, until_taken
 from campaign.judge import Due
 
 ADDITIONS = ("service_name extra\nservice_user nobody\nservice_cmd /bin/sleep 100000\n",
@@ -9,8 +12,21 @@ ADDITIONS = ("service_name extra\nservice_user nobody\nservice_cmd /bin/sleep 10
              "service_name extra\nservice_cmd /bin/sleep 100000\nservice_check_cmd /bin/false\n",
              "ip_subnet 10.77.0.0/24\nip_address 10.77.0.120\n",
              "external_script /bin/true\n",
+             "fs_name tmpfs\nfs_directory /var/lib/misc/extra\nfs_type tmpfs\nfs_mount_opt -o size=1m\n",
              "pev_colour blue\n",
              "priority 7\nlog_level 3\n")
+# Keywords and values to draw from. Some are not allowed, or not together: the check has to say so.
+OF_THE_CLUSTER = {"heartbeat_interval": "20ms 250ms 2s", "daemon_restart_time": "0s 3s 20s",
+                  "on_quorum_loss": "reset halt", "lease_halt_timeout": "1s 30s", "fencing": "required none",
+                  "fence_action": "cycle off", "tie_break": "none proof arbitrator", "tie_break_delay": "1ms 4s",
+                  "tie_break_timeout": "1s 60s", "fence_limit": "1 50", "heartbeat_port": "406 407 22222"}
+OF_A_PACKAGE = {"auto_run": "yes no", "node_fail_fast_enabled": "yes no", "run_script_timeout": "1 60",
+                "halt_script_timeout": "1 60", "halt_exit_2_is_down": "yes no", "successor_halt_timeout": "0 5",
+                "script_log_file": "/var/log/mainstay/other.log /var/nowhere/log", "log_level": "0 5",
+                "failover_policy": "configured_node min_package_node site_preferred", "failover_limit": "0 50",
+                "priority": "1 3000", "monitored_subnet": "none 10.78.0.0/24 10.99.0.0/24",
+                "package_type": "failover multi_node", "resource_restart": "none unlimited",
+                "resource_check_interval": "1 5"}
 
 
 def insist(site, dice, *words, editor="false"):
@@ -24,11 +40,53 @@ def hand_out(site, text):
     return "/var/given.conf"
 
 
+def text_of(site, package):
+    text = site.packages[package]
+    return text(site) if callable(text) else text
+
+
+def with_keywords(text, keywords, dice):
+    """One to three more lines, below the first one."""
+    words = dice.sample(sorted(keywords), dice.randint(1, 3))
+    lines = [f"{word} {dice.choice(keywords[word].split())}" for word in words]
+    print(f"      {'; '.join(lines)}", flush=True)
+    first, rest = text.split("\n", 1)
+    return "\n".join([first, *lines, rest])
+
+
+@deed(5)
+def keywords_are_changed_as_far_as_the_check_allows(site, dice):
+    package = dice.choice([None, any_package(site, dice)])
+    text = text_of(site, package) if package else site.text
+    changed = hand_out(site, with_keywords(text, OF_A_PACKAGE if package else OF_THE_CLUSTER, dice))
+    edit = ["edit", *filter(None, [package]), "--yes"]
+    run = site.run(anyone(site, dice), "env", f"EDITOR=cp {changed}", program("hactl"), *edit, check=False, limit_s=200)
+    if run.returncode not in (0, 1):
+        raise LabError(f"hactl edit: exit code {run.returncode} {run.stdout}{run.stderr}")
+    print("      " + ("refused" if run.returncode else "applied"), flush=True)
+    for_a_while(dice, 0, 4)
+    yield Due()
+    insist(site, dice, *edit, editor=f"cp {hand_out(site, text)}")
+    yield Due()
+
+
+@deed(2)
+def a_move_is_planned_and_then_done(site, dice):
+    package = any_package(site, dice)
+    plan = site.hactl(anyone(site, dice), "package", "move", package, "--plan", check=False).stdout
+    found = re.search(rf"start {package} on (\w+).*plan-id (\S+)", plan, re.DOTALL)
+    if not found:
+        raise LabError(f"there is no plan to move {package}: {plan}")
+    run = site.hactl(anyone(site, dice), "package", "move", package, "--plan-id", found[2], check=False, limit_s=200)
+    yield Due(packages=[package] if run.returncode == 0 else [])
+    if run.returncode == 0 and site.owner(package) != found[1]:
+        raise LabError(f"{package} runs on {site.owner(package)}, and the plan was: {plan}")
+
+
 @deed(4)
 def a_running_package_gets_more_and_loses_it(site, dice):
     package = any_package(site, dice)
-    text = site.packages[package]
-    text = text(site) if callable(text) else text
+    text = text_of(site, package)
     insist(site, dice, "package", "change", hand_out(site, text + dice.choice(ADDITIONS)))
     if dice.random() < 0.3:
         site.kill(site.owner(package), "mainstayd")
@@ -91,8 +149,40 @@ def a_second_device_is_added_and_tested(site, dice):
     line = ["node", "fence", node, "--device", "second", "--yes"]
     until_taken(site, "node fence", lambda: site.hactl(min(set(site.names) - {node}), *line, check=False, limit_s=200))
     yield Due(packages=moved, shot=[node])
-    insist(site, dice, "edit", "--yes", editor=f"cp {hand_out(site, site.text)}")
+    insist(site, dice, "stonith", "remove", "second")
     yield Due(shot=[node])
+
+
+@deed(2)
+def an_arbitrator_breaks_the_ties_for_a_while(site, dice):
+    """It may be away when a node dies. Then the status must not have promised a failover."""
+    if len(site.names) != 2:
+        return
+    server = site.start_arbitrator()
+    lines = ("tie_break arbitrator\narbitrator_name tie\n  arbitrator_plugin arbitrator-server\n"
+             "  arbitrator_param host 10.77.0.200\n")
+    applied(site, dice, lambda text: text + lines)
+    site.wait("the status counts on the arbitrator", lambda: all(site.survives("node", n) for n in site.names))
+    yield Due()
+    is_away = dice.random() < 0.4
+    if is_away:
+        site.end(server)
+        site.wait("the status misses the arbitrator", lambda: not any(site.survives("node", n) for n in site.names))
+        yield Due()
+    node = anyone(site, dice)
+    # Without a quorum the other node resets itself.
+    moved, shot = (site.clients, site.names) if is_away else (site.on(node), [node])
+    site.power_off(node)
+    for_a_while(dice, 2, 8)
+    yield Due(packages=moved, shot=shot, up=not is_away)
+    if is_away:
+        server = site.start_arbitrator()
+    site.power_on(node)
+    site.wait_nodes({name: "running" for name in site.names}, 120)
+    yield Due(packages=moved, shot=shot)
+    applied(site, dice, lambda text: text.replace(lines, ""))
+    yield Due()
+    site.end(server)
 
 
 @deed(1)

@@ -4,10 +4,11 @@ Each deed is a generator. It does something and yields what that may cost (Due);
 mends at its end what it has broken. After its end everything has to run.
 """
 import os
+import shutil
 import signal
 import time
 
-from cluster import program
+from cluster import end_of_journal, program
 from lab import LabError
 
 from campaign.judge import Due
@@ -349,6 +350,53 @@ def a_dead_node_is_certified_down(site, dice):
     line = [program("hactl"), "cluster", "run", "--certify-down", node]
     until_taken(site, "cluster run", lambda: site.run(site.living()[0], *line, check=False, limit_s=200, text=node))
     yield Due(packages=moved, shot=[node])
+
+
+def damage_store(store, backup, dice):
+    damage = dice.choice(["emptied", "end lost", "garbage", "backup"])
+    print(f"      {damage}", flush=True)
+    if damage == "backup":
+        shutil.rmtree(store)
+        shutil.copytree(backup, store)
+    elif damage == "end lost":
+        os.truncate(f"{store}/mainstay.db-wal", end_of_journal(f"{store}/mainstay.db-wal") * 9 // 10)
+    else:
+        for name in ("mainstay.db", "mainstay.db-wal"):
+            with open(f"{store}/{name}", "wb" if damage == "emptied" else "r+b") as file:
+                file.write(dice.randbytes(8192 if damage == "garbage" else 0))
+
+
+@deed(2)
+def a_store_is_damaged_while_its_node_is_off(site, dice):
+    def is_told_to_reset():
+        try:
+            return "hactl node reset" in site.hactl(node, "status", check=False).stderr
+        except LabError:
+            return False  # a fence has its power off
+    node = anyone(site, dice)
+    store, backup = f"{site.disk(node)}/var/lib/mainstay", f"{site.directory}/backup"
+    shutil.rmtree(backup, ignore_errors=True)
+    shutil.copytree(store, backup)
+    for verb in ("disable", "enable"):
+        command(site, "package", verb, "web")
+    promised, moved = site.survives("node", node), site.on(node)
+    site.fault(node, "fail")  # or a fence would switch it on before the damage is done
+    site.power_off(node)
+    damage_store(store, backup, dice)
+    site.fault(node)
+    # With two nodes the survivor may have tried its fence while the device was broken.
+    due = moved if promised and len(site.names) > 2 else site.clients
+    yield Due(packages=due, shot=[node], up=promised)
+    site.power_on(node)
+    # If no daemon can start, hactl has to name the way out.
+    site.wait(f"{node} takes part, or hactl says what to do", lambda: takes_part(site, node) or is_told_to_reset(), 120)
+    if not takes_part(site, node) and is_told_to_reset():
+        site.wait_stopped(node, site.stop_service(node))
+        site.hactl(node, "node", "reset", "--yes")
+        site.power_off(node)
+        site.power_on(node)
+        site.wait(f"{node} takes part", lambda: takes_part(site, node), 120)
+    yield Due(packages=due, shot=[node])
 
 
 # --- in the end

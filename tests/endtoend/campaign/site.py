@@ -3,7 +3,7 @@ import os
 import signal
 import subprocess
 
-from cluster import Cluster, echo_package
+from cluster import Cluster, echo_package, program
 from database import POSTGRES, as_postgres, make_database
 from demo import install_nginx
 from lab import HERE, wait
@@ -48,7 +48,7 @@ class Site(Cluster):
             "web": lambda lab: echo_package(nodes=names, shared=lab.shared, restarts=1),
             "db": DATABASE.format(nodes=lines), "pages": PAGES.format(nodes=lines, here=HERE)})
         self.clients = {}
-        self.services = []  # started by hand, after a stop
+        self.services = []  # started by hand: after a stop, or an arbitrator
 
     @property
     def data(self):
@@ -110,6 +110,21 @@ class Site(Cluster):
     def start_service(self, node):
         with open(self.path(node, "/var/log/mainstay/again.log"), "ab") as log:
             self.services.append(self.spawn(node, *self.boot_command(node), stdout=log, stderr=subprocess.STDOUT))
+
+    def start_arbitrator(self):
+        """On the machine of the clients. It keeps its key and its records from one start to the next."""
+        place = f"{self.directory}/arbitrator"
+        if not os.path.exists(place):
+            os.makedirs(f"{place}/keys", mode=0o700)
+            self.run("client", program("hactl"), "key", "new", f"{place}/keys/lab.key")
+            with open(f"{place}/keys/lab.key") as file:
+                key = file.read()
+            for node in self.names:
+                self.write(node, "/etc/mainstay/arbitrator.key", key, 0o600)
+        with open(f"{place}/log", "ab") as log:
+            self.services.append(self.spawn("client", program("mainstay-arbitrator"), "--key-dir", f"{place}/keys",
+                                            "--state-dir", f"{place}/state", stdout=log, stderr=subprocess.STDOUT))
+        return self.services[-1]
 
     def down(self):
         super().down()

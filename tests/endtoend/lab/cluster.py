@@ -42,6 +42,19 @@ def echo_package(name="web", address=ADDRESS, port=PORT, nodes=("node1", "node2"
     return "\n".join(lines) + "\n"
 
 
+def end_of_journal(path):
+    """Where SQLite wrote last: the file is longer than what is in it, and goes on with what was written earlier."""
+    with open(path, "rb") as f:
+        head = f.read(32)
+        frame = 24 + int.from_bytes(head[8:12], "big")
+        end = 32
+        while True:
+            f.seek(end + 8)
+            if f.read(8) != head[16:24]:
+                return end
+            end += frame
+
+
 class Cluster(Lab):
     def __init__(self, nodes=3, packages=None, text=None, daemon_options=(), **options):
         """packages: file name without .conf -> text, or a function of this lab that gives it."""
