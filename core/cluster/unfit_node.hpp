@@ -19,6 +19,8 @@ inline constexpr std::string_view stray_blocks_start = "and the package can't st
 inline constexpr const char* stray_service = " (a service, seen as process ";
 // In the alarm stray_part. The plugin systemd-unit refuses to start beside such a server.
 inline constexpr const char* outside_of_systemd = " runs outside of systemd";
+// In the alarm program_missing, before the number of a port that is taken.
+inline constexpr const char* needs_port = "it needs TCP port ";
 
 [[nodiscard]] inline bool tells_of_stray_disk(const std::string& alarm) {
     return alarm.ends_with(stray_blocks_start) && alarm.find(stray_mount) != std::string::npos;

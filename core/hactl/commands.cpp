@@ -52,7 +52,7 @@ exit_code explain(context& c) {
     if (!c.given.on.empty()) params["node"] = c.given.on;
     if (!c.given.at.empty()) {
         auto moment = moment_past(c.given.at, ::time(nullptr));
-        if (!moment) return report(c, {exit_code::usage, moment.error().message, {}});
+        if (!moment) return report(c, {exit_code::usage, "--at " + moment.error().message, {}});
         params["at"] = *moment * 1'000'000;
     }
     return read(c, "explain", params, [&c](const json& answer) {
@@ -73,7 +73,7 @@ exit_code history(context& c) {
     params["limit"] = c.given.limit;
     if (!c.given.since.empty()) {
         auto moment = moment_past(c.given.since, ::time(nullptr));
-        if (!moment) return report(c, {exit_code::usage, moment.error().message, {}});
+        if (!moment) return report(c, {exit_code::usage, "--since " + moment.error().message, {}});
         params["from_time"] = *moment * 1'000'000;
     }
     return read(c, "history", params, [&c](const json& answer) {

@@ -124,8 +124,8 @@ exit_code node_remove(context& c) {
     return finish_with_protection(
         c, *change,
         name +
-            " is removed. On that machine: systemctl disable --now mainstay; hactl node reset. It still has the key of "
-            "the cluster, until hactl cluster key new");
+            " is removed. On that machine: systemctl disable --now mainstay; hactl node reset; mv /etc/mainstay "
+            "/etc/mainstay.old. It still has the key of the cluster, until hactl cluster key new");
 }
 
 exit_code stonith_add(context& c) {

@@ -91,10 +91,10 @@ result<unique_fd> connect_to(const std::string& host, std::uint16_t port) {
         problem = errno == EINPROGRESS ? ETIMEDOUT : errno;
     }
     if (problem == ECONNREFUSED)
-        return fail(
-            fmt::format("{} has no open invitation, or a firewall rejects TCP port {}. A token expires after "
-                        "an hour, or when a machine has used it: hactl cluster invite there prints a new one",
-                        host, port));
+        return fail(fmt::format(
+            "{} has no open invitation, or a firewall rejects TCP port {}. A token expires after "
+            "an hour, at a reboot, or when a machine has used it: hactl cluster invite there prints a new one",
+            host, port));
     return fail(fmt::format("{} is not reached: {}. Is the address right, and is TCP port {} open in its firewall?",
                             host, std::strerror(problem), port));
 }

@@ -75,10 +75,10 @@ result<std::int64_t> moment_to_come(const std::string& text, std::time_t now) {
 
 result<std::int64_t> moment_past(const std::string& text, std::time_t now) {
     auto found = read(text, now, -1);
-    if (!found) return fail("--at " + text + " is no time; expected one such as 18:30, '2025-12-01 18:30' or 2h (ago)");
+    if (!found) return fail(text + " is no time; expected one such as 18:30, '2025-12-01 18:30' or 2h (ago)");
     auto begin = found->moment;
     if (found->is_time_of_day && begin > now) begin = days_later(found->parts, -1);
-    if (begin > now) return fail("--at " + text + " is still to come");
+    if (begin > now) return fail(text + " is still to come");
     return begin;
 }
 

@@ -11,7 +11,8 @@ namespace mainstay::hactl {
 
 // For `--until`: a time of day means today or tomorrow, and a duration counts from now.
 [[nodiscard]] result<std::int64_t> moment_to_come(const std::string& text, std::time_t now);
-// For `--at`: a time of day means today or yesterday, and a duration counts back from now.
+// For `--at` and `--since`: a time of day means today or yesterday, and a duration counts back from now. The caller
+// puts its option before an error.
 [[nodiscard]] result<std::int64_t> moment_past(const std::string& text, std::time_t now);
 
 }  // namespace mainstay::hactl

@@ -69,7 +69,8 @@ health health_of(const json& status) {
         for (const auto& service : ended_in_maintenance(package))
             warnings.push_back(fmt::format("service {} of {} has ended in maintenance", service, name));
         if (state == "running" && !is_set(package, "switching") && !on_demand)
-            warnings.push_back(name + " has its switching off");
+            warnings.push_back(
+                name + (member(package, "maintenance").is_object() ? " is in maintenance" : " has its switching off"));
         if (state == "running" && !member(package, "disabled_on").empty())
             warnings.push_back(name + " is switched off on " + joined(member(package, "disabled_on"), ", "));
         if (state == "running" && is_set(package, "no_standby"))

@@ -15,8 +15,6 @@ inline constexpr waiting_times survey_times{.repeat = duration{300'000}, .patien
 // Asks which TCP ports a package has open. Its name and the names of its units follow. A former build answers
 // `missing`.
 inline constexpr std::string_view ports_prefix = "ports:";
-// In the alarm program_missing, before the number of a port that is taken.
-inline constexpr const char* needs_port = "it needs TCP port ";
 // Standbys ask for ports all the time. Any other question shows that an administrator checks a configuration.
 [[nodiscard]] inline bool is_of_a_check(const std::vector<std::string>& paths) {
     return paths.empty() || !paths.front().starts_with(ports_prefix);

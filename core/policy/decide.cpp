@@ -222,7 +222,7 @@ private:
                                    name,
                                    "failover_limit",
                                    holds ? "alarm" : "info",
-                                   {{"why", holds ? "it stays down" : "its time is over"}}});
+                                   {{"said", holds ? "it has failed too often, and stays down" : "its time is over"}}});
         return true;
     }
 

@@ -143,7 +143,8 @@ void forecaster::lose_subnets(node_id node, const std::set<std::string>& subnets
                     address.subnet == subnet && item != state_.packages.end() && item->second.active() &&
                     item->second.owner == node)
                     wait =
-                        std::max(wait, subnet_grace + wait_before_halt(state_, package, subnet).value_or(duration{0}));
+                        std::max(wait, subnet_grace +
+                                           wait_before_halt(state_, package, subnet, seen_.wall).value_or(duration{0}));
     }
     follow_services();
     if (wait.count() > 0) to(later(wait));

@@ -98,7 +98,7 @@ bool forecaster::report_lacks() {
         std::erase_if(missing, [](const auto& lack) { return lack.unknown; });  // as in runner::lacks
         auto owner = item.owner;
         if (const auto down = awaited_subnets(state_, config);
-            !down.empty() && !wait_before_halt(state_, config, down.front()))
+            !down.empty() && !wait_before_halt(state_, config, down.front(), seen_.wall))
             std::erase_if(missing, [](const auto& lack) { return lack.what == report::subnet_down; });
         if (missing.empty()) continue;
         if (config.node_fail_fast) {

@@ -387,7 +387,9 @@ bool plan::harms_in_vain() {
     auto unfit = std::find_if(trial_.order.begin(), trial_.order.end(), [&](std::size_t index) {
         // A unit may start without one of its parts, and that is better than no failover.
         auto why = moves(index) ? cluster::why_unfit(*state_, all_[index].name(), trial_.at[index]) : "";
-        return !why.empty() && !why.ends_with(lack_remedy);
+        // The packages that make room may free a port.
+        const bool may_get_port = !all_[index].may_stay() && why.find(cluster::needs_port) != std::string::npos;
+        return !why.empty() && !why.ends_with(lack_remedy) && !may_get_port;
     });
     if (unfit == trial_.order.end()) return false;
     if (!drags && std::none_of(trial_.order.begin(), trial_.order.end(), takes_a_place)) return false;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/unfit_node.hpp"
+#include "model/node_changes.hpp"
 #include "policy/decide.hpp"
 
 namespace mainstay::policy {
@@ -13,6 +14,15 @@ bool is_subnet_down_on(const cluster::state& state, node_id node, const std::str
     const auto all = state.subnets.find(node);
     return all != state.subnets.end() && all->second.contains(subnet) && !all->second.at(subnet).up &&
            state.nodes.at(node).status == cluster::node_status::up;
+}
+
+// With site_preferred_manual only an administrator's word leads to another site.
+bool is_kept_from_site(const cluster::state& state, const package_config& package, node_id node) {
+    if (package.failover_policy != package_config::failover::site_preferred_manual) return false;
+    const auto& item = state.packages.at(package.name);
+    if (item.wish.node == node || state.find_pin(package.name) != nullptr) return false;
+    auto site_of = [&state](node_id id) { return node_named(state.config.cluster, state.node_name(id))->site; };
+    return site_of(node) != site_of(item.owner);
 }
 
 }  // namespace
@@ -34,14 +44,15 @@ std::vector<std::string> awaited_subnets(const cluster::state& state, const pack
 }
 
 std::optional<duration> wait_before_halt(const cluster::state& state, const package_config& package,
-                                         const std::string& subnet) {
+                                         const std::string& subnet, wall_time now) {
     // A node that runs packages reports the loss late, like the package's own node. If both have lost the subnet
     // together, their reports come within this time.
     constexpr duration reports_differ{500'000};
     const auto& item = state.packages.at(package.name);
+    if (!item.switching || cluster::state::has_spent_failovers(package, item, now)) return std::nullopt;
     std::optional<duration> shortest;
     for (const auto& [id, node] : state.nodes) {
-        if (!item.switching || id == item.owner || !package.may_run_on(node.name) ||
+        if (id == item.owner || !package.may_run_on(node.name) || is_kept_from_site(state, package, id) ||
             !judge(state, package, item, id).eligible)
             continue;
         auto wait = state.has_subnet_grace(id, subnet) ? reports_differ : duration{0};

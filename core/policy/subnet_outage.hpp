@@ -20,6 +20,6 @@ inline constexpr duration ports_return_within{10'000'000};
 // How long an active package stays after its node has reported the loss of this subnet. Nothing: it stays for good,
 // because no other node may start it. Other packages are not considered.
 [[nodiscard]] std::optional<duration> wait_before_halt(const cluster::state& state, const package_config& package,
-                                                       const std::string& subnet);
+                                                       const std::string& subnet, wall_time now);
 
 }  // namespace mainstay::policy

@@ -26,20 +26,35 @@ namespace mainstay::runtime {
 namespace {
 
 constexpr std::size_t listeners_max = 5000;  // any user can make more
+constexpr int groups_of_one_max = 64;
 
 using holders_by_group = std::map<std::uint64_t, listener>;
 
-// The kernel's number of a group is the inode of its directory. Only root can name the groups that are read here.
+// The kernel's number of a group is the inode of its directory. A unit with Delegate= has groups below its own, and its
+// user can make any number of them.
+void add_group(const std::filesystem::path& directory, const listener& holder, holders_by_group& all, int& left) {
+    struct stat info {};
+    if (--left < 0 || ::stat(directory.c_str(), &info) != 0) return;
+    all[info.st_ino] = holder;
+    if (info.st_nlink <= 2) return;  // it has no directories
+    std::error_code gone;
+    for (std::filesystem::directory_iterator at(directory, gone), end; !gone && left > 0 && at != end;
+         at.increment(gone))
+        if (std::error_code unknown; at->is_directory(unknown)) add_group(at->path(), holder, all, left);
+}
+
+// Only root can name the groups that are read here.
 void add_holders(const std::filesystem::path& directory, holders_by_group& all) {
     std::error_code gone;
     for (std::filesystem::directory_iterator at(directory, gone), end; !gone && at != end; at.increment(gone)) {
         const std::string name = at->path().filename();
         const auto package = guard::package_of_group(name);
-        struct stat info {};
+        const listener holder{.package = package.substr(0, package.find('@')), .unit = package.empty() ? name : ""};
+        int left = groups_of_one_max;
         if (name.ends_with(".slice"))
             add_holders(at->path(), all);
-        else if ((!package.empty() || name.ends_with(".service")) && ::stat(at->path().c_str(), &info) == 0)
-            all[info.st_ino] = {.package = package.substr(0, package.find('@')), .unit = package.empty() ? name : ""};
+        else if (!package.empty() || name.ends_with(".service") || name == systemd_itself)
+            add_group(at->path(), holder, all, left);
     }
 }
 
@@ -52,8 +67,8 @@ holders_by_group holders_here() {
     const bool is_hybrid = ::access("/sys/fs/cgroup/unified/cgroup.procs", F_OK) == 0;
     std::filesystem::path own = is_hybrid ? "/sys/fs/cgroup/unified" : "/sys/fs/cgroup";
     own += line.substr(line.find("::") + 2);
-    add_holders(own, all);
     if (own.parent_path().filename() == "system.slice") add_holders(own.parent_path().parent_path(), all);
+    add_holders(own, all);  // last, because the groups of the packages lie below that of our service
     return all;
 }
 

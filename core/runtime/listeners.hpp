@@ -23,6 +23,9 @@ struct listener {
     std::string unit;     // if systemd has started it as a service of the system
 };
 
+// The `unit` of a port that systemd holds for a .socket unit.
+inline constexpr const char* systemd_itself = "init.scope";
+
 // A socket that takes both IPv4 and IPv6 is listed twice. Not for the loop's thread.
 [[nodiscard]] std::vector<listener> listeners_here();
 

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "cluster/unfit_node.hpp"
 #include "node/survey.hpp"
 #include "runtime/unit_files.hpp"
 #include "units/settings.hpp"
@@ -15,7 +16,7 @@ namespace {
 // What a former daemon has found. It holds until the package's node has answered this one.
 std::string words_of_alarm(const cluster::state& state, const std::string& package, const std::string& own_node) {
     const auto alarm = state.alarms.find(package + ' ' + cluster::program_event + ' ' + own_node);
-    const auto begin = alarm == state.alarms.end() ? std::string::npos : alarm->second.text.find(node::needs_port);
+    const auto begin = alarm == state.alarms.end() ? std::string::npos : alarm->second.text.find(cluster::needs_port);
     return begin == std::string::npos ? "" : alarm->second.text.substr(begin);
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/unit_name.hpp"
+#include "cluster/unfit_node.hpp"
 #include "model/parts.hpp"
 #include "model/rules/programs.hpp"
 #include "node/survey.hpp"
@@ -64,12 +65,29 @@ bool may_free_a_port(const package_config& package) {
                        [](const auto& item) { return item.plugin != "systemd-unit" && item.plugin != address_plugin; });
 }
 
+// The package, and all that it needs, directly or not.
+std::set<const package_config*> with_its_needs(const configuration& config, const package_config& package) {
+    std::set<const package_config*> all{&package};
+    for (std::vector open{&package}; !open.empty();) {
+        const auto& links = open.back()->dependencies;
+        open.pop_back();
+        for (const auto& link : links)
+            if (const auto* needed = find_package(config, link.package); link.up && needed && all.insert(needed).second)
+                open.push_back(needed);
+    }
+    return all;
+}
+
 // Then the plan decides whether both are ever on one node.
 bool may_be_kept_apart(const configuration& config, const package_config& one, const package_config& other) {
-    auto keeps_away = [](const package_config& from, const package_config& to) {
-        return std::any_of(from.dependencies.begin(), from.dependencies.end(), [&to](const auto& item) {
-            return item.package == to.name && (!item.up || item.location == dependency_config::place::different_node);
-        });
+    auto keeps_away = [&config](const package_config& from, const package_config& to) {
+        const auto others = with_its_needs(config, to);
+        for (const auto* package : with_its_needs(config, from))
+            for (const auto& link : package->dependencies)
+                if ((!link.up || link.location == dependency_config::place::different_node) &&
+                    others.contains(find_package(config, link.package)))
+                    return true;
+        return false;
     };
     const auto& nodes = config.cluster.nodes;
     return keeps_away(one, other) || keeps_away(other, one) ||
@@ -136,11 +154,12 @@ std::optional<taken_port> first_taken_port(const configuration& config, const pa
         if (std::none_of(needed.begin(), needed.end(),
                          [&](const auto& port) { return ports_collide(config.cluster, port, item.port); }))
             continue;
+        if (item.unit == systemd_itself) continue;  // a .socket unit, which may be of any package
         // The package's own unit runs here. That is the alarm stray_part, and a start takes such a unit over. Or the
         // start would stop the other unit.
         const port_owner own(ports_question(package), ties.family_of);
         if (own.has(item) || (!item.unit.empty() && own.has_any(ties.conflicts_of(item.unit)))) continue;
-        const auto head = node::needs_port + std::to_string(item.port.number) + ", and ";
+        const auto head = cluster::needs_port + std::to_string(item.port.number) + ", and ";
         const auto* other = package_with(item, config, begun, ties.family_of);
         if (other != nullptr && !may_be_kept_apart(config, package, *other))
             return taken_port{head + "package " + other->name +

@@ -8,7 +8,6 @@
 #include "cluster/unfit_node.hpp"
 #include "model/relocatable_addresses.hpp"
 #include "node/requests.hpp"
-#include "node/survey.hpp"
 
 namespace mainstay::node {
 
@@ -82,7 +81,7 @@ void conditions::follow_log(const view& now, const std::map<std::string, runner>
     if (!now.settled()) return;
     for (const auto& [name, item] : runners) {
         if (const auto down = policy::awaited_subnets(now.state, item.config()); !down.empty())
-            waits_[name].lacks(policy::wait_before_halt(now.state, item.config(), down.front()), now.at);
+            waits_[name].lacks(policy::wait_before_halt(now.state, item.config(), down.front(), now.wall), now.at);
         else if (const auto known = waits_.find(name); known != waits_.end())
             known->second.has_subnet(now.at);
     }
@@ -134,7 +133,7 @@ void conditions::report_subnets(turn& now) {
             known == now.state.subnets.end() ? decltype(known->second.find(subnet)){} : known->second.find(subnet);
         bool up = seen->second.is_up();
         if (known != now.state.subnets.end() && logged != known->second.end() && logged->second.up == up) continue;
-        if (seen->second.is_in_grace(now.at) && now.state.has_subnet_grace(now.self.id, subnet)) continue;
+        if (seen->second.may_keep_loss_back(now.at) && now.state.has_subnet_grace(now.self.id, subnet)) continue;
         now.ask.submit_about(now, subnet, cluster::subnet_seen{now.self.id, now.self.boot, subnet, up});
     }
 }
@@ -169,7 +168,8 @@ void conditions::report_of_package(turn& now, const std::string& package, const 
     auto subject = package + ' ' + event + ' ' + now.self.name;
     auto alarm = now.state.alarms.find(subject);
     bool stands = alarm != now.state.alarms.end();
-    if (stands && said.empty() && !strays_.ports_seen && alarm->second.text.find(needs_port) != std::string::npos)
+    if (stands && said.empty() && !strays_.ports_seen &&
+        alarm->second.text.find(cluster::needs_port) != std::string::npos)
         return;
     // After a repair the next lack may show. The log may alter a text, so we also compare with what we last sent.
     bool is_outdated = stands && std::string_view(event) == cluster::program_event &&

@@ -185,7 +185,7 @@ void warn_of_lost_monitor(const package_config& before, const package_config& af
                         " any more, the next start waits for it, and the status can't foresee that. Try a move");
 }
 
-// Returns a script of `after` that has never started in this running package, or empty.
+// Names a script of `after` that has never started in this running package, or is empty.
 std::string untried_script(const cluster::state& now, const package_config& before, const package_config& after) {
     const auto coming = parts_only_in(after, before);
     const auto failed = cluster::parts_warned_of(now, after.name, "script_not_started");
@@ -193,7 +193,7 @@ std::string untried_script(const cluster::state& now, const package_config& befo
         if (std::count(coming.begin(), coming.end(), script) > 0 ||
             std::count(failed.begin(), failed.end(), name_of(script)) > 0)
             return name_of(script);
-    return {};
+    return policy::is_adding_a_part(now, after.name) ? "a part of an earlier change" : "";
 }
 
 // The former service ends before any new part is tried.

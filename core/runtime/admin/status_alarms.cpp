@@ -127,7 +127,7 @@ private:
             if (node.status == node_status::up &&
                 !state_.alarms.contains(cluster::link_alarm(alarm.substr(0, end), node.name)))
                 return "";
-        return ". All nodes say that, so this end may be in order";
+        return ". All nodes say that, so any end may have the fault: see hactl status on each node";
     }
 
     [[nodiscard]] std::string as_last_heard(const std::string& alarm) const {
@@ -247,7 +247,8 @@ private:
 
     static std::string silent_text(const std::string& name) {
         return "node " + name +
-               " is detached and not heard: its service is stopped there, or the machine is off, and then its packages "
+               " is detached and not heard: its service is stopped there or was reset, or the machine is off, and then "
+               "its packages "
                "are down. If it is off: hactl node fence " +
                name + ", or without a fencing device hactl cluster run --certify-down " + name;
     }

@@ -41,6 +41,6 @@ TEST_CASE("--at means a moment that was") {
     for (const char* wrong : {"soon", "2025-11-24 15:01", "", "7"}) {
         CAPTURE(wrong);
         REQUIRE_FALSE(moment_past(wrong, now).has_value());
-        CHECK(moment_past(wrong, now).error().message.find("--at") == 0);
+        CHECK(moment_past(wrong, now).error().message.starts_with(wrong));
     }
 }

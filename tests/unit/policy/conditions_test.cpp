@@ -221,10 +221,25 @@ TEST_CASE("a package waits for its own switch port while the other nodes are unf
     lab.all_up(n1, "n1");
     lab.all_up(n2, "n2");
     lab.run("mail", n1);
-    auto wait = [&lab] { return policy::wait_before_halt(lab.state, *lab.state.find_package("mail"), "10.77.0.0/24"); };
+    auto wait = [&lab] {
+        return policy::wait_before_halt(lab.state, *lab.state.find_package("mail"), "10.77.0.0/24", lab.view.wall);
+    };
     CHECK(wait() == duration{0});
     lab.state.alarms["mail program_missing n2"].text = "/bin/true is missing";
     CHECK(wait() == policy::ports_return_within);
     lab.subnet(n2, false);
     CHECK_FALSE(wait());
+}
+
+TEST_CASE("a taken port does not keep a package that is down from getting its place") {
+    policy_lab lab(configuration_text() +
+                   "package_name test\n node_name n2\n dependency_name d\n dependency_condition prod = DOWN\n"
+                   "package_name prod\n node_name n2\n priority 1\n dependency_name d\n"
+                   " dependency_condition test = DOWN\n");
+    lab.run("test", n2);
+    auto& alarm = lab.state.alarms["prod program_missing n2"].text;
+    alarm = "/opt/server is missing";
+    CHECK(lab.halts("test").empty());
+    alarm = "it needs TCP port 80, and a program of uid 0 has that port there";
+    CHECK_FALSE(lab.halts("test").empty());
 }

@@ -123,6 +123,15 @@ TEST_CASE("a service is not replaced before a new script has started") {
     CHECK_FALSE(is_refused(script + former));
     REQUIRE(lab.say(cluster::configure{head + script + former, {}}).accepted);
     CHECK_FALSE(is_refused(script + newer));
+    auto slow_step = [&lab](const char* event, const char* severity) {
+        const cluster::cluster_event told{
+            small::n1, "", event, severity, {{"package", "a"}, {"said", "it waits for /opt/s, which is new"}}};
+        REQUIRE(lab.say(told).accepted);
+    };
+    slow_step("change_takes_long", "warning");
+    CHECK(is_refused(script + newer));
+    slow_step("step_over", "info");
+    CHECK_FALSE(is_refused(script + newer));
     REQUIRE(lab.say(cluster::cluster_event{small::n1,
                                            "",
                                            "script_not_started",

@@ -66,10 +66,11 @@ TEST_CASE("a node names the ports of a package's processes and units, except tho
 
 TEST_CASE("a port counts as taken only if the start would meet its holder") {
     std::string site = "resource_name r\nresource_plugin systemd-unit\nresource_param unit nginx\n";
-    auto said_of = [&site](const char* needed, const listener& there) {
-        const auto config =
-            cluster::parse_canonical(small::configuration_text() + "package_name shop\npackage_name site\n" + site)
-                .value();
+    std::string of_shop;
+    auto said_of = [&](const char* needed, const listener& there) {
+        const auto config = cluster::parse_canonical(small::configuration_text() + "package_name shop\n" + of_shop +
+                                                     "package_name site\n" + site)
+                                .value();
         const auto taken = first_taken_port(config, *find_package(config, "site"), {open_port(needed, 80, "").port},
                                             {there}, {"shop"}, {with_its_worker, conflicts_of});
         return taken ? taken->text : "";
@@ -86,6 +87,13 @@ TEST_CASE("a port counts as taken only if the start would meet its holder") {
     CHECK(said_of("::", shop).empty());
     CHECK(said_of("0.0.0.0", open_port("0.0.0.0", 81, "shop")).empty());
     CHECK(said_of("0.0.0.0", open_port("0.0.0.0", 80, "", "worker-of-nginx.service")).empty());
+    CHECK(said_of("0.0.0.0", open_port("0.0.0.0", 80, "", systemd_itself)).empty());
+    SECTION("a package that goes with one that has to make room") {
+        site += "priority 1\ndependency_name d\ndependency_condition db = DOWN\n";
+        CHECK_FALSE(said_of("0.0.0.0", shop).empty());
+        of_shop = "dependency_name d\ndependency_condition db = UP\n";
+        CHECK(said_of("0.0.0.0", shop).empty());
+    }
     SECTION("a script may stop another program, but no other package") {
         site += "external_pre_script /opt/promote\n";
         CHECK(said_of("0.0.0.0", apache).empty());
