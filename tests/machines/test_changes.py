@@ -128,6 +128,14 @@ class Changes(MachinesCase):
         self.until("node1", "hactl history", "node2 has what package web needs")
         self.on("node2", "systemd-run -u other nginx -c /etc/shop")
         self.until("node1", "hactl status", "TCP port 80, and other.service has that port there")
+        self.machines.write("node2", "/root/deep", "set -e\n"
+                            "group=$(findmnt -nfo TARGET -t cgroup2)$(sed -n 's/^0:://p' /proc/self/cgroup)/below\n"
+                            "mkdir $group; echo $$ >$group/cgroup.procs; exec nginx -c /etc/shop\n")
+        self.on("node2", "systemctl stop other; systemd-run -u deep -p Delegate=yes sh /root/deep")
+        self.until("node1", "hactl status", "TCP port 80, and deep.service has that port there")
+        # A socket of systemd may belong to any package.
+        self.on("node2", "systemctl stop deep; systemd-run -u door --socket-property=ListenStream=80 true")
+        self.until("node1", "hactl status | grep -q 'TCP port' || echo no alarm", "no alarm")
 
     def package(self, verb, text):
         self.machines.write("node1", "/root/app.conf", text)

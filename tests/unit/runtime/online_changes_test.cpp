@@ -125,7 +125,11 @@ TEST_CASE("a service is not replaced before a new script has started") {
     CHECK_FALSE(is_refused(script + newer));
     auto slow_step = [&lab](const char* event, const char* severity) {
         const cluster::cluster_event told{
-            small::n1, "", event, severity, {{"package", "a"}, {"said", "it waits for /opt/s, which is new"}}};
+            small::n1,
+            "",
+            event,
+            severity,
+            {{"package", "a"}, {"part", "step"}, {"said", "it waits for /opt/s, which is new"}}};
         REQUIRE(lab.say(told).accepted);
     };
     slow_step("change_takes_long", "warning");
