@@ -12,7 +12,6 @@ ADDITIONS = ("service_name extra\nservice_user nobody\nservice_cmd /bin/sleep 10
              "service_name extra\nservice_cmd /bin/sleep 100000\nservice_check_cmd /bin/false\n",
              "ip_subnet 10.77.0.0/24\nip_address 10.77.0.120\n",
              "external_script /bin/true\n",
-             "fs_name tmpfs\nfs_directory /var/lib/misc/extra\nfs_type tmpfs\nfs_mount_opt -o size=1m\n",
              "pev_colour blue\n",
              "priority 7\nlog_level 3\n")
 # Keywords and values to draw from. Some are not allowed, or not together: the check has to say so.
@@ -94,6 +93,30 @@ def a_running_package_gets_more_and_loses_it(site, dice):
     yield Due()
     insist(site, dice, "edit", package, "--yes", editor=f"cp {hand_out(site, text)}")
     yield Due()
+
+
+@deed(2)
+def a_file_system_is_added_and_moves_while_it_is_busy(site, dice):
+    package, place = any_package(site, dice), "/var/lib/misc/extra"
+    text = text_of(site, package)
+
+    def is_mounted_only_on(wanted):
+        return wanted == [node for node in site.names
+                          if f" {place} " in site.run(node, "cat", "/proc/self/mountinfo").stdout]
+    for node in site.names:
+        site.run(node, "mkdir", "-p", place)
+    lines = f"fs_name tmpfs\nfs_directory {place}\nfs_type tmpfs\nfs_mount_opt -o size=1m\n"
+    insist(site, dice, "package", "change", hand_out(site, text + lines))
+    former = site.owner(package)
+    site.wait("the file system is mounted", lambda: is_mounted_only_on([former]))
+    yield Due()
+    site.services.append(site.spawn(former, "env", "-C", place, "sleep", "1000"))
+    target = dice.choice([node for node in site.names if node != former])
+    insist(site, dice, "package", "move", package, target)
+    site.wait("the file system has moved", lambda: is_mounted_only_on([target]))
+    insist(site, dice, "package", "halt", package)
+    insist(site, dice, "edit", package, "--yes", editor=f"cp {hand_out(site, text)}")
+    yield Due(packages=[package], down=[package])
 
 
 @deed(1)
