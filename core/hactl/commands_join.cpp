@@ -154,7 +154,11 @@ exit_code cluster_join(context& c) {
     if (!answer) return report(c, answer.error());
     if (auto taken = take_files(c, member(*answer, "files")); !taken) return refuse(c, taken.error().message);
     c.to.err(text_of(*answer, "notes"));
-    if (auto in = come_in(c); !in) return refuse(c, in.error().message);
+    if (auto in = come_in(c); !in) {
+        // The administrator may reboot next, and has to know first that a package's server would start by itself.
+        c.to.err(render_problems(member(check_without_daemon(c, read_files(c, {})), "problems"), c.to));
+        return refuse(c, in.error().message);
+    }
     // Only now can the machine be asked: it may lack a script, or start a package's server by itself.
     if (auto now = begin_change(c)) {
         if (auto checked = ask_daemon(c, "cluster.check", request_of(c, *now)))

@@ -36,6 +36,13 @@ class Forming(MachinesCase):
         self.assertNotIn(token, line)  # other users could read it there
         return f"{line} --token - <<<{token}"
 
+    def test_a_join_that_needs_a_reboot_warns_of_a_server_that_would_start_then(self):
+        self.form_as_the_readme_says()
+        self.on("node2", "apt purge -y mainstay; dpkg -i mainstay_0*.deb; systemctl enable nginx")
+        said = self.refused("node2", f"{self.join_line()} --bmc 10.77.0.12")
+        self.assertIn("comes in after a reboot", said)
+        self.assertIn("nginx.service starts at boot on node2", said)
+
     def test_each_mistake_is_named_and_leaves_what_was_there(self):
         self.boot(3)
         for node in self.machines.names:
