@@ -44,6 +44,24 @@ bool has_package_in_transition(const json& status) {
     });
 }
 
+// Says why the packages of a node would stay down if it died, although each has a next node. Or is empty.
+std::string lack_of_protection(const json& status) {
+    for (const auto& fault : member(member(status, "protection"), "faults")) {
+        if (text_of(fault, "kind") != "node" || is_set(fault, "survived")) continue;
+        std::size_t packages = 0;
+        std::size_t with_next = 0;
+        for (const auto& package : member(status, "packages")) {
+            if (text_of(package, "node") != text_of(fault, "name") || text_of(package, "state") != "running") continue;
+            if (text_of(package, "name").find('@') != std::string::npos) continue;  // it belongs to its node
+            ++packages;
+            with_next += text_of(package, "next").empty() ? 0 : 1;
+        }
+        if (packages > 0 && with_next == packages)
+            return fmt::format("no failover if node {} dies: {}", text_of(fault, "name"), text_of(fault, "why"));
+    }
+    return {};
+}
+
 }  // namespace
 
 health health_of(const json& status) {
@@ -98,6 +116,9 @@ health health_of(const json& status) {
     // Without a quorum the hints may know the cause, such as a wrong key.
     const char* causes = is_set(member(status, "quorum"), "have") ? "machine_troubles" : "hints";
     if (auto troubles = joined(member(status, causes), "; "); !troubles.empty()) warnings.push_back(troubles);
+    // Any other line tells the cause better.
+    if (auto lack = lack_of_protection(status); !lack.empty() && critical.empty() && warnings.empty())
+        warnings.push_back(std::move(lack));
     auto level = !critical.empty() ? health::critical : !warnings.empty() ? health::warning : health::ok;
     if (level == health::ok)
         return {level, fmt::format("nodes up: {}, packages running: {}", member(status, "nodes").size(), running)};

@@ -41,6 +41,13 @@ TEST_CASE("the health of a cluster, and what it is busy with") {
     auto waits = status;
     waits["packages"][0]["next_is_unfit"] = true;
     CHECK(health_of(waits).level == health::warning);
+    auto exposed = status;
+    exposed["protection"]["faults"] = {{{"kind", "node"}, {"name", "n1"}, {"survived", false}, {"why", "no fence"}}};
+    CHECK(health_of(exposed).level == health::ok);  // it has no other node, and that is its configuration
+    exposed["packages"][0]["next"] = "n2";
+    CHECK(health_of(exposed).text == "no failover if node n1 dies: no fence");
+    exposed["packages"][0].update({{"switching", false}, {"maintenance", nlohmann::json::object()}});
+    CHECK(health_of(exposed).text == "package web is in maintenance");
     auto halted = status;
     halted["nodes"].push_back({{"name", "n2"}, {"state", "halted"}});
     halted["packages"].push_back({{"name", "all@n2"}, {"state", "waiting"}, {"node_is_away", true}});
