@@ -51,7 +51,7 @@ void add_holders(const std::filesystem::path& directory, holders_by_group& all) 
         const auto package = guard::package_of_group(name);
         const listener holder{.package = package.substr(0, package.find('@')), .unit = package.empty() ? name : ""};
         int left = groups_of_one_max;
-        if (name.ends_with(".slice"))
+        if (package.empty() && name.ends_with(".slice"))
             add_holders(at->path(), all);
         else if (!package.empty() || name.ends_with(".service") || name == systemd_itself)
             add_group(at->path(), holder, all, left);
@@ -98,6 +98,7 @@ void add_listener(std::string_view message, const holders_by_group& holders, std
     const auto holder = group.empty() ? holders.end() : holders.find(read_as<std::uint64_t>(group));
     auto found = holder == holders.end() ? listener() : holder->second;
     found.uid = socket.idiag_uid;
+    found.has_interface = socket.id.idiag_if != 0;
     found.port.number = ntohs(socket.id.idiag_sport);
     const auto& words = socket.id.idiag_src;
     const bool is_mapped = socket.idiag_family == AF_INET6 && (words[0] | words[1]) == 0 && words[2] == htonl(0xffff);

@@ -19,8 +19,9 @@ struct tcp_port {
 struct listener {
     tcp_port port;
     std::uint32_t uid = 0;
-    std::string package;  // if the guard has started its process
-    std::string unit;     // if systemd has started it as a service of the system
+    std::string package;         // if the guard has started its process
+    std::string unit;            // if systemd has started it as a service of the system
+    bool has_interface = false;  // it listens on one interface only, so another server may have the same port
 };
 
 // The `unit` of a port that systemd holds for a .socket unit.

@@ -122,7 +122,7 @@ std::string ports_answer(const std::string& question, const std::vector<listener
     const port_owner asked(question, family_of);
     std::set<tcp_port> ports;
     for (const auto& item : here)
-        if (item.port.number < first_random_port && asked.has(item)) ports.insert(item.port);
+        if (item.port.number < first_random_port && !item.has_interface && asked.has(item)) ports.insert(item.port);
     // Each address is followed by its ports.
     std::string text;
     std::optional<ip_address> address;

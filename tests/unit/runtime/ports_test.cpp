@@ -58,6 +58,9 @@ TEST_CASE("a node names the ports of a package's processes and units, except tho
                            open_port("0.0.0.0", 40000, "web")};
     CHECK(ports_in(ports_answer("ports:web nginx.service", here, with_its_worker)) ==
           std::vector{here[0].port, here[1].port});
+    auto bound = here[0];
+    bound.has_interface = true;
+    CHECK(ports_answer("ports:web", {bound}, with_its_worker).empty());
     CHECK(ports_in("80 nonsense :: 99999").empty());
     std::vector<listener> many;
     for (std::uint16_t number = 9000; number < 9090; ++number) many.push_back(open_port("0.0.0.0", number, "web"));
