@@ -92,17 +92,6 @@ std::string state::resource_text(const std::string& name, node_id node) const {
     return value == 1 ? "up" : "down";
 }
 
-bool state::has_subnet_grace(node_id node, const std::string& subnet) const {
-    for (const auto& [name, item] : packages) {
-        const auto* package = item.owner == node && item.phase == package_phase::running ? find_package(name) : nullptr;
-        if (package == nullptr) continue;
-        const auto& watched = package->monitored_subnets;
-        if (std::any_of(watched.begin(), watched.end(), [&](const auto& one) { return one.subnet == subnet; }))
-            return true;
-    }
-    return false;
-}
-
 std::vector<std::string> state::monitored_subnets() const {
     std::set<std::string> all;
     for (const auto& package : config.packages)

@@ -408,8 +408,6 @@ struct state {
     [[nodiscard]] std::string resource_text(const std::string& name, node_id node) const;
     // The monitored subnets of all packages, sorted.
     [[nodiscard]] std::vector<std::string> monitored_subnets() const;
-    // The node waits for subnet_grace before it reports the loss of this subnet. It does so for a package that runs.
-    [[nodiscard]] bool has_subnet_grace(node_id node, const std::string& subnet) const;
     [[nodiscard]] node_id find_node(const std::string& name) const;  // 0 = unknown
     [[nodiscard]] std::string node_name(node_id node) const;
     // The state of the node's power source, if that was reported on battery since the machine's last boot; else null.

@@ -135,16 +135,15 @@ void forecaster::lose_subnets(node_id node, const std::set<std::string>& subnets
     duration wait{0};
     for (const auto& subnet : subnets) {
         subnets_lost_.emplace(node, subnet);
-        if (!state_.has_subnet_grace(node, subnet)) continue;
-        wait = std::max(wait, subnet_grace);
-        for (const auto& package : state_.config.packages)
-            for (const auto& address : package.addresses)
-                if (const auto item = state_.packages.find(package.name);
-                    address.subnet == subnet && item != state_.packages.end() && item->second.active() &&
-                    item->second.owner == node)
-                    wait =
-                        std::max(wait, subnet_grace +
-                                           wait_before_halt(state_, package, subnet, seen_.wall).value_or(duration{0}));
+        for (const auto& [name, item] : state_.packages) {
+            if (item.owner != node || item.phase != package_phase::running) continue;
+            const auto& package = *state_.find_package(name);
+            auto is_in_it = [&subnet](const auto& each) { return each.subnet == subnet; };
+            if (std::none_of(package.monitored_subnets.begin(), package.monitored_subnets.end(), is_in_it)) continue;
+            wait = std::max(wait, subnet_grace);
+            if (std::any_of(package.addresses.begin(), package.addresses.end(), is_in_it))
+                wait = std::max(wait, wait_before_halt(state_, package, seen_.wall).value_or(duration{0}));
+        }
     }
     follow_services();
     if (wait.count() > 0) to(later(wait));

@@ -97,8 +97,7 @@ bool forecaster::report_lacks() {
         auto missing = state_.lacks(config, item.owner);
         std::erase_if(missing, [](const auto& lack) { return lack.unknown; });  // as in runner::lacks
         auto owner = item.owner;
-        if (const auto down = awaited_subnets(state_, config);
-            !down.empty() && !wait_before_halt(state_, config, down.front(), seen_.wall))
+        if (!awaited_subnets(state_, config).empty() && !wait_before_halt(state_, config, seen_.wall))
             std::erase_if(missing, [](const auto& lack) { return lack.what == report::subnet_down; });
         if (missing.empty()) continue;
         if (config.node_fail_fast) {

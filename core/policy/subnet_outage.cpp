@@ -43,11 +43,16 @@ std::vector<std::string> awaited_subnets(const cluster::state& state, const pack
     return down;
 }
 
-std::optional<duration> wait_before_halt(const cluster::state& state, const package_config& package,
-                                         const std::string& subnet, wall_time now) {
-    // A node that runs packages reports the loss late, like the package's own node. If both have lost the subnet
-    // together, their reports come within this time.
-    constexpr duration reports_differ{500'000};
+bool ends_wait_for_subnet(const cluster::state& state, const package_config& before, const package_config& after) {
+    if (awaited_subnets(state, before).empty() || !awaited_subnets(state, after).empty()) return false;
+    const auto owner = state.packages.at(before.name).owner;
+    return std::any_of(after.monitored_subnets.begin(), after.monitored_subnets.end(),
+                       [&](const auto& watched) { return is_subnet_down_on(state, owner, watched.subnet); });
+}
+
+std::optional<duration> wait_before_halt(const cluster::state& state, const package_config& package, wall_time now) {
+    // After an outage of all links, the reports of the other nodes reach the log a moment after ours.
+    constexpr duration reports_differ{1'000'000};
     const auto& item = state.packages.at(package.name);
     if (!item.switching || cluster::state::has_spent_failovers(package, item, now)) return std::nullopt;
     std::optional<duration> shortest;
@@ -55,8 +60,7 @@ std::optional<duration> wait_before_halt(const cluster::state& state, const pack
         if (id == item.owner || !package.may_run_on(node.name) || is_kept_from_site(state, package, id) ||
             !judge(state, package, item, id).eligible)
             continue;
-        auto wait = state.has_subnet_grace(id, subnet) ? reports_differ : duration{0};
-        if (cluster::is_unfit(state, package.name, id)) wait = ports_return_within;
+        const auto wait = cluster::is_unfit(state, package.name, id) ? ports_return_within : reports_differ;
         shortest = std::min(shortest.value_or(wait), wait);
     }
     return shortest;

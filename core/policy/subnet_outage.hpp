@@ -17,9 +17,13 @@ inline constexpr duration ports_return_within{10'000'000};
 // subnet of its own ip_address lines.
 [[nodiscard]] std::vector<std::string> awaited_subnets(const cluster::state& state, const package_config& package);
 
-// How long an active package stays after its node has reported the loss of this subnet. Nothing: it stays for good,
+// Would a change make a package fail that waits for its subnet now?
+[[nodiscard]] bool ends_wait_for_subnet(const cluster::state& state, const package_config& before,
+                                        const package_config& after);
+
+// How long an active package stays after its node has reported the loss of its subnet. Nothing: it stays for good,
 // because no other node may start it. Other packages are not considered.
 [[nodiscard]] std::optional<duration> wait_before_halt(const cluster::state& state, const package_config& package,
-                                                       const std::string& subnet, wall_time now);
+                                                       wall_time now);
 
 }  // namespace mainstay::policy

@@ -80,8 +80,8 @@ void conditions::follow_log(const view& now, const std::map<std::string, runner>
     std::erase_if(waits_, [&runners](const auto& item) { return !runners.contains(item.first); });
     if (!now.settled()) return;
     for (const auto& [name, item] : runners) {
-        if (const auto down = policy::awaited_subnets(now.state, item.config()); !down.empty())
-            waits_[name].lacks(policy::wait_before_halt(now.state, item.config(), down.front(), now.wall), now.at);
+        if (!policy::awaited_subnets(now.state, item.config()).empty())
+            waits_[name].lacks(policy::wait_before_halt(now.state, item.config(), now.wall), now.at);
         else if (const auto known = waits_.find(name); known != waits_.end())
             known->second.has_subnet(now.at);
     }
@@ -96,8 +96,8 @@ bool conditions::waits_for_subnet(const view& now, const package_config& config)
 
 std::vector<cluster::lacking> conditions::lacking(const view& now, const package_config& config) const {
     auto list = now.state.lacks(config, now.self.id);
-    // After an outage of the network, our word "down" may reach the log when the subnet is up again. And
-    // we say it at once while no package runs here, though a start may end within the grace time.
+    // The log has our word "down" during the grace time already. After an outage of the network it may even get
+    // that word when the subnet is up again.
     auto is_up = [&](const auto& each) {
         const auto own = subnets_.find(each.subnet);
         return own != subnets_.end() && (own->second.is_up() || own->second.is_in_grace(now.at));
@@ -122,7 +122,8 @@ time_point conditions::deadline(time_point at) const {
     return due;
 }
 
-// Reports only what differs from the log, and only one change of a subnet at a time.
+// Reports only what differs from the log, and only one change of a subnet at a time. A loss is reported at once, so
+// that no package is sent here.
 void conditions::report_subnets(turn& now) {
     if (subnets_.empty() || !now.settled() || now.replicated.stopped_applying()) return;
     auto known = now.state.subnets.find(now.self.id);
@@ -133,7 +134,6 @@ void conditions::report_subnets(turn& now) {
             known == now.state.subnets.end() ? decltype(known->second.find(subnet)){} : known->second.find(subnet);
         bool up = seen->second.is_up();
         if (known != now.state.subnets.end() && logged != known->second.end() && logged->second.up == up) continue;
-        if (seen->second.may_keep_loss_back(now.at) && now.state.has_subnet_grace(now.self.id, subnet)) continue;
         now.ask.submit_about(now, subnet, cluster::subnet_seen{now.self.id, now.self.boot, subnet, up});
     }
 }
@@ -237,14 +237,6 @@ bool conditions::has_subnet_down(const view& now, const package_config& config) 
     return std::any_of(all.begin(), all.end(), [&](const auto& item) {
         auto seen = subnets_.find(item.subnet);
         return seen != subnets_.end() && !seen->second.is_up();
-    });
-}
-
-bool conditions::keeps_loss_back(const view& now, const package_config& config) const {
-    return std::any_of(config.monitored_subnets.begin(), config.monitored_subnets.end(), [&](const auto& item) {
-        auto seen = subnets_.find(item.subnet);
-        return seen != subnets_.end() && seen->second.is_in_grace(now.at) &&
-               now.state.has_subnet_grace(now.self.id, item.subnet);
     });
 }
 

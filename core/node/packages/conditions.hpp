@@ -28,8 +28,6 @@ public:
     [[nodiscard]] time_point deadline(time_point at) const;
     // A subnet of its addresses is down here.
     [[nodiscard]] bool has_subnet_down(const view& now, const package_config& config) const;
-    // A subnet of the package is down, and this node does not report that yet.
-    [[nodiscard]] bool keeps_loss_back(const view& now, const package_config& config) const;
     // The package has failed while the subnet of an address was down, or a restart of the network took that address
     // along.
     [[nodiscard]] bool went_with_subnet(const view& now, const package_config& config,

@@ -390,8 +390,7 @@ void packages::begin_generation(turn& now, const std::string& name, const cluste
     auto former = runners_.find(name);
     if (former != runners_.end() && former->second.phase() != runner_phase::over) return;
     auto config = config_of(now, name);
-    // Without its subnet the start would fail, and be tried here again and again.
-    if (!config || conditions_.keeps_loss_back(now, *config)) return;
+    if (!config) return;
     runner fresh(*config, item.generation, now.self.name, environment_of(now, *config, item.generation));
     if (const auto* partly = now.state.runs_partly(name)) fresh.take_only(partly->steps);
     runners_.insert_or_assign(name, std::move(fresh));

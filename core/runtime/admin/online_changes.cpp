@@ -22,6 +22,7 @@
 #include "model/syntax/print.hpp"
 #include "policy/next_nodes.hpp"
 #include "policy/start_in_doubt.hpp"
+#include "policy/subnet_outage.hpp"
 
 namespace mainstay::runtime {
 
@@ -214,6 +215,15 @@ void judge_replaced_service(const cluster::state& now, const package_config& bef
     checking::add_warning(found, after.where, "package_name",
                           "the new command of " + name_of(*successor) +
                               " can't be tried first. If it is wrong, package " + after.name + " fails on each node");
+}
+
+void refuse_end_of_subnet_wait(const cluster::state& now, const package_config& before, const package_config& after,
+                               problems& found) {
+    if (!policy::ends_wait_for_subnet(now, before, after)) return;
+    checking::add_error(found, after.where, "package_name",
+                        "package " + after.name + " waits for its subnet, which is down. With this change it would " +
+                            (after.node_fail_fast ? "reset its node" : "fail") + " at once",
+                        "two steps: repair the network or halt the package, then change it");
 }
 
 bool has_checks(const package_config& package) {
@@ -419,6 +429,7 @@ problems against_untried_settings(const cluster::state& now, const configuration
                     "two steps: let it move or halt it, then change its checks, variables or parts");
         }
         if (item.active()) {
+            refuse_end_of_subnet_wait(now, *before, after, found);
             refuse_addresses_left_in_commands(*before, after, wanted, found);
             warn_of_lost_monitor(*before, after, found);
             judge_replaced_service(now, *before, after, found);

@@ -221,10 +221,8 @@ TEST_CASE("a package waits for its own switch port while the other nodes are unf
     lab.all_up(n1, "n1");
     lab.all_up(n2, "n2");
     lab.run("mail", n1);
-    auto wait = [&lab] {
-        return policy::wait_before_halt(lab.state, *lab.state.find_package("mail"), "10.77.0.0/24", lab.view.wall);
-    };
-    CHECK(wait() == duration{0});
+    auto wait = [&lab] { return policy::wait_before_halt(lab.state, *lab.state.find_package("mail"), lab.view.wall); };
+    CHECK(wait() == second);
     lab.state.alarms["mail program_missing n2"].text = "/bin/true is missing";
     CHECK(wait() == policy::ports_return_within);
     lab.subnet(n2, false);

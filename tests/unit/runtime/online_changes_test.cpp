@@ -278,3 +278,21 @@ TEST_CASE("new parts need an answer of the node that runs their package now") {
     CHECK(has_errors(runtime::against_unseen_owner(while_down, lab.state, wanted, {})));
     CHECK(runtime::against_unseen_owner(while_down, lab.state, lab.state.config, {{"n1", mute}}).empty());
 }
+
+TEST_CASE("a package that waits for its subnet takes no change that would make it fail") {
+    const auto head = small::configuration_text() + "package_name a\nmonitored_subnet 10.77.0.0/24\n";
+    const std::string address = "ip_subnet 10.77.0.0/24\nip_address 10.77.0.103\n";
+    small::cluster_lab lab(head + address);
+    auto said_of = [&](const std::string& lines) {
+        const auto found = runtime::against_untried_settings(lab.state, cluster::parse_canonical(head + lines).value());
+        return has_errors(found) ? to_text(found.at(0)) : "";
+    };
+    auto& subnet = lab.state.subnets[small::n1]["10.77.0.0/24"];
+    subnet.up = true;
+    lab.run("a", small::n1);
+    CHECK(said_of("node_fail_fast_enabled yes\n" + address).empty());
+    subnet.up = false;
+    CHECK_THAT(said_of("node_fail_fast_enabled yes\n" + address), Catch::Contains("would reset its node"));
+    CHECK_THAT(said_of(""), Catch::Contains("would fail"));
+    CHECK(said_of("log_level 1\n" + address).empty());
+}
