@@ -254,8 +254,9 @@ policy::view leader::look(const view& now, time_point& look_again) const {
             known != nullptr && known->heard <= confirmed->second + now.times.heartbeat_interval)
             dead_after = confirmed->second + 2 * limit;
         if (dead_after > now.at) seen.dead_after[id] = dead_after;
-        bool deaf = !grace && is_deaf(now, id);
-        if (deaf) seen.deaf.insert(id);
+        // The grace time only delays a loss. It must not bring back a node that is still deaf.
+        const bool deaf = is_deaf(now, id);
+        if (deaf && !grace) seen.deaf.insert(id);
         seen.heard_again[id] = !silent && !deaf && known != nullptr && known->boot == item.boot;
         if (item.status == cluster::node_status::lost) {
             auto from = now.raft.elected_at();
