@@ -62,6 +62,8 @@ bool is_deaf(const view& now, node_id other, duration more) {
     if (!beat_to_each_other(now, now.self.id, other)) return false;
     auto since = std::max({known->steady, now.clock.started_at, now.clock.paced_since,
                            now.heard.echoed(other, now.self.id, now.self.boot)});
+    // A node with an old configuration ignores the beats of a newer node, until that one leads and sends it the log.
+    if (now.raft.leads() && now.raft.confirmed_by(other).value > 0) since = std::max(since, now.raft.elected_at());
     return now.at - since > patience;
 }
 
