@@ -72,7 +72,11 @@ def keywords_are_changed_as_far_as_the_check_allows(site, dice):
 @deed(2)
 def a_move_is_planned_and_then_done(site, dice):
     package = any_package(site, dice)
-    plan = site.hactl(anyone(site, dice), "package", "move", package, "--plan", check=False).stdout
+    asked = site.hactl(anyone(site, dice), "package", "move", package, "--plan", check=False)
+    if asked.returncode == 1:  # refused, as the move itself may be
+        print(f"      {asked.stderr.strip()}", flush=True)
+        return
+    plan = asked.stdout + asked.stderr
     found = re.search(rf"start {package} on (\w+).*plan-id (\S+)", plan, re.DOTALL)
     if not found:
         raise LabError(f"there is no plan to move {package}: {plan}")
