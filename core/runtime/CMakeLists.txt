@@ -46,7 +46,10 @@ mainstay_library(runtime
   unit_files.cpp
   unit_keeper.cpp
   unit_locks.cpp
-  admin/online_changes.cpp
+  admin/change_copies.cpp
+  admin/change_of_links.cpp
+  admin/change_questions.cpp
+  admin/change_trials.cpp
   admin/explain.cpp
   admin/forecast.cpp
   admin/handlers_access.cpp

@@ -1,4 +1,7 @@
-#include "runtime/admin/online_changes.hpp"
+#include "runtime/admin/change_copies.hpp"
+#include "runtime/admin/change_of_links.hpp"
+#include "runtime/admin/change_questions.hpp"
+#include "runtime/admin/change_trials.hpp"
 
 #include "base/limits.hpp"
 #include "cluster/configuration.hpp"
