@@ -221,6 +221,7 @@ std::vector<std::string> protection_lost(const cluster::state& state, const stan
     auto then = now;
     then.tie = after.times().tie_break;
     then.apart.clear();
+    then.crossed.clear();
     then.heard_on.clear();  // the links may change, so their present state says nothing
     for (auto* list : {&then.present, &then.voters, &then.without_store})
         std::erase_if(*list, [&after](node_id node) { return !after.nodes.contains(node); });

@@ -33,6 +33,8 @@ struct standing {
     std::map<std::string, std::set<node_id>> heard_on;
     // Pairs of present nodes, the lower id first. One of them says that no link brings it the other's datagrams.
     std::set<std::pair<node_id, node_id>> apart;
+    // No link works in both directions between this node and these. One brings their datagrams, and another takes ours.
+    std::set<node_id> crossed;
 };
 
 struct fault {

@@ -21,6 +21,7 @@ std::string examiner::why_apart(const std::set<node_id>& left) const {
 
 // No node is heard over this link, so its loss would change nothing.
 bool examiner::is_down(const plugin_instance& link) const {
+    if (!now_.crossed.empty()) return false;  // it may carry one direction
     auto heard = now_.heard_on.find(link.name);
     // A node that is alone still knows whether its own end of the link works.
     return heard != now_.heard_on.end() && heard->second.size() < std::min<std::size_t>(now_.present.size(), 2);
@@ -47,6 +48,12 @@ bool examiner::joins(const plugin_instance& link, node_id one, node_id other) co
 
 std::set<node_id> examiner::reached_from(node_id start, const std::vector<plugin_instance>& links,
                                          const std::set<node_id>& among) const {
+    const bool has_all_links = !now_.crossed.empty() && without_.network_switch.empty() &&
+                               links.size() == counting(effective_links(state_.config.cluster)).size();
+    auto are_joined_crosswise = [&](node_id one, node_id other) {
+        return has_all_links && (now_.crossed.contains(one) || now_.crossed.contains(other)) &&
+               !now_.apart.contains(std::minmax(one, other));
+    };
     std::set<node_id> seen{start};
     std::vector<node_id> todo{start};
     while (!todo.empty()) {
@@ -54,7 +61,8 @@ std::set<node_id> examiner::reached_from(node_id start, const std::vector<plugin
         todo.pop_back();
         for (node_id to : among) {
             auto joined = [&](const auto& link) { return joins(link, from, to); };
-            if (!seen.contains(to) && std::any_of(links.begin(), links.end(), joined)) {
+            if (!seen.contains(to) &&
+                (are_joined_crosswise(from, to) || std::any_of(links.begin(), links.end(), joined))) {
                 seen.insert(to);
                 todo.push_back(to);
             }

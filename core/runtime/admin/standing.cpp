@@ -41,8 +41,14 @@ policy::standing standing_of(const node::node& core, const std::vector<link_stat
         if (link.local_fault) continue;
         heard.insert(core.self());
         for (const auto& peer : link.peers)
-            if (is_heard(core, link, peer, now) && !peer.gives_no_answer) heard.insert(state.find_node(peer.name));
+            if (is_heard(core, link, peer, now))
+                (peer.gives_no_answer ? out.crossed : heard).insert(state.find_node(peer.name));
     }
+    std::erase_if(out.crossed, [&out](node_id id) {
+        auto works_both_ways = [id](const auto& link) { return link.second.contains(id); };
+        return !out.present.contains(id) || out.apart.contains(std::minmax(id, out.self)) ||
+               std::any_of(out.heard_on.begin(), out.heard_on.end(), works_both_ways);
+    });
     return out;
 }
 

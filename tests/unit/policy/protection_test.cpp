@@ -168,6 +168,13 @@ TEST_CASE("two nodes that do not hear each other depend on the third, whichever 
     CHECK(s.told().find("n1 ok\nn2: the others would not hear each other\nn3 ok\n") == 0);
 }
 
+TEST_CASE("two links that each work in one direction join two nodes, and both are needed") {
+    situation s(text(two_strips));
+    for (auto& [link, heard] : s.now.heard_on) heard = {n1};
+    s.now.crossed = {n2, n3};
+    CHECK_THAT(s.told(), Catch::StartsWith("n1 ok\nn2 ok\nn3 ok\neth0: ") && Catch::Contains("\neth1: "));
+}
+
 TEST_CASE("a node that is being stopped stands in for nobody") {
     situation s(text(two_strips));
     CHECK(s.lab.say(cluster::node_admin{"n1", false}, "shutdown@n1").accepted);
