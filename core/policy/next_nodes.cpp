@@ -226,6 +226,16 @@ std::string against_running_beside_strays(const cluster::state& state) {
     return {};
 }
 
+// Somebody may have halted such a package weeks ago, and does not expect it back.
+std::vector<std::string> switched_on_by_cluster_run(const cluster::state& state) {
+    std::vector<std::string> lines;
+    for (const auto& [name, item] : state.packages)
+        if (!item.switching && state.find_package(name)->auto_run)
+            lines.push_back(fmt::format("package {} was switched off by {}. It has auto_run yes, so it may start again",
+                                        name, flag_text(item.switching_by)));
+    return lines;
+}
+
 // If two nodes went off together, the rest might have no quorum.
 std::string against_fencing(const cluster::state& state, const std::string& target) {
     const auto found = state.nodes.find(state.find_node(target));
@@ -400,6 +410,8 @@ std::set<std::string> packages_to_move(const cluster::state& state, const cluste
 
 std::vector<std::string> side_effects(const cluster::state& state, const cluster::command_body& asked) {
     if (const auto* move = std::get_if<cluster::package_move>(&asked)) return warnings_of_move(state, *move);
+    if (const auto* whole = std::get_if<cluster::cluster_admin>(&asked); whole != nullptr && whole->run && state.halted)
+        return switched_on_by_cluster_run(state);
     // A disable is never refused. But a package that waits for one node may now take the place of another package.
     const bool may_move = may_move_others(asked) || std::holds_alternative<cluster::package_switching>(asked);
     const auto then = may_move ? state_after(state, asked) : std::nullopt;

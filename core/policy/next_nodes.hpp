@@ -33,6 +33,7 @@ private:
 [[nodiscard]] std::string against_moves_that_strand(const cluster::state& state, const cluster::command_body& asked);
 
 // One line for each running package that a start, a halt, an enable, a disable or a pin will take from its node.
+// For `cluster run`, one for each package that it switches on.
 [[nodiscard]] std::vector<std::string> side_effects(const cluster::state& state, const cluster::command_body& asked);
 
 // Checks a command that sends a package to a node. Returns a refusal with advice if failback_policy would take the

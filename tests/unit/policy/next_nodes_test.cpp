@@ -119,3 +119,13 @@ TEST_CASE("a package is not moved if one that needs it from another node would n
     s.lab.state.alarms["app program_missing n3"].text = "nginx is masked";
     CHECK_THAT(policy::against_sending(s.lab.state, move), Catch::Contains("would not start again"));
 }
+
+TEST_CASE("cluster run names a package that was switched off, and may now start") {
+    situation s(text(two_strips) + "package_name old\npackage_name manual\n  auto_run no\n");
+    s.lab.say(cluster::package_switching{"old", "", false}, "alice@n1");
+    CHECK(policy::side_effects(s.lab.state, cluster::cluster_admin{true}).empty());  // the cluster runs already
+    REQUIRE(s.lab.say(cluster::cluster_admin{false}).accepted);
+    const auto lines = policy::side_effects(s.lab.state, cluster::cluster_admin{true});
+    REQUIRE(lines.size() == 1);
+    CHECK_THAT(lines.front(), Catch::StartsWith("package old was switched off by alice@n1"));
+}
