@@ -58,11 +58,14 @@ def keywords_are_changed_as_far_as_the_check_allows(site, dice):
     package = dice.choice([None, any_package(site, dice)])
     text = text_of(site, package) if package else site.text
     changed = hand_out(site, with_keywords(text, OF_A_PACKAGE if package else OF_THE_CLUSTER, dice))
+    before = site.hactl(site.names[0], "cluster", "get").stdout
     edit = ["edit", *filter(None, [package]), "--yes"]
     run = site.run(anyone(site, dice), "env", f"EDITOR=cp {changed}", program("hactl"), *edit, check=False, limit_s=200)
     if run.returncode not in (0, 1):
         raise LabError(f"hactl edit: exit code {run.returncode} {run.stdout}{run.stderr}")
     print("      " + ("refused" if run.returncode else "applied"), flush=True)
+    if run.returncode and site.hactl(site.names[0], "cluster", "get").stdout == before:
+        return
     for_a_while(dice, 0, 4)
     yield Due()
     insist(site, dice, *edit, editor=f"cp {hand_out(site, text)}")

@@ -34,6 +34,8 @@ def command(site, *words, node=None):
     run = site.hactl(node, *words, check=False, limit_s=200)
     if run.returncode not in (0, 1):
         raise LabError(f"hactl {' '.join(words)} on {node}: exit code {run.returncode} {run.stdout}{run.stderr}")
+    if run.returncode:
+        print(f"      refused: {run.stderr.strip()}", flush=True)
     return run.returncode == 0
 
 

@@ -36,13 +36,15 @@ def say(text):
 
 
 def problems_of(site, judge, name, dice):
-    """Does it, looks after each part of it, puts everything right, looks again."""
-    last = Due()
+    """Does it, looks after each part of it, puts everything right, looks again. None: it did nothing."""
+    last = None
     for due in DEEDS[name][1](site, dice):
         problems = judge.look(due)
         if problems:
             return problems
         last = due
+    if last is None:
+        return None
     put_right(site)
     return judge.look(Due(packages=last.packages, shot=last.shot))
 
@@ -50,7 +52,7 @@ def problems_of(site, judge, name, dice):
 def live(site, judge, seed, end, names):
     """One lab until `end`: (deeds that went well, problems)."""
     dice = random.Random(seed)
-    done = 0
+    done = drawn = 0
     site.begin()
     judge.wait_rest()
     judge.look(Due(packages=site.clients))
@@ -59,7 +61,7 @@ def live(site, judge, seed, end, names):
         begin = time.monotonic()
         say(f"  {done + 1:2}  {name}")
         try:
-            problems = problems_of(site, judge, name, random.Random(f"{seed} {done}"))
+            problems = problems_of(site, judge, name, random.Random(f"{seed} {drawn}"))
         except (LabError, OSError) as problem:
             where = traceback.extract_tb(problem.__traceback__)[1:]
             problems = [f"{problem}\n  at {' < '.join(f'{at.name}:{at.lineno}' for at in reversed(where))}"]
@@ -67,7 +69,11 @@ def live(site, judge, seed, end, names):
             told = "\n" in "".join(problems)
             return done, [f"after '{name}' ({time.monotonic() - begin:.0f} s):", *problems,
                           *([] if told else [site.story()])]
-        done += 1
+        drawn += 1
+        if problems is None:
+            say("      nothing was done, so this does not count")
+        else:
+            done += 1
     for node in site.names:
         site.power_off(node)
     return done, judge.lost_rows()
