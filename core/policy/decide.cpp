@@ -50,7 +50,7 @@ private:
             bool deaf = seen_.deaf.contains(id);
             add(cluster::node_lost{id, node.boot,
                                    deaf ? "it is heard and hears nobody" : "not heard for member_timeout"});
-        } else if (node.status == node_status::lost && is_set(seen_.heard_again, id)) {
+        } else if (node.status == node_status::lost && is_set(seen_.heard_again, id) && !seen_.unheard.contains(id)) {
             // The executor would say this too, but a package might have been sent there by then.
             if (cluster::has_fresh_unknown_fence(state_, id, seen_.wall))
                 add(cluster::late_fence_warning(seen_.self, node.name, cluster::fence_outcome::unknown));

@@ -27,8 +27,8 @@ struct view {
     // These nodes have not confirmed the newest decisions. A start can't be taken back, so it waits until they have, or
     // until the alarm log_stalled says that they don't.
     std::set<node_id> unconfirmed;
-    // These nodes are up in the log but not heard. It may be too early to call them lost, as after a loss of all power.
-    // No start counts on them: a package that was sent to a dead node would have to wait for a fence.
+    // These nodes are not heard, or have not shown that they hear us. It may be too early to call them lost, as after a
+    // loss of all power. No start or move counts on them: a package that was sent there would have to wait for a fence.
     std::set<node_id> unheard;
     // These nodes have just joined, and one of their links has not worked since. A failback waits for it or its alarm.
     std::set<node_id> untried;

@@ -17,11 +17,37 @@ std::size_t configured_size(const cluster::command& item) {
     return wanted == nullptr ? 0 : wanted->text.size();
 }
 
+// The node that a decision takes back, starts a package on, or fails back to. Else empty.
+std::string counted_on(const cluster::state& state, const cluster::command_body& decided) {
+    if (const auto* back = std::get_if<cluster::node_back>(&decided)) return state.node_name(back->node);
+    if (const auto* start = std::get_if<cluster::package_start>(&decided)) return state.node_name(start->node);
+    if (const auto* halt = std::get_if<cluster::package_halt>(&decided))
+        for (const auto& [name, id] : state.ids)
+            if (halt->reason.starts_with("goes to " + name + ": back to the first")) return name;
+    return {};
+}
+
 }  // namespace
 
 void world::check_step(machine& where) {
     check_commits(where);
     check_decisions(where);
+    check_proposals(where);
+}
+
+// A leader does not count on a node that hears nobody. Else packages would be halted or sent there in vain.
+void world::check_proposals(machine& where) {
+    const auto& log = where.daemon->log();
+    const auto checked = std::max(std::exchange(where.checked_proposals, log.last_index()), log.log().before());
+    const auto lately = now_ - 3 * where.daemon->times().member_timeout;
+    if (!log.leads() || where.paused_until > lately) return;  // a paused guest takes old news for fresh
+    for (auto i = checked.value + 1; i <= log.last_index().value; ++i) {
+        const auto* entry = std::get_if<consensus::payload>(&log.at(log_index{i}).body);
+        const auto item = entry != nullptr ? decode<cluster::command>(entry->data) : std::nullopt;
+        const auto other = item ? counted_on(where.daemon->state(), item->body) : "";
+        if (!other.empty() && other != where.name && at(other).last_datagram < lately)
+            violated("a deaf node is counted on: " + other + ", by " + where.name + " in entry " + std::to_string(i));
+    }
 }
 
 // Every node commits the same entries at the same places, for ever: what was told is never lost (3),

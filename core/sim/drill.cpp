@@ -193,6 +193,31 @@ void drill::cut_node_off(const node::node& witness) {
     come_to_rest(after_a_loss);
 }
 
+void drill::close_firewall(dice random) {
+    random_ = random;
+    const auto* witness = draw_witness();
+    const auto name = random_.pick(world_.names());
+    if (witness == nullptr || (world_.daemon(name) != nullptr && !is_promised(*witness, name))) return;
+    const auto before = witness->state().packages;
+    const auto packages = running(witness->state());
+    const auto id = witness->state().find_node(name);
+    auto is_there = [id](const auto& item) { return item.second.active() && item.second.owner == id; };
+    if (std::any_of(before.begin(), before.end(), is_there)) return;
+    const bool inwards = random_.chance(0.7);
+    world_.firewall(name, inwards, true);
+    if (random_.chance(0.3)) world_.power_off(name);
+    repair_node(name);
+    come_to_rest(after_a_loss);
+    for (const auto& [package, node] : packages) {
+        expect_on(package, node, "harmless firewall");
+        const auto* owner = world_.daemon(node);
+        if (owner != nullptr && owner->state().packages.at(package).generation != before.at(package).generation)
+            world_.violated("harmless firewall: " + package + " was started anew");
+    }
+    world_.firewall(name, inwards, false);
+    come_to_rest(after_a_loss);
+}
+
 void drill::lose_package(const node::node& witness) {
     const auto& config = random_.pick(witness.state().config.packages);
     const auto& service = config.services.front();

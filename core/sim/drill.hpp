@@ -18,6 +18,8 @@ public:
 
     // One command, fault or repair.
     void step(dice random);
+    // A node that the cluster can do without gets no datagram, or sends none. That must not harm the other nodes.
+    void close_firewall(dice random);
     // Waits until the log has been silent for so long. The default outlasts a package's wait for its switch port.
     void come_to_rest(int quiet_seconds = 12);
 

@@ -291,6 +291,23 @@ void fault_source::hold_back(dice random) {
     world_.after(held, [w = &world_, name] { w->let_through(name); });
 }
 
+void fault_source::close_firewall(dice random) {
+    random_ = random;
+    world_.count("fault_firewall");
+    const auto name = somebody();
+    const bool inwards = random_.chance(0.7);
+    auto close_for = [&](bool direction, duration time) {
+        world_.firewall(name, direction, true);
+        world_.after(time, [w = &world_, name, direction] { w->firewall(name, direction, false); });
+    };
+    close_for(inwards, random_.between(duration{2'000'000}, duration{15'000'000}));
+    if (random_.chance(0.4)) close_for(!inwards, random_.between(duration{500'000}, duration{8'000'000}));
+    if (random_.chance(0.3)) {
+        world_.power_off(name);
+        world_.power_on(name);
+    }
+}
+
 // `ip link set down` on all of them, or their driver dies: the node's own doing, not the network's.
 void fault_source::links_down() {
     world_.count("fault_links_down");

@@ -49,6 +49,8 @@ public:
     void change_size(dice random);
     // Somebody on the wire holds the datagrams of a node back, and delivers them later.
     void hold_back(dice random);
+    // A node gets no datagram, or none of its own gets out. That may begin with a boot, or follow a full outage.
+    void close_firewall(dice random);
 
 private:
     using action = void (fault_source::*)();

@@ -99,6 +99,7 @@ struct world::machine {
     duration beat_period{0};
     duration beat_stale{0};
     duration last_turn{0};
+    duration last_datagram{0};
     bool beating = false;
     std::uint64_t beats = 0;  // counts restarts of the beat timer; an older timer has ended
     std::uint64_t turns = 0;  // since turns_since
@@ -115,6 +116,7 @@ struct world::machine {
     std::uint64_t checked_commit = 0;  // entries compared with the ghost log
     std::uint64_t checked_snapshot = 0;
     log_index checked_beat;       // the end of its log when a beat was last checked
+    log_index checked_proposals;  // the end of its log after its last step
     log_index checked_decisions;  // the applied index when its decisions were last checked
     policy::planner planner;      // has seen the states of its earlier decisions
 };

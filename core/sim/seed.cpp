@@ -140,7 +140,8 @@ private:
         while (result_.faults < drill::steps && world_->violation().empty()) {
             if (plan_.without.contains(++result_.faults)) continue;
             if (world_->trace) world_->trace("-- step " + std::to_string(result_.faults));
-            exercise.step(dice(plan_.seed * 1'000'003ULL + result_.faults));
+            const dice own(plan_.seed * 1'000'003ULL + result_.faults);
+            has_firewalls() && result_.faults % 2 == 0 ? exercise.close_firewall(own) : exercise.step(own);
         }
     }
 
@@ -184,6 +185,7 @@ private:
         if (hurries()) also(&fault_source::flurry, run_plan::flurries, 0.35, 3'267'000'013ULL);
         if (grows()) also(&fault_source::change_size, run_plan::sizes, 0.4, 2'971'215'073ULL);
         if (holds_back()) also(&fault_source::hold_back, run_plan::holding, 0.3, 1'779'033'703ULL);
+        if (has_firewalls()) also(&fault_source::close_firewall, run_plan::firewalls, 0.4, 3'144'134'277ULL);
     }
 
     // Each kind has dice of its own, so that a new kind changes nothing about the others.
@@ -202,6 +204,10 @@ private:
         return plan_.seed > seeds_of_mutations && plan_.seed % 97 == 2 && !members_change();
     }
     [[nodiscard]] bool holds_back() const { return plan_.seed > seeds_of_mutations && plan_.seed % 29 < 2; }
+    [[nodiscard]] bool has_firewalls() const {
+        constexpr std::array<std::uint64_t, 5> some{1, 5, 20, 21, 28};
+        return plan_.seed > seeds_of_mutations && std::count(some.begin(), some.end(), plan_.seed % 31) > 0;
+    }
 
     // In a quarter of the seeds, none of those with faults beside others.
     [[nodiscard]] bool mixed() const { return plan_.seed % 4 == 1; }
@@ -537,6 +543,7 @@ const std::set<std::string>& expected_counts() {
                                              "fault_pause",
                                              "fault_partition",
                                              "fault_one_way",
+                                             "fault_firewall",
                                              "fault_pair_cut",
                                              "fault_service_kill",
                                              "fault_leader_power_cut",

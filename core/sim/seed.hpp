@@ -43,6 +43,7 @@ struct run_plan {
     // Configurations at the limit of their size, and datagrams that are held back.
     static constexpr std::uint64_t sizes = 14'000;
     static constexpr std::uint64_t holding = 15'000;
+    static constexpr std::uint64_t firewalls = 16'000;
     std::set<std::uint64_t> without;  // faults left out, counted from 1
     std::set<std::string> calm;       // kinds of weather left out, as weather_kinds() names them
     duration storm{60'000'000};       // cluster time from formed to healed, if five faults fit

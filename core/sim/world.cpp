@@ -366,6 +366,11 @@ void world::cut(const std::string& from, const std::string& to, bool cut) {
     }
 }
 
+void world::firewall(const std::string& name, bool inwards, bool closed) {
+    for (const auto& other : names_)
+        if (other != name) inwards ? cut(other, name, closed) : cut(name, other, closed);
+}
+
 void world::kill_service(const std::string& name, const std::string& package) {
     auto& where = at(name);
     for (const auto& [request, item] : where.processes) {
@@ -454,14 +459,18 @@ void world::deliver(machine& where, node::input item) {
 void world::step(machine& where, const node::input& item) {
     if (!where.daemon || !violation_.empty()) return;
     ++steps_;
-    if (save_every != 0 && steps_ % save_every == 0) {
+    if (save_every != 0 && steps_ >= next_save_) {
         auto saved = where.daemon->save();
+        // A large state is saved less often. Else the few seeds with megabytes would cost as much as all others.
+        constexpr std::size_t usual_bytes = 32'000;
+        next_save_ = steps_ + save_every * (1 + saved.size() / usual_bytes);
         auto copy = node::node::load(saved, &where.daemon->state());
         if (!copy || copy->save() != saved) return violated("a node's state does not survive being written and read");
         where.daemon = std::move(*copy);
         count("mark_saved_and_loaded");
     }
     where.last_turn = now_;
+    if (std::holds_alternative<node::datagram>(item)) where.last_datagram = now_;
     where.daemon->step(item, clock(where));
     check_step(where);
     auto life = where.daemon_life;

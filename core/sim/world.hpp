@@ -89,6 +89,7 @@ public:
     // A virtual machine that is paused or moved: nothing of it runs, and its clock does not count the time.
     void pause_guest(const std::string& name, duration how_long);
     void cut(const std::string& from, const std::string& to, bool cut);  // one way
+    void firewall(const std::string& name, bool inwards, bool closed);
     // The last heartbeat link of the configuration is a serial cable between these two. cut() leaves it alone.
     void lay_cable(const std::string& one, const std::string& other);
     // The datagrams of this node wait in a queue, and each receiver gets the oldest one at every `pace`.
@@ -278,6 +279,7 @@ private:
     void check_step(machine& where);
     void check_commits(machine& where);
     void check_decisions(machine& where);
+    void check_proposals(machine& where);
     void check_posted(const cluster::command& item);
     void check_place(const cluster::state& state, const cluster::package_start& start);
     void check_feature_level(const consensus::entry& committed);
@@ -350,6 +352,7 @@ private:
     std::string violation_;
     counts counts_;
     std::uint64_t steps_ = 0;
+    std::uint64_t next_save_ = 0;
 };
 
 }  // namespace mainstay::sim

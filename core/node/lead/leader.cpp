@@ -238,7 +238,7 @@ policy::view leader::look(const view& now, time_point& look_again) const {
         seen.heard_by_majority[id] = is_spared(now, id, heard);
         seen.silent[id] = silent && !heard.by_majority && !grace && heard.majority_is_deaf;
         if (item.status == cluster::node_status::up) {
-            if (silent && !heard.by_majority) seen.unheard.insert(id);
+            if (silent) seen.unheard.insert(id);
             look_again = std::min(look_again, heard.changes);
             // A leader that is leaving has no vote any more, but what it hears still counts.
             if (!silent) look_again = std::min(look_again, now.heard.find(id)->heard + limit + duration{1});
@@ -257,6 +257,7 @@ policy::view leader::look(const view& now, time_point& look_again) const {
         // The grace time only delays a loss. It must not bring back a node that is still deaf.
         const bool deaf = is_deaf(now, id);
         if (deaf && !grace) seen.deaf.insert(id);
+        if (!silent && !hears_us(now, id)) seen.unheard.insert(id);
         seen.heard_again[id] = !silent && !deaf && known != nullptr && known->boot == item.boot;
         if (item.status == cluster::node_status::lost) {
             auto from = now.raft.elected_at();

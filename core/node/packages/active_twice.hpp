@@ -1,5 +1,5 @@
 // Did a package still run here when another node had taken it over? The lease should have ended it first. If it did
-// not, the clock of this machine stood still or a proof was false. Whoever looks at the data has to know that, even a
+// not, the clock of this machine stood still or a proof was false. The administrator must then check the data, even a
 // week later.
 #pragma once
 

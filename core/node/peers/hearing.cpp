@@ -67,6 +67,10 @@ bool is_deaf(const view& now, node_id other, duration more) {
     return now.at - since > patience;
 }
 
+bool hears_us(const view& now, node_id other) {
+    return now.heard.echoed(other, now.self.id, now.self.boot) >= now.at - 2 * now.times.member_timeout;
+}
+
 // A node that a majority hears is spared, unless it has been deaf for longer than any lease. Then nothing runs there
 // any more, but the node can't say so, and its packages wait for its end.
 bool is_spared(const view& now, node_id other, const hearing& heard) {

@@ -13,6 +13,9 @@ namespace mainstay::node {
                                 const consensus::tie_wanted* tie = nullptr);
 // We hear `other`, but it has not heard this node for two member_timeouts plus `more`.
 [[nodiscard]] bool is_deaf(const view& now, node_id other, duration more = {});
+// The beats of `other` show that it has heard this node within two member_timeouts. A node that has only just come may
+// be neither this nor deaf.
+[[nodiscard]] bool hears_us(const view& now, node_id other);
 // Invariant 5: such a node is not switched off.
 [[nodiscard]] bool is_spared(const view& now, node_id other, const hearing& heard);
 // Since when this node has heard a majority of the voters without a break; min() if it does not now.
