@@ -16,6 +16,26 @@ bool is_subnet_down_on(const cluster::state& state, node_id node, const std::str
            state.nodes.at(node).status == cluster::node_status::up;
 }
 
+// A node watches its packages again a moment before the log calls it attached.
+bool is_watched(const cluster::state& state, const cluster::package_state& item) {
+    const auto detached = state.detached.find(item.owner);
+    return !item.maintained && (detached == state.detached.end() || !detached->second.attach_asked_by.empty());
+}
+
+// The port of `other` has come back while ours is still down. A new daemon knows that only from the log.
+duration rest_of_wait_for_port(const cluster::state& state, const package_config& package, node_id other,
+                               wall_time now) {
+    duration rest{0};
+    const auto theirs = state.subnets.find(other);
+    for (const auto& subnet : awaited_subnets(state, package)) {
+        if (theirs == state.subnets.end() || !theirs->second.contains(subnet)) continue;
+        const auto back = theirs->second.at(subnet).since;
+        if (back > state.subnets.at(state.packages.at(package.name).owner).at(subnet).since)
+            rest = std::max(rest, ports_return_within - duration{now.us - back.us});
+    }
+    return std::min(rest, ports_return_within);
+}
+
 // With site_preferred_manual only an administrator's word leads to another site.
 bool is_kept_from_site(const cluster::state& state, const package_config& package, node_id node) {
     if (package.failover_policy != package_config::failover::site_preferred_manual) return false;
@@ -30,7 +50,7 @@ bool is_kept_from_site(const cluster::state& state, const package_config& packag
 std::vector<std::string> awaited_subnets(const cluster::state& state, const package_config& package) {
     const auto item = state.packages.find(package.name);
     if (package.node_fail_fast || item == state.packages.end()) return {};
-    if (item->second.maintained || state.is_detached(item->second.owner)) return {};  // nobody watches it
+    if (!is_watched(state, item->second)) return {};
     const auto phase = item->second.phase;
     if (phase != cluster::package_phase::running && phase != cluster::package_phase::starting) return {};
     std::vector<std::string> down;
@@ -51,8 +71,6 @@ bool ends_wait_for_subnet(const cluster::state& state, const package_config& bef
 }
 
 std::optional<duration> wait_before_halt(const cluster::state& state, const package_config& package, wall_time now) {
-    // After an outage of all links, the reports of the other nodes reach the log a moment after ours.
-    constexpr duration reports_differ{1'000'000};
     const auto& item = state.packages.at(package.name);
     if (!item.switching || cluster::state::has_spent_failovers(package, item, now)) return std::nullopt;
     std::optional<duration> shortest;
@@ -60,7 +78,9 @@ std::optional<duration> wait_before_halt(const cluster::state& state, const pack
         if (id == item.owner || !package.may_run_on(node.name) || is_kept_from_site(state, package, id) ||
             !judge(state, package, item, id).eligible)
             continue;
-        const auto wait = cluster::is_unfit(state, package.name, id) ? ports_return_within : reports_differ;
+        const auto wait = cluster::is_unfit(state, package.name, id)
+                              ? ports_return_within
+                              : std::max(reports_differ, rest_of_wait_for_port(state, package, id, now));
         shortest = std::min(shortest.value_or(wait), wait);
     }
     return shortest;

@@ -12,6 +12,8 @@ namespace mainstay::policy {
 
 // The ports of a switch come back one after the other. A package waits so long for its own.
 inline constexpr duration ports_return_within{10'000'000};
+// After an outage of all links, the reports of the other nodes reach the log a moment after ours.
+inline constexpr duration reports_differ{1'000'000};
 
 // The subnets that a running or starting package lacks on its node, if it may wait for all of them. It waits only for a
 // subnet of its own ip_address lines.

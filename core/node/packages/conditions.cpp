@@ -7,6 +7,8 @@
 #include "cluster/stray_words.hpp"
 #include "cluster/unfit_node.hpp"
 #include "model/relocatable_addresses.hpp"
+#include "node/packages/lease.hpp"
+#include "node/peers/hearing.hpp"
 #include "node/requests.hpp"
 
 namespace mainstay::node {
@@ -35,6 +37,11 @@ bool is_running_on_self(const view& now, const std::string& package) {
     const auto item = now.state.packages.find(package);
     return item != now.state.packages.end() && item->second.phase == cluster::package_phase::running &&
            item->second.owner == now.self.id;
+}
+
+// A node whose lease ends does not wait for a leader, because a halt is better than its reset.
+bool is_alone_of_two(const view& now) {
+    return lease_is_endless(now) && (!is_led(now) || (!now.raft.leads() && now.is_silent(now.raft.leader())));
 }
 
 }  // namespace
@@ -80,10 +87,12 @@ void conditions::follow_log(const view& now, const std::map<std::string, runner>
     std::erase_if(waits_, [&runners](const auto& item) { return !runners.contains(item.first); });
     if (!now.settled()) return;
     for (const auto& [name, item] : runners) {
-        if (!policy::awaited_subnets(now.state, item.config()).empty())
+        if (!policy::awaited_subnets(now.state, item.config()).empty()) {
             waits_[name].lacks(policy::wait_before_halt(now.state, item.config(), now.wall), now.at);
-        else if (const auto known = waits_.find(name); known != waits_.end())
+            waits_[name].has_leader(!is_alone_of_two(now), now.at);
+        } else if (const auto known = waits_.find(name); known != waits_.end()) {
             known->second.has_subnet(now.at);
+        }
     }
 }
 

@@ -21,6 +21,10 @@ public:
         else if (is_new)
             until_ = std::max(until_, now + *wait);
     }
+    // Without a leader nobody could take the package, and the reports of the other nodes may be old.
+    void has_leader(bool has, time_point now) {
+        if (std::exchange(misses_leader_, !has) || !has) until_ = std::max(until_, now + policy::reports_differ);
+    }
     // The time goes on, because a port that has just come back may go once more.
     void has_subnet(time_point now) {
         lacks_ = false;
@@ -29,10 +33,11 @@ public:
     [[nodiscard]] bool goes_on(time_point now) const { return now < until_; }
     [[nodiscard]] time_point deadline(time_point now) const { return goes_on(now) ? until_ : never; }
 
-    MAINSTAY_FIELDS(lacks_, until_)
+    MAINSTAY_FIELDS(lacks_, misses_leader_, until_)
 
 private:
     bool lacks_ = false;
+    bool misses_leader_ = false;
     time_point until_ = time_point::min();
 };
 
