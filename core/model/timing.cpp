@@ -150,10 +150,13 @@ std::string explain(const timings& t) {
         text(t.election), t.voters, text(t.rank_step), election_round_trips, text(t.round_trip), election_syncs,
         text(t.sync));
     if (t.tie_break != cluster_config::tie::none)
-        out += fmt::format("tie-break       {:>9}  {}, after at most {} for the half without the preferred node\n",
-                           text(t.tie_break_timeout),
-                           t.tie_break == cluster_config::tie::proof ? "by proof of death" : "by the arbitrator",
-                           text(t.tie_break_delay));
+        out += fmt::format(
+            "tie-break       {:>9}  {}, after up to {} for the half without the preferred node\n"
+            "                           a node that has lost a subnet or all its links waits longer: see hactl "
+            "status\n",
+            text(t.tie_break_timeout),
+            t.tie_break == cluster_config::tie::proof ? "by proof of death" : "by the arbitrator",
+            text(t.tie_break_delay));
     out += fmt::format(
         "lease           {:>9}  the longest of 3 x member timeout ({}), election, daemon restart time ({}){}\n",
         text(t.lease), text(3 * t.member_timeout), text(t.daemon_restart_time),

@@ -60,6 +60,13 @@ std::optional<std::string> waits_for_admin(const view& now, const std::string& j
     return std::nullopt;
 }
 
+// A short time is left out, because it may be only the pause before the next look.
+std::string turn_comes(const view& now, const tie_attempt& attempt) {
+    if (attempt.again == never || attempt.again - now.at <= now.times.member_timeout) return {};
+    const auto left = std::chrono::ceil<std::chrono::seconds>(attempt.again - now.at);
+    return ", which comes in " + std::to_string(left.count()) + " s";
+}
+
 std::string waits_in_tie(const view& now, const std::vector<tie_attempt>& attempts) {
     for (const auto& attempt : attempts) {
         std::string others;
@@ -79,6 +86,7 @@ std::string waits_in_tie(const view& now, const std::vector<tie_attempt>& attemp
         if (now.at < attempt.again)
             return std::string("its turn to ")
                 .append(arbitrator ? "ask the arbitrator" : "fence " + others)
+                .append(attempt.said.empty() ? turn_comes(now, attempt) : "")
                 .append(so_far);
     }
     return {};
