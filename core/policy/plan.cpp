@@ -479,7 +479,10 @@ bool plan::strays(const subject& item, node_id node) const {
 // (SG 5.5, 5.7).
 bool plan::may_fail_back(std::size_t index) const {
     const auto& item = all_[index];
-    if (!item.of->fails_back || !item.now->switching || item.of->list.empty() || weak(item.of->list.front()))
+    // A new package is started first and enabled then. That must not move it.
+    const bool is_new = item.now->generation.value == 0 && item.now->wish.anywhere;
+    if (!item.of->fails_back || !(item.now->switching || is_new) || item.of->list.empty() ||
+        weak(item.of->list.front()))
         return false;
     if (item.pinned != nullptr || strays(item, item.of->list.front())) return false;
     if (!cluster::silent_link_of(*state_, *item.config, item.of->list.front()).empty()) return false;
