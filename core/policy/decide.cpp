@@ -100,7 +100,9 @@ private:
             told && !unproven && state_.alarms.at(alarm).text.starts_with("package " + item.name() + " is on ");
         if (stranded == told && !outdated) return;
         constexpr duration patience{10'000'000};
-        const auto& since = unproven ? state_.nodes.at(item.now->owner).status_by.when : item.now->phase_by.when;
+        auto since = unproven ? state_.nodes.at(item.now->owner).status_by.when : item.now->phase_by.when;
+        // That node has just joined, and is about to report its subnets.
+        if (item.waits_for) since = std::max(since, state_.nodes.at(item.waits_for).status_by.when);
         auto left = std::min(patience, patience - duration{seen_.wall.us - since.us});
         if (stranded && !told && left.count() > 0) return at(seen_.now + left);
         add(cluster::cluster_event{
