@@ -24,6 +24,7 @@ namespace mainstay::runtime {
 namespace {
 
 constexpr int early_looks_max = 20;
+constexpr int early_port_looks = 3;
 
 // In nanoseconds; 0 if there is no such file.
 std::int64_t change_time_of(const std::string& file) {
@@ -117,7 +118,8 @@ void machine_watch::look() {
 // that has just joined does not wait for three looks to say so.
 void machine_watch::look_between() {
     if (early_looks_ == early_looks_max || !around_.core().settled()) return;
-    ++early_looks_;
+    // The first look asks for the ports of the packages, and the next one sees whether they are free.
+    if (++early_looks_ <= early_port_looks) ports_.look(around_.core().state(), packages_begun());
     servers_.hurry();
     ask_about_servers(packages_begun());
     auto parts = told_.parts;
