@@ -23,7 +23,8 @@ set(CMAKE_UNITY_BUILD ${MAINSTAY_UNITY})
 set(MAINSTAY_UNITY_SOURCES 32 CACHE STRING "How many sources in one go. Fewer need less memory; 0: the whole target")
 set(CMAKE_UNITY_BUILD_BATCH_SIZE ${MAINSTAY_UNITY_SOURCES})
 if(MAINSTAY_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  add_compile_options(-Wno-subobject-linkage)  # takes every source that is included for a header
+  # This warning takes every source that is included for a header.
+  add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-Wno-subobject-linkage>)
 endif()
 
 add_compile_options(-Wall -Wextra -Wshadow -Wno-missing-field-initializers)
