@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/staying.hpp"
 #include "model/address.hpp"
 #include "model/relocatable_addresses.hpp"
 
@@ -27,6 +28,26 @@ std::string silent_link_of(const state& current, const package_config& package, 
         }
     }
     return {};
+}
+
+std::string doubtful_link_of(const state& current, const package_config& package, node_id node) {
+    auto link = silent_link_of(current, package, node);
+    if (current.alarms.empty() || nodes_up(current) != 2) return link;
+    for (const auto& [id, other] : current.nodes) {
+        if (id == node || other.status != node_status::up) continue;
+        if (has_subnet_down(current, package, id)) return {};
+        if (link.empty()) link = silent_link_of(current, package, id);
+    }
+    return link;
+}
+
+bool has_subnet_down(const state& current, const package_config& package, node_id node) {
+    const auto seen = current.subnets.find(node);
+    if (seen == current.subnets.end()) return false;
+    return std::any_of(package.monitored_subnets.begin(), package.monitored_subnets.end(), [&seen](const auto& item) {
+        const auto found = seen->second.find(item.subnet);
+        return found != seen->second.end() && !found->second.up;
+    });
 }
 
 }  // namespace mainstay::cluster

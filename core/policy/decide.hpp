@@ -30,7 +30,8 @@ struct view {
     // These nodes are not heard, or have not shown that they hear us. It may be too early to call them lost, as after a
     // loss of all power. No start or move counts on them: a package that was sent there would have to wait for a fence.
     std::set<node_id> unheard;
-    // These nodes have just joined, and one of their links has not worked since. A failback waits for it or its alarm.
+    // These nodes have just joined or got a subnet back, and one of their links has not worked since. A failback waits
+    // for that link or its alarm.
     std::set<node_id> untried;
     // The maintenance of these packages is due to end, and the last look at their parts is from before that time.
     std::set<std::string> looked_too_early;

@@ -5,6 +5,7 @@
 #include "cluster/fail_fast.hpp"
 #include "cluster/failed_starts.hpp"
 #include "cluster/fence_test.hpp"
+#include "cluster/silent_subnet.hpp"
 #include "cluster/tie_preference.hpp"
 #include "cluster/unfit_node.hpp"
 #include "consensus/voters.hpp"
@@ -117,7 +118,9 @@ void forecaster::tell_doubts(const std::string& name, node_id node) {
         warn("package " + name + ' ' + doubt->second + ": this start may fail, here and on each other node");
     if (cluster::has_failed_start(state_, name, node))
         warn("last start of " + there + " has failed: this one may fail too");
-    if (auto link = link_against_move(state_, name, before_[name], node); !link.empty())
+    // A third node may be lost only in this forecast. It has shown at which end the link is broken.
+    const auto link_of = state_.nodes.size() == 2 ? cluster::doubtful_link_of : cluster::silent_link_of;
+    if (auto link = link_of(state_, *state_.find_package(name), node); !link.empty() && node != before_[name])
         warn("clients of " + there + " may not reach it, because link " + link + " in their network is down there");
     if (!copy_of_service_on(state_, name, node).empty())
         warn("start of " + there + " makes a second copy of a service that runs there outside of the cluster");

@@ -10,6 +10,7 @@
 #include "cluster/failed_starts.hpp"
 #include "cluster/fence_test.hpp"
 #include "cluster/service_warnings.hpp"
+#include "cluster/silent_subnet.hpp"
 #include "cluster/staying.hpp"
 #include "cluster/stray_words.hpp"
 #include "cluster/unfit_node.hpp"
@@ -176,7 +177,9 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
     if (auto wait = node && node != owner ? against_unready_need(state, move.package, node) : ""; !wait.empty())
         return "package " + move.package + " stays: " + wait +
                ". Try again when it does, or halt the package and start it there";
-    if (auto link = move.node.empty() ? link_against_move(state, move.package, owner, node) : ""; !link.empty())
+    if (auto link =
+            node && move.node.empty() ? cluster::doubtful_link_of(state, *state.find_package(move.package), node) : "";
+        !link.empty())
         return fmt::format(
             "package {0} would go to {1}, where link {2} in the network of its clients is down. To try it all the "
             "same: hactl package move {0} {1}",
@@ -444,9 +447,14 @@ std::string against_sending(const cluster::state& state, const cluster::command_
     const auto& name = move != nullptr ? move->package : start->package;
     auto node = state.find_node(move != nullptr ? move->node : start->node);
     auto found = state.packages.find(name);
-    if (!node || found == state.packages.end() || !found->second.switching) return {};
-    // Plan with the state as it will be when the package runs there.
+    if (found == state.packages.end() || !found->second.switching) return {};
+    if (move != nullptr && found->second.active()) node = target_of(state, *move);
+    if (!node) return {};
+    // Plan with the state as it will be when the package runs there. Those that need it have not started again by then.
     auto then = state;
+    if (node != found->second.owner)
+        for (const auto& other : cluster::all_active_dependents(state, name))
+            then.packages.at(other).phase = cluster::package_phase::down;
     auto& item = then.packages.at(name);
     // Its own monitor sets these when it runs there.
     for (auto& package : then.config.packages)

@@ -171,8 +171,12 @@ std::string examiner::why_no_quorum(const std::set<node_id>& left) const {
         fenceable = fenceable || (!left.contains(voter) && !state_.is_detached(voter) && can_switch_off(name, askers));
     }
     const auto& former = now_.former_voters;
-    if (2 * std::count_if(former.begin(), former.end(), [&left](node_id id) { return left.contains(id); }) <
-        std::ssize(former))
+    const auto of_former =
+        std::count_if(former.begin(), former.end(), [&left](node_id id) { return left.contains(id); });
+    // A third voter gives the leases an end at once, but the former two would still have to break their tie.
+    const bool tie_outlasts_lease = former.size() == 2 && of_former == 1 && now_.voters.size() > 2 &&
+                                    !lease_covers_tie_break(state_.config.cluster);
+    if (2 * of_former < std::ssize(former) || tie_outlasts_lease)
         return "the change of the voters is not confirmed yet";
     auto all = now_.voters.size();
     if (2 * here > all) return {};

@@ -6,7 +6,6 @@
 #include "cluster/dependents.hpp"
 #include "cluster/failed_starts.hpp"
 #include "cluster/service_warnings.hpp"
-#include "cluster/silent_subnet.hpp"
 #include "cluster/unfit_node.hpp"
 
 namespace mainstay::policy {
@@ -37,12 +36,6 @@ std::string copy_of_service_on(const cluster::state& state, const std::string& p
     const bool tells =
         alarm != state.alarms.end() && alarm->second.text.find(cluster::stray_service) != std::string::npos;
     return tells ? alarm->second.text : "";
-}
-
-std::string link_against_move(const cluster::state& state, const std::string& package, node_id from, node_id to) {
-    const auto& config = *state.find_package(package);
-    if (!to || (from && !cluster::silent_link_of(state, config, from).empty())) return {};
-    return cluster::silent_link_of(state, config, to);
 }
 
 std::string unready_need(const cluster::state& state, const std::string& package, node_id node) {

@@ -23,11 +23,6 @@ namespace mainstay::policy {
 // empty.
 [[nodiscard]] std::string unready_need(const cluster::state& state, const std::string& package, node_id node);
 
-// A heartbeat link in the network of the package's clients that is down on `to`; or empty. If it is down on `from` too,
-// the fault may be at either end, and the answer is empty.
-[[nodiscard]] std::string link_against_move(const cluster::state& state, const std::string& package, node_id from,
-                                            node_id to);
-
 // A service that a change has added is on trial until it has been ready for so long.
 inline constexpr duration service_trial{5'000'000};
 

@@ -24,6 +24,14 @@ std::uint64_t power_losses(const world& where) {
 
 std::string or_nowhere(const std::string& node) { return node.empty() ? "nowhere" : "on " + node; }
 
+// min_package_node counts the packages that have started already. A forecast can't know which halt ends first.
+bool depends_on_order_of_halts(const policy::forecast& seen) {
+    auto is_halt = [](const auto& entry) { return entry.text.starts_with("halt "); };
+    auto is_by_count = [](const auto& entry) { return entry.text.find("(min_package_node)") != std::string::npos; };
+    return std::count_if(seen.entries.begin(), seen.entries.end(), is_halt) > 1 &&
+           std::count_if(seen.entries.begin(), seen.entries.end(), is_by_count) > 1;
+}
+
 }  // namespace
 
 std::string drill::configuration_from(std::string text) {
@@ -317,6 +325,7 @@ void drill::expect_as_foreseen(const policy::forecast& seen) {
         auto is_it = [&halt](const auto& entry) { return entry.text.starts_with(halt); };
         if (!item.after && std::any_of(seen.entries.begin(), seen.entries.end(), is_it)) return;
     }
+    if (depends_on_order_of_halts(seen)) return;
     for (const auto& item : seen.packages) {
         const auto node = item.after ? seen.after.node_name(item.after) : "";
         // Nobody knows what has become of a detached node.

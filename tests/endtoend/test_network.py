@@ -15,13 +15,13 @@ class NetworkCase(MainstayCase):
 
 
 class DeadPort(MainstayCase):
-    """A node boots while its port in the clients' network has a carrier, but passes nothing."""
+    """The port of a node in the clients' network has a carrier, but passes nothing."""
     def make(self):
         return Cluster(nodes=3, packages={"web": lambda lab: echo_package(
             shared=lab.shared, extra="failback_policy automatic")})
 
     def history(self):
-        return self.lab.hactl("node2", "history").stdout
+        return self.lab.hactl("node2", "history", "--limit", "500").stdout
 
     def test_no_package_fails_back_to_it(self):
         alarm = "eth0 of node node1 is down"
@@ -33,6 +33,21 @@ class DeadPort(MainstayCase):
         self.lab.wait_running("web", "node2")
         self.assertNotIn("halt web on node2", self.history())
         self.lab.mend("node1", "eth0")
+        self.lab.wait_running("web", "node1")
+        self.check_a_cable_that_was_just_plugged_in(alarm)
+
+    def check_a_cable_that_was_just_plugged_in(self, alarm):
+        self.prober.wait_served(4000)  # node1 counts as new for 20 s
+        before = self.history()
+        self.lab.run("node1", "nft", "add table ip t; add chain ip t i { type filter hook input priority 0; }; "
+                                     "add chain ip t o { type filter hook output priority 0; }; "
+                                     "add rule ip t i iifname eth0 drop; add rule ip t o oifname eth0 drop")
+        self.lab.cut("node1", "eth0", carrier=True)
+        self.lab.wait_running("web", "node2")
+        self.lab.mend("node1", "eth0")
+        self.lab.wait("an alarm tells of the port", lambda: self.history().count(alarm) > before.count(alarm), 60)
+        self.assertEqual(self.history().count("halt web on node2"), 1)
+        self.lab.run("node1", "nft", "delete table ip t")
         self.lab.wait_running("web", "node1")
 
     def test_pings_alone_do_not_keep_a_link_well(self):
@@ -65,7 +80,8 @@ class OwnLinksDown(NetworkCase):
         self.lab.cut("node1", "eth0", direction="from")
         alarms = lambda: str(self.lab.status("node2")["alarms"])
         self.lab.wait("node2 says that it misses it", lambda: "may be at either end" in alarms())
-        self.assertIn("clients may not reach package web", alarms())
+        self.assertRegex(alarms(), "clients may not reach package web.*hactl package move web NODE")
+        self.assertIn("Nothing was changed", self.lab.hactl("node1", "node", "halt", "node1", check=False).stderr)
 
     def test_the_other_node_takes_over(self):
         before = self.prober.answered_by()

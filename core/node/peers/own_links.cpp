@@ -131,9 +131,18 @@ std::set<node_id> own_links::untried(const view& now) const {
     constexpr duration until_alarm{20'000'000};
     std::set<node_id> list;
     for (const auto& [id, item] : now.state.nodes) {
-        const duration age{now.wall.us - item.status_by.when.us};
-        const bool is_new = item.status == cluster::node_status::up && std::chrono::abs(age) < until_alarm;
-        if (is_new && (id == now.self.id ? !quiet_links_.empty() : missed_.contains(item.name))) list.insert(id);
+        const bool misses_a_link = id == now.self.id ? !quiet_links_.empty() : missed_.contains(item.name);
+        if (!misses_a_link || item.status != cluster::node_status::up) continue;
+        auto is_recent = [&](wall_time when) {
+            return std::chrono::abs(duration{now.wall.us - when.us}) < until_alarm;
+        };
+        // With spanning tree, a port has its carrier long before it passes anything.
+        auto has_come_back = [&](const auto& subnet) { return subnet.second.up && is_recent(subnet.second.since); };
+        const auto subnets = now.state.subnets.find(id);
+        if (is_recent(item.status_by.when) ||
+            (subnets != now.state.subnets.end() &&
+             std::any_of(subnets->second.begin(), subnets->second.end(), has_come_back)))
+            list.insert(id);
     }
     return list;
 }

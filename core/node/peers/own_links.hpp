@@ -30,7 +30,7 @@ public:
     [[nodiscard]] std::vector<cluster_config> configurations(const view& now) const;
     // The nodes that are up and have not answered by the new links.
     [[nodiscard]] std::set<node_id> unreached(const view& now) const;
-    // The nodes that have just joined, and may have a dead link that no alarm tells of yet.
+    // The nodes that have just joined or got a subnet back, and may have a dead link that no alarm tells of yet.
     [[nodiscard]] std::set<node_id> untried(const view& now) const;
     void tell_reached(turn& now);
     void tell_dead(turn& now);

@@ -436,7 +436,7 @@ private:
         auto next = nodes.of(instance);
         if (next &&
             (cluster::is_unfit(state_, instance, next) || !policy::awaited_resource(state_, instance, next).empty() ||
-             !cluster::silent_link_of(state_, config, next).empty()))
+             !cluster::doubtful_link_of(state_, config, next).empty()))
             out["next_is_unfit"] = true;
         if (!next && item.switching && !config.everywhere() && state_.node_list(config).size() > 1)
             out["no_standby"] = true;

@@ -107,15 +107,6 @@ private:
                                                    : cluster::failed_test_text(device.name, item.name)}});
     }
 
-    [[nodiscard]] bool has_subnet_down(const package_config& config, node_id id) const {
-        const auto seen = state_.subnets.find(id);
-        if (seen == state_.subnets.end()) return false;
-        return std::any_of(config.monitored_subnets.begin(), config.monitored_subnets.end(), [&seen](const auto& item) {
-            const auto found = seen->second.find(item.subnet);
-            return found != seen->second.end() && !found->second.up;
-        });
-    }
-
     // The node that hears nothing raises the alarm about a link. But the other one may be unable to send.
     [[nodiscard]] const char* either_end(const std::string& alarm) const {
         const auto end = alarm.find(cluster::link_alarm("", ""));
@@ -146,21 +137,14 @@ private:
         for (const auto& config : state_.config.packages) {
             auto item = state_.packages.find(config.name);
             if (item == state_.packages.end() || item->second.phase != package_phase::running) continue;
-            std::string link;
-            bool is_fault_of_other = false;  // of two nodes, both hear nothing if one has lost its carrier
-            for (const auto& [id, node] : state_.nodes) {
-                const bool is_other = id != item->second.owner;
-                if (is_other && (cluster::nodes_up(state_) != 2 || node.status != node_status::up)) continue;
-                is_fault_of_other = is_fault_of_other || (is_other && has_subnet_down(config, id));
-                if (link.empty()) link = cluster::silent_link_of(state_, config, id);
-            }
-            if (link.empty() || is_fault_of_other || has_subnet_down(config, item->second.owner)) continue;
+            const auto link = cluster::doubtful_link_of(state_, config, item->second.owner);
+            if (link.empty() || cluster::has_subnet_down(state_, config, item->second.owner)) continue;
             alarms.push_back(
                 {{"severity", "warning"},
                  {"since", nullptr},
                  {"text", "clients may not reach package " + config.name + ", because link " + link +
                               " in their network is down. Try its address; if that is silent: hactl package move " +
-                              config.name}});
+                              config.name + " NODE"}});
         }
     }
 

@@ -129,3 +129,12 @@ TEST_CASE("cluster run names a package that was switched off, and may now start"
     REQUIRE(lines.size() == 1);
     CHECK_THAT(lines.front(), Catch::StartsWith("package old was switched off by alice@n1"));
 }
+
+TEST_CASE("no package is halted for a move that a failback would take back") {
+    situation s(
+        text(two_strips) +
+        "  failback_policy automatic\npackage_name app\n  dependency_name d\n  dependency_condition web = UP\n");
+    s.lab.run("app", n1);
+    const cluster::package_move move{.package = "web", .node = GENERATE(as<std::string>{}, "n2", "")};
+    CHECK_THAT(policy::against_sending(s.lab.state, move), Catch::StartsWith("package web would go back from n2"));
+}

@@ -472,7 +472,11 @@ TEST_CASE("a node that hears nobody in the network of the clients comes last, an
     CHECK_THAT(refusal_of(""), Catch::Contains("would go to n2, where link eth0"));
     CHECK(refusal_of("n2").empty());
     two.lab.state.alarms[cluster::link_alarm("eth0", "n1")].text = "down";
-    CHECK(refusal_of("").empty());
+    CHECK_FALSE(refusal_of("").empty());
+    two.lab.state.alarms.erase(cluster::link_alarm("eth0", "n2"));
+    CHECK(refusal_of("").empty());  // n3 hears n2
+    two.lab.state.nodes.at(n3).status = cluster::node_status::fenced;
+    CHECK_FALSE(refusal_of("").empty());
     situation three(text(two_strips) + "  node_name n3\n" + address);
     fail_link_of_n2(three, "eth0");
     CHECK(three.told().starts_with("n1 ok"));
@@ -718,4 +722,10 @@ TEST_CASE("the loss of the last link is judged by the half that wins the tie") {
     for (auto& [name, item] : s.lab.state.packages)
         if (name != "bound") item.owner = n1;
     CHECK_THAT(s.told(), Catch::Contains("eth0: the only one that joins the nodes: bound has nowhere to go"));
+}
+
+TEST_CASE("while a third voter is added, the loss of one of the former two is not survived") {
+    situation s(text(two_strips));
+    s.now.former_voters = {n1, n3};
+    CHECK_THAT(s.told(), Catch::StartsWith("n1: the change of the voters is not confirmed yet\nn2 ok\n"));
 }
