@@ -16,10 +16,11 @@ bool is_subnet_down_on(const cluster::state& state, node_id node, const std::str
            state.nodes.at(node).status == cluster::node_status::up;
 }
 
-// A node watches its packages again a moment before the log calls it attached.
+// A detached node watches its packages until it has let them go, and again before the log calls it attached.
 bool is_watched(const cluster::state& state, const cluster::package_state& item) {
     const auto detached = state.detached.find(item.owner);
-    return !item.maintained && (detached == state.detached.end() || !detached->second.attach_asked_by.empty());
+    return !item.maintained &&
+           (detached == state.detached.end() || !detached->second.let_go || !detached->second.attach_asked_by.empty());
 }
 
 // The port of `other` has come back while ours is still down. A new daemon knows that only from the log.
