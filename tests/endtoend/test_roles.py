@@ -109,7 +109,7 @@ class Roles(MainstayCase):
         self.exits(6, "bin", "node", "run", "node3")
         self.exits(0, "sys", "package", "enable", "web")
         self.exits(0, "sys", "node", "run", "node3")
-        for of_root in (["node", "fence", "node2", "--yes"], ["node", "detach", "node2"], ["report", "/etc/mainstay/r"]):
+        for of_root in (["node", "fence", "node2", "--yes"], ["node", "detach", "node2"], ["report", "/var/report"]):
             self.assertIn("root only", self.exits(6, "sys", *of_root))
         self.exits(6, "sys", "cluster", "key", "new")
         self.lab.wait("it is in the history", lambda: "not allowed cluster.key" in str(self.lab.history("node1")))
