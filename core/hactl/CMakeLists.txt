@@ -13,6 +13,7 @@ mainstay_library(hactl
   commands_key.cpp
   commands_members.cpp
   commands_node.cpp
+  commands_plugins.cpp
   commands_quorum.cpp
   commands_report.cpp
   commands_simulate.cpp

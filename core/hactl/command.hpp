@@ -118,6 +118,10 @@ exit_code cluster_join(context& c);
 // In commands_convert.cpp.
 exit_code convert_command(context& c);
 
+// In commands_plugins.cpp.
+exit_code plugin_list(context& c);
+exit_code plugin_info(context& c);
+
 // In commands_report.cpp.
 exit_code write_report(context& c);
 

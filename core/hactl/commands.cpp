@@ -218,20 +218,6 @@ constexpr const char* node_run = "node.run";
 constexpr const char* node_attach = "node.attach";
 constexpr const char* cluster_attach = "cluster.attach";
 
-exit_code plugin_list(context& c) {
-    return read(c, "plugins.list", json::object(), [&c](const json& answer) {
-        c.to.out(render_plugins(answer, c.to));
-        return exit_code::done;
-    });
-}
-
-exit_code plugin_info(context& c) {
-    return read(c, "plugins.info", {{"name", c.given.words.at(0)}}, [&c](const json& answer) {
-        c.to.out(render_plugin(answer, c.to));
-        return exit_code::done;
-    });
-}
-
 exit_code enable_package(context& c) {
     auto params = package_params(c);
     if (!c.given.all_nodes) return act(c, package_enable, params);
@@ -356,9 +342,10 @@ constexpr std::array table_of_commands{
             "reason wait plan plan-id", cluster_detach, "--reason upgrade"},
     command{"cluster attach", "", "manage the packages of all detached nodes again", 0, 0, "wait plan plan-id",
             on_cluster<cluster_attach>, ""},
-    command{"plugin list", "", "list the installed plugins, and those that fail to load", 0, 0, "", plugin_list, ""},
-    command{"plugin info", "NAME", "show what a plugin does and which parameters it takes", 1, 1, "", plugin_info,
-            "stonith-ipmi"},
+    command{"plugin list", "", "list the installed plugins, and those that fail to load", 0, 0, "plugin-dir",
+            plugin_list, ""},
+    command{"plugin info", "NAME", "show what a plugin does and which parameters it takes", 1, 1, "plugin-dir",
+            plugin_info, "stonith-ipmi"},
     command{"arbitrator status", "HOST|DEVICE",
             "show the clusters that an arbitrator knows, and what it has granted them", 1, 1, "file port",
             arbitrator_status, "10.77.0.9"},

@@ -116,7 +116,7 @@ po::options_description describe(invocation& out, raw_values& raw) {
     add("check", po::bool_switch(&out.check),
         "print one line for Nagios or Icinga, and use their exit codes: 0 ok, 1 warning, 2 critical, 3 unknown");
     add("plugin-dir", po::value(&out.plugin_dir)->value_name("DIR"),
-        "load plugins from this directory for a check without mainstayd");
+        "load plugins from this directory, when mainstayd is not asked");
     add("plan", po::bool_switch(&out.plan), "show what would happen, and change nothing");
     add("plan-id", po::value(&out.plan_id)->value_name("ID"),
         "act only if nothing has changed since --plan printed this id");
