@@ -16,12 +16,12 @@ namespace mainstay::node {
 namespace {
 
 cluster::verdict verdict_on(const cluster::state& state, const cluster::command_body& asked, generation before,
-                            node_id self, std::span<const std::string> followers = {}) {
+                            node_id self, std::span<const std::string> followers = {}, node_id from = {}) {
     auto choose = [&state](const std::string& package) {
         auto next = policy::choose(state, package);
         return cluster::waiting::choice{next.node, std::move(next.reason)};
     };
-    return cluster::verdict_on({state, before, self, choose, followers}, asked);
+    return cluster::verdict_on({state, before, self, choose, followers, from}, asked);
 }
 
 std::string subject(const cluster::command_body& asked) {
@@ -115,6 +115,7 @@ void operations::counted(std::uint64_t serial, const cluster::state& state, cons
         item.deadline = never;
         auto found = state.packages.find(subject(item.asked));
         if (found != state.packages.end()) item.before = found->second.generation;
+        if (found != state.packages.end() && found->second.active()) item.from = found->second.owner;
         if (const auto* move = std::get_if<cluster::package_move>(&item.asked))
             item.tied = cluster::tied_packages(state, move->package);
         check(id, item, state, out);
@@ -134,7 +135,7 @@ void operations::overtaken(std::uint64_t serial, effects& out) {
 }
 
 void operations::check(std::uint64_t id, operation& item, const cluster::state& state, effects& out) {
-    auto found = verdict_on(state, item.asked, item.before, item.self, item.followers);
+    auto found = verdict_on(state, item.asked, item.before, item.self, item.followers, item.from);
     if (const auto owner = maintained_on(state, item.asked); found.is_done() && owner && owner != item.self) {
         unconfirmed_[id] = {owner, state.node_name(owner), state.applied, std::move(found.text)};
         finished_.push_back(id);

@@ -48,11 +48,12 @@ private:
         time_point deadline;
         bool accepted = false;
         generation before;  // of the package when accepted
+        node_id from;       // its node then, if it was active
         node_id self;
         std::string answer;  // of a start that is done. It is held back until the deadline, and the package is watched
         std::set<std::string> tied;          // to a moved package, and not halted so far
         std::vector<std::string> followers;  // those that were halted
-        MAINSTAY_FIELDS(serial, asked, deadline, accepted, before, self, answer, tied, followers)
+        MAINSTAY_FIELDS(serial, asked, deadline, accepted, before, from, self, answer, tied, followers)
     };
     // The administrator stops a server as soon as `maintenance on` is done. So its node has to know by then.
     struct confirmation {

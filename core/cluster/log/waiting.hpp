@@ -20,6 +20,7 @@ struct waiting {
     node_id self;                                              // the node where the administrator waits
     std::function<choice(const std::string& package)> choose;  // where policy would have the package now
     std::span<const std::string> followers = {};               // of a move: the packages that were halted with it
+    node_id from = {};                                         // of a move: the node that the package was to leave
 };
 
 [[nodiscard]] verdict verdict_on(const waiting& now, const command_body& asked);

@@ -489,6 +489,10 @@ void describe(story& told, const package_move& body) {
 verdict done(const waiting& now, const package_move& asked) {
     auto found = wait_for_run_on(now, asked.package, asked.node);
     if (!found.is_done()) return found;
+    const auto moved = now.state.packages.find(asked.package);
+    if (asked.node.empty() && moved != now.state.packages.end() && moved->second.owner == now.from)
+        return verdict::failed("package " + asked.package + " has not moved: it runs on " +
+                               now.state.node_name(now.from) + ". hactl explain " + asked.package + " says why");
     for (const auto& name : now.followers) {
         auto item = now.state.packages.find(name);
         // An administrator may have halted or removed it meanwhile.
