@@ -158,6 +158,13 @@ bool somebody_may_be_gone(const view& now, time_point quiet_since) {
     });
 }
 
+// A new leader may learn only with its first own entry that this node stops. It may need our vote for that entry, and
+// would fence this node without it.
+bool leader_may_not_know(const view& now, time_point quiet_since) {
+    return quiet_since != never && now.at < quiet_since + time_to_miss(now.times) &&
+           now.raft.log().term_at(now.raft.commit()) != now.raft.current_term();
+}
+
 // This node has given its vote up. If the last message was lost, the voters still count on that vote. So does a new
 // leader, until it has committed an entry of its own.
 bool voters_may_not_know(const view& now) {
@@ -214,7 +221,7 @@ bool vote_is_awaited(const view& now, time_point quiet_since) {
         return std::any_of(now.heard.all().begin(), now.heard.all().end(), [&](const auto& item) {
             return now.raft.is_voter(item.first) && !now.is_silent(item.first);
         });
-    if (somebody_may_be_gone(now, quiet_since)) return true;
+    if (somebody_may_be_gone(now, quiet_since) || leader_may_not_know(now, quiet_since)) return true;
     // The end of that fence decides who gets the vote.
     if (only_fenced_nodes_stay(now) && !cluster::awaits_its_fence(now.state, now.self.id)) return true;
     for (const auto& [id, known] : now.heard.all()) {
