@@ -106,9 +106,11 @@ health health_of(const json& status) {
     for (const auto& node : member(status, "nodes"))
         if (auto state = text_of(node, "state", "unknown"); state != "running")
             warnings.push_back(fmt::format("node {}: {}", text_of(node, "name"), state));
+    std::size_t chosen_risks = 0;
     for (const auto& alarm : member(status, "alarms")) {
         // A check that is critical all the time could not tell of a failure any more.
         bool chosen = is_set(alarm, "configured");
+        chosen_risks += chosen ? 1 : 0;
         (text_of(alarm, "severity") == "critical" && !chosen ? critical : warnings).push_back(text_of(alarm, "text"));
     }
     if (auto devices = joined(member(member(status, "fencing"), "changed"), ", "); !devices.empty())
@@ -117,7 +119,7 @@ health health_of(const json& status) {
     const char* causes = is_set(member(status, "quorum"), "have") ? "machine_troubles" : "hints";
     if (auto troubles = joined(member(status, causes), "; "); !troubles.empty()) warnings.push_back(troubles);
     // Any other line tells the cause better.
-    if (auto lack = lack_of_protection(status); !lack.empty() && critical.empty() && warnings.empty())
+    if (auto lack = lack_of_protection(status); !lack.empty() && critical.empty() && warnings.size() == chosen_risks)
         warnings.push_back(std::move(lack));
     auto level = !critical.empty() ? health::critical : !warnings.empty() ? health::warning : health::ok;
     if (level == health::ok)

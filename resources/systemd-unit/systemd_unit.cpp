@@ -400,7 +400,9 @@ private:
             const bool is_part = mainstay::units::has_word(parts, name);
             if (part.active == "active" && (is_part || is_left_behind(systemd, name, part)))
                 return "its part " + name + " is active";
-            if (auto pid = is_part || systemd.is_down_for_good(name) ? server_outside(systemd, name, part) : 0)
+            const auto pid = is_part || systemd.is_down_for_good(name) ? server_outside(systemd, name, part) : 0;
+            if (pid != 0 && part.active.ends_with("ing")) return "its part " + name + " is " + part.active;
+            if (pid != 0)
                 return "the server of " + name + " runs outside of systemd, as process " + std::to_string(pid);
         }
         return {};

@@ -284,8 +284,8 @@ void describe(story& told, const cluster_event& body) {
                             detail_of(body, "for") + ": " + detail_of(body, "script"));
     if (body.event == "key_offered")
         return told.say(body.event, body.severity,
-                        "node " + told.node(body.node) + " has taken the new key " + detail_of(body, "key") + " from " +
-                            detail_of(body, "by"));
+                        "node " + told.node(body.node) + " was offered the key " + detail_of(body, "key") + " by " +
+                            detail_of(body, "by") + ", and does not use it yet");
     if (body.event == "access_refused")
         return told.say(body.event, body.severity,
                         detail_of(body, "user") + " was not allowed " + detail_of(body, "said"));
