@@ -8,6 +8,7 @@
 namespace mainstay::cluster {
 
 // Returns a heartbeat link that is down on `node`, and that shares its subnet with an address of the package; or empty.
+// The addresses of packages that have to run beside it count too.
 // Only the heartbeat port may be blocked. So the package may still start there, but other nodes come first.
 [[nodiscard]] std::string silent_link_of(const state& current, const package_config& package, node_id node);
 

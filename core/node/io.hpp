@@ -224,7 +224,7 @@ struct links_seen {
     std::vector<std::string> dead;      // links that have long been silent, although other links reach their nodes
     std::vector<std::string> unlisted;  // nodes that have the cluster's key, and are in no configuration here
     std::set<std::string> quiet;        // links over which nothing has come lately
-    std::set<std::string> missed;       // nodes that some link has not brought lately
+    std::set<std::string> missed;       // nodes that have not answered over some link lately
     bool needs_new_ones = false;  // while links are being replaced: the former ones don't bring some node any more
     MAINSTAY_FIELDS(unlisted, dead, links, since, reached, quiet, missed, needs_new_ones)
 };

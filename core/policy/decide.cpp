@@ -240,8 +240,11 @@ private:
                std::any_of(plan_->all().begin(), plan_->all().end(), [this](const auto& item) {
                    const bool is_early =
                        item.why == subject::choice::back_to_first && seen_.untried.contains(item.where);
+                   const bool follows_in_vain =
+                       item.why == subject::choice::taken_along && seen_.unheard.contains(item.where);
                    return item.may_stay() && item.where != item.here &&
-                          (by_itself(item) || item.now->wish.avoid || state_.nodes.at(item.here).power_away) &&
+                          (by_itself(item) || follows_in_vain || item.now->wish.avoid ||
+                           state_.nodes.at(item.here).power_away) &&
                           (is_early || seen_.unconfirmed.contains(item.where) || seen_.unheard.contains(item.where));
                });
     }

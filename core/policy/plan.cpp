@@ -491,6 +491,7 @@ bool plan::may_fail_back(std::size_t index) const {
     // A package that serves is not halted for a start that is known to fail, or at the cost of another package.
     if (item.here && item.here != item.of->list.front() &&
         (is_likely_to_fail_on(*state_, item.name(), item.of->list.front()) ||
+         !cluster::doubtful_link_of(*state_, *item.config, item.of->list.front()).empty() ||
          !package_mounted_inside(*state_, item.name()).empty()))
         return false;
     return std::all_of(item.of->dependents.begin(), item.of->dependents.end(), [&](std::size_t other) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/silent_subnet.hpp"
 #include "cluster/unfit_node.hpp"
 #include "model/node_changes.hpp"
 #include "policy/decide.hpp"
@@ -79,9 +80,10 @@ std::optional<duration> wait_before_halt(const cluster::state& state, const pack
         if (id == item.owner || !package.may_run_on(node.name) || is_kept_from_site(state, package, id) ||
             !judge(state, package, item, id).eligible)
             continue;
-        const auto wait = cluster::is_unfit(state, package.name, id)
-                              ? ports_return_within
-                              : std::max(reports_differ, rest_of_wait_for_port(state, package, id, now));
+        const bool is_unfit =
+            cluster::is_unfit(state, package.name, id) || !cluster::silent_link_of(state, package, id).empty();
+        const auto wait =
+            is_unfit ? ports_return_within : std::max(reports_differ, rest_of_wait_for_port(state, package, id, now));
         shortest = std::min(shortest.value_or(wait), wait);
     }
     return shortest;

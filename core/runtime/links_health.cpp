@@ -59,8 +59,11 @@ void links::worker::tell_faults(time_point at) {
         auto is_heard = [&](const std::string& peer) { return has_brought(*item, peer, at); };
         if (item->names.size() > 1 && std::none_of(item->names.begin(), item->names.end(), is_heard))
             now.quiet.insert(item->config.name);
+        // On a slow line a ping may be dropped for the log.
+        auto answers = [&](const std::string& peer) { return item->slow || item->peers.at(peer).works_both_ways(); };
         for (const auto& peer : item->names)
-            if (peer != name && is_in_audience(*item, peer) && !is_heard(peer)) now.missed.insert(peer);
+            if (peer != name && is_in_audience(*item, peer) && !(is_heard(peer) && answers(peer)))
+                now.missed.insert(peer);
     }
     now.since = since;
     now.needs_new_ones = std::any_of(reached.begin(), reached.end(),

@@ -98,8 +98,12 @@ void links::worker::greeted(link& from, std::string_view datagram, time_point no
         return;
     }
     if (heard->is_new_holder) tell.log("info", "gives its session key to a daemon of " + heard->sender);
-    if (heard->is_new_session)
+    if (heard->is_new_session) {
         tell.log("info", "accepts a new session of " + heard->sender + " on link " + from.config.name);
+        for (auto& item : list)
+            if (auto known = item->peers.find(heard->sender); known != item->peers.end())
+                known->second.pings_since_answer.reset();
+    }
     talk.greeted_by(*heard, now);
     for (auto& item : list) {
         if (item->slow && !heard->for_slow_links) continue;
@@ -165,6 +169,7 @@ void links::worker::control(link& from, const seals::opened& item, time_point no
         if (sent >= time_point{} && sent <= now) {
             from.peers[item.sender].round_trip = now - sent;
             from.peers[item.sender].unanswered = 0;
+            from.peers[item.sender].pings_since_answer = 0;
             talk.pong_heard(item, sent);
         }
         auto probed = std::string_view(body).substr(std::min(body.size(), session_bytes + node::send_time_size));

@@ -175,6 +175,7 @@ void links::worker::ping(time_point now) {
             const bool should_answer = !item->slow && is_in_audience(*item, peer) && has_brought(*item, peer, now);
             known.unanswered = should_answer ? known.unanswered + 1 : 0;
             if (known.unanswered == 1) known.unanswered_since = now;
+            if (known.works_both_ways()) ++*known.pings_since_answer;
         }
     }
 }

@@ -55,11 +55,14 @@ struct peer_record {
     duration round_trip{0};
     unsigned unanswered = 0;  // pings in a row, while it was heard
     time_point unanswered_since = never;
-    time_point greeted = time_point::min();  // by us, although it is not in the audience
+    std::optional<unsigned> pings_since_answer;  // heard or not; nothing: its present session has not answered yet
+    time_point greeted = time_point::min();      // by us, although it is not in the audience
     loss_window beats;
     session_id session{};  // of the newest datagram over this link ...
     std::uint64_t counter = 0;
 
+    // The answer to the newest ping may still be on its way.
+    [[nodiscard]] bool works_both_ways() const { return pings_since_answer && *pings_since_answer <= 1; }
     [[nodiscard]] bool gives_no_answer(time_point now) const {
         return unanswered > 5 && now - unanswered_since > duration{10'000'000};
     }

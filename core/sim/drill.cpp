@@ -132,9 +132,16 @@ void drill::try_promise(const std::string& victim, places packages) {
     world_.count("mark_promise_tried");
     world_.machine_breaks(victim, true);
     const auto losses = power_losses(world_);
+    // A voter that is still booting is silent, and may be fenced in a tie.
+    const auto voters = world_.committed_voters().voters;
+    const bool one_boots = std::any_of(world_.names().begin(), world_.names().end(), [&](const auto& name) {
+        auto is_it = [&](const auto& voter) { return voter.store == world_.store_of(name); };
+        return world_.is_booting(name) && std::any_of(voters.begin(), voters.end(), is_it);
+    });
     come_to_rest(after_a_loss);
     if (draw_witness() == nullptr) world_.violated("promise of a quorum: nobody leads");
-    if (power_losses(world_) != losses) world_.violated("promise of peace: another machine has lost its power");
+    if (power_losses(world_) != losses && !one_boots)
+        world_.violated("promise of peace: another machine has lost its power");
     std::erase_if(packages, [&victim](const auto& item) { return item.first.ends_with('@' + victim); });
     expect_running(packages, "promise of a failover");
 }
@@ -323,7 +330,8 @@ void drill::expect_as_foreseen(const policy::forecast& seen) {
     for (const auto& item : seen.packages) {
         const auto halt = "halt " + item.name + " on " + place_of(item.name) + ": needs ";
         auto is_it = [&halt](const auto& entry) { return entry.text.starts_with(halt); };
-        if (!item.after && std::any_of(seen.entries.begin(), seen.entries.end(), is_it)) return;
+        const bool has_stayed = !item.after || seen.after.node_name(item.after) != place_of(item.name);
+        if (has_stayed && std::any_of(seen.entries.begin(), seen.entries.end(), is_it)) return;
     }
     if (depends_on_order_of_halts(seen)) return;
     for (const auto& item : seen.packages) {

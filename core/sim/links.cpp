@@ -130,6 +130,12 @@ void world::probe_links(machine& where, std::uint64_t life, log_index since) {
     after(period, [this, &where, life, since] { probe_links(where, life, since); });
 }
 
+void world::misses_on_a_link(const std::string& name, const std::string& other) {
+    auto seen = links_as_seen(at(name));
+    if (!other.empty()) seen.missed.insert(other);
+    deliver(at(name), std::move(seen));
+}
+
 node::links_seen world::links_as_seen(const machine& where) const {
     node::links_seen seen;
     seen.links = {{"net", where.links_told ? "interface eth0 is set down" : ""}};

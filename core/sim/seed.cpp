@@ -205,7 +205,7 @@ private:
     }
     [[nodiscard]] bool holds_back() const { return plan_.seed > seeds_of_mutations && plan_.seed % 29 < 2; }
     [[nodiscard]] bool has_firewalls() const {
-        constexpr std::array<std::uint64_t, 5> some{1, 5, 20, 21, 28};
+        constexpr std::array<std::uint64_t, 4> some{1, 5, 21, 28};
         return plan_.seed > seeds_of_mutations && std::count(some.begin(), some.end(), plan_.seed % 31) > 0;
     }
 

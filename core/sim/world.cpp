@@ -552,6 +552,11 @@ consensus::voter_set world::committed_voters() const {
 
 store_id world::store_of(const std::string& name) const { return machines_.at(name)->store; }
 
+bool world::is_booting(const std::string& name) const {
+    const auto& where = *machines_.at(name);
+    return where.power && !where.daemon && !where.stopped;
+}
+
 bool world::powered(const std::string& name) const { return machines_.at(name)->power; }
 
 std::vector<std::string> world::active_on(const std::string& package) const {

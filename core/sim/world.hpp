@@ -89,6 +89,8 @@ public:
     // A virtual machine that is paused or moved: nothing of it runs, and its clock does not count the time.
     void pause_guest(const std::string& name, duration how_long);
     void cut(const std::string& from, const std::string& to, bool cut);  // one way
+    // `other` does not answer this node over one of its links. Empty: all do.
+    void misses_on_a_link(const std::string& name, const std::string& other);
     void firewall(const std::string& name, bool inwards, bool closed);
     // The last heartbeat link of the configuration is a serial cable between these two. cut() leaves it alone.
     void lay_cable(const std::string& one, const std::string& other);
@@ -163,6 +165,7 @@ public:
     [[nodiscard]] const std::vector<std::string>& names() const { return names_; }
     [[nodiscard]] const node::node* daemon(const std::string& name) const;  // null when not running
     [[nodiscard]] time_point time_of(const std::string& name) const;        // on its own clock
+    [[nodiscard]] bool is_booting(const std::string& name) const;
     [[nodiscard]] bool powered(const std::string& name) const;
     [[nodiscard]] store_id store_of(const std::string& name) const;  // as its disk has it now
     // The level of the running daemon, or else of the installed software.

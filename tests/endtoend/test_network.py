@@ -21,7 +21,7 @@ class DeadPort(MainstayCase):
             shared=lab.shared, extra="failback_policy automatic")})
 
     def history(self):
-        return self.lab.hactl("node2", "history", "--limit", "500").stdout
+        return self.lab.hactl("node2", "history").stdout
 
     def test_no_package_fails_back_to_it(self):
         alarm = "eth0 of node node1 is down"
@@ -33,21 +33,6 @@ class DeadPort(MainstayCase):
         self.lab.wait_running("web", "node2")
         self.assertNotIn("halt web on node2", self.history())
         self.lab.mend("node1", "eth0")
-        self.lab.wait_running("web", "node1")
-        self.check_a_cable_that_was_just_plugged_in(alarm)
-
-    def check_a_cable_that_was_just_plugged_in(self, alarm):
-        self.prober.wait_served(4000)  # node1 counts as new for 20 s
-        before = self.history()
-        self.lab.run("node1", "nft", "add table ip t; add chain ip t i { type filter hook input priority 0; }; "
-                                     "add chain ip t o { type filter hook output priority 0; }; "
-                                     "add rule ip t i iifname eth0 drop; add rule ip t o oifname eth0 drop")
-        self.lab.cut("node1", "eth0", carrier=True)
-        self.lab.wait_running("web", "node2")
-        self.lab.mend("node1", "eth0")
-        self.lab.wait("an alarm tells of the port", lambda: self.history().count(alarm) > before.count(alarm), 60)
-        self.assertEqual(self.history().count("halt web on node2"), 1)
-        self.lab.run("node1", "nft", "delete table ip t")
         self.lab.wait_running("web", "node1")
 
     def test_pings_alone_do_not_keep_a_link_well(self):
@@ -64,6 +49,23 @@ class DeadPort(MainstayCase):
         self.lab.run("node3", "nft", "add table ip t; add chain ip t i { type filter hook input priority 0; }; "
                                      "add rule ip t i iifname eth1 udp dport 405 ip saddr set 10.77.1.99")
         self.lab.wait("an alarm tells of the link", lambda: "eth1 of node node3 is down" in self.history(), 60)
+
+
+class MutePort(MainstayCase):
+    def make(self):
+        return Cluster(nodes=2, packages={"web": lambda lab: echo_package(
+            nodes=("node1", "node2"), shared=lab.shared, extra="failback_policy automatic")})
+
+    def test_no_package_fails_back_to_a_node_that_cannot_send(self):
+        self.lab.wait_all_vote()
+        self.lab.run("node1", "tc", "qdisc", "add", "dev", "eth0", "root", "pfifo", "limit", "0")
+        self.lab.cut("node1", "eth0", carrier=True)
+        self.lab.wait_running("web", "node2")
+        self.lab.mend("node1", "eth0")
+        self.lab.wait("an alarm tells of the link", lambda: "either end" in str(self.lab.status("node2")["alarms"]), 60)
+        self.assertNotIn("halt web on node2", self.lab.hactl("node2", "history").stdout)
+        self.lab.run("node1", "tc", "qdisc", "del", "dev", "eth0", "root")
+        self.lab.wait_running("web", "node1")
 
 
 class OwnLinksDown(NetworkCase):

@@ -8,6 +8,7 @@ TEST_CASE("the drills that have once shown an untrue word") {
                                         723,      // the forecast gave a tie to the node that can't reach the arbitrator
                                         7000588,  // Protection: left out a move to a node that can't be fenced
                                         7000786,  // a node with a lost subnet asked the arbitrator after its lease
+                                        8400000705,   // a package was taken along to a node behind a firewall
                                         8800000622,   // the forecast gave a tie to a node that had lost a subnet before
                                         8800000781,   // NEXT left out a failback that the loss releases
                                         8800001454,   // the forecast left a starting package on its dead node

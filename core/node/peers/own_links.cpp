@@ -127,12 +127,24 @@ std::set<node_id> own_links::unreached(const view& now) const {
     return list;
 }
 
+// This node knows that its own datagrams get out if any other node answers over all links.
+bool own_links::misses_a_link(const view& now, node_id id) const {
+    if (id != now.self.id) return missed_.contains(now.state.nodes.at(id).name);
+    return !quiet_links_.empty() ||
+           (!missed_.empty() && std::all_of(now.state.nodes.begin(), now.state.nodes.end(), [&](const auto& item) {
+               return item.first == id || missed_.contains(item.second.name);
+           }));
+}
+
 std::set<node_id> own_links::untried(const view& now) const {
-    constexpr duration until_alarm{20'000'000};
     std::set<node_id> list;
     for (const auto& [id, item] : now.state.nodes) {
-        const bool misses_a_link = id == now.self.id ? !quiet_links_.empty() : missed_.contains(item.name);
-        if (!misses_a_link || item.status != cluster::node_status::up) continue;
+        if (item.status != cluster::node_status::up || !misses_a_link(now, id)) continue;
+        // A node that can't send raises its alarm late: when the others have forgotten its hardware address.
+        auto is_told = [&, &name = item.name](const auto& link) {
+            return now.state.alarms.contains(cluster::link_alarm(link.first, name));
+        };
+        const duration until_alarm{std::any_of(links_.begin(), links_.end(), is_told) ? 20'000'000 : 50'000'000};
         auto is_recent = [&](wall_time when) {
             return std::chrono::abs(duration{now.wall.us - when.us}) < until_alarm;
         };

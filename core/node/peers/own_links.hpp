@@ -39,6 +39,7 @@ public:
                     reached_since_, reached_, quiet_links_, missed_, needs_new_ones_)
 
 private:
+    [[nodiscard]] bool misses_a_link(const view& now, node_id id) const;
     void tell_cut_off(turn& now, bool was);
     void keep_file_links(const view& now);
 

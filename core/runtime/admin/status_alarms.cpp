@@ -12,6 +12,7 @@
 #include "cluster/stray_words.hpp"
 #include "cluster/unfit_node.hpp"
 #include "cluster/wrong_settings.hpp"
+#include "model/relocatable_addresses.hpp"
 #include "policy/subnet_outage.hpp"
 #include "runtime/admin/standing.hpp"
 #include "runtime/admin/status_hints.hpp"
@@ -138,7 +139,9 @@ private:
             auto item = state_.packages.find(config.name);
             if (item == state_.packages.end() || item->second.phase != package_phase::running) continue;
             const auto link = cluster::doubtful_link_of(state_, config, item->second.owner);
-            if (link.empty() || cluster::has_subnet_down(state_, config, item->second.owner)) continue;
+            if (link.empty() || cluster::has_subnet_down(state_, config, item->second.owner) ||
+                relocatable_addresses(state_.config.cluster, config).empty())
+                continue;
             alarms.push_back(
                 {{"severity", "warning"},
                  {"since", nullptr},

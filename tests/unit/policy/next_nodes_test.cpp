@@ -1,6 +1,7 @@
 // Which commands are refused because they would leave a package down, or run it twice.
 #include "policy/next_nodes.hpp"
 #include "policy/start_in_doubt.hpp"
+#include "policy/subnet_outage.hpp"
 #include "protection_lab.hpp"
 
 using namespace mainstay;
@@ -137,4 +138,19 @@ TEST_CASE("no package is halted for a move that a failback would take back") {
     s.lab.run("app", n1);
     const cluster::package_move move{.package = "web", .node = GENERATE(as<std::string>{}, "n2", "")};
     CHECK_THAT(policy::against_sending(s.lab.state, move), Catch::StartsWith("package web would go back from n2"));
+}
+
+TEST_CASE("a package without an address does not take its client to a dead switch port") {
+    situation s(text(two_strips) +
+                "  node_name n3\npackage_name app\n  ip_subnet 10.77.0.0/24\n  ip_address 10.77.0.100\n"
+                "  dependency_name d\n  dependency_condition web = UP\n");
+    for (node_id node : {n1, n2, n3}) s.lab.state.subnets[node]["10.77.0.0/24"].up = true;
+    s.lab.run("app", n1);
+    auto next = [&s] { return policy::plan(s.lab.state).without(n1).find("web")->where; };
+    CHECK(next() == n2);
+    s.lab.state.alarms[cluster::link_alarm("eth0", "n2")].text = "down";
+    CHECK(next() == n3);
+    // A short loss of the carrier does not lead there either.
+    s.lab.state.alarms[cluster::link_alarm("eth0", "n3")].text = "down";
+    CHECK(policy::wait_before_halt(s.lab.state, *s.lab.state.find_package("app"), {}) == policy::ports_return_within);
 }
