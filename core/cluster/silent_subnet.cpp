@@ -1,6 +1,7 @@
 #include "cluster/silent_subnet.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "cluster/staying.hpp"
 #include "model/address.hpp"
@@ -10,27 +11,39 @@ namespace mainstay::cluster {
 
 namespace {
 
+bool is_beside(const dependency_config& link) {
+    return link.up && link.location == dependency_config::place::same_node;
+}
+
+// The package, those that need it on their node, and those that it needs on its node.
+std::vector<const package_config*> packages_beside(const state& current, const package_config& package) {
+    std::vector<const package_config*> all{&package};
+    if (package.everywhere()) return all;
+    std::set<const package_config*> seen{&package};
+    auto add = [&](const package_config* other) {
+        const auto item = current.packages.find(other->name);  // a multi-node package is not found, and does not move
+        if (item != current.packages.end() && (item->second.active() || item->second.switching) &&
+            seen.insert(other).second)
+            all.push_back(other);
+    };
+    std::size_t next = 0;
+    for (; next < all.size(); ++next)
+        for (const auto& other : current.config.packages)
+            for (const auto& link : other.dependencies)
+                if (link.package == all[next]->name && is_beside(link)) add(&other);
+    auto add_needs_of = [&](const package_config& member) {
+        for (const auto& link : member.dependencies)
+            if (is_beside(link)) add(current.find_package(link.package));
+    };
+    for (add_needs_of(package); next < all.size(); ++next) add_needs_of(*all[next]);
+    return all;
+}
+
 // A database without an address decides where the server in front of it runs.
 std::vector<relocatable_address> addresses_that_go_with(const state& current, const package_config& package) {
-    std::vector<const package_config*> group{&package};
-    auto add = [&](const std::string& name) {
-        const auto item = current.packages.find(name);  // a multi-node package is not found, and does not move
-        if (item != current.packages.end() && (item->second.active() || item->second.switching) &&
-            std::none_of(group.begin(), group.end(), [&name](const auto* known) { return known->name == name; }))
-            group.push_back(current.find_package(name));
-    };
     std::vector<relocatable_address> all;
-    for (std::size_t i = 0; i < group.size(); ++i) {
-        const auto& member = *group[i];
-        for (auto& item : relocatable_addresses(current.config.cluster, member)) all.push_back(std::move(item));
-        if (member.everywhere()) continue;
-        for (const auto& other : current.config.packages)
-            for (const auto& link : other.dependencies) {
-                if (!link.up || link.location != dependency_config::place::same_node) continue;
-                if (link.package == member.name) add(other.name);
-                if (other.name == member.name) add(link.package);
-            }
-    }
+    for (const auto* member : packages_beside(current, package))
+        for (auto& item : relocatable_addresses(current.config.cluster, *member)) all.push_back(std::move(item));
     return all;
 }
 
@@ -63,8 +76,10 @@ std::string doubtful_link_of(const state& current, const package_config& package
     if (current.alarms.empty() || nodes_up(current) != 2) return link;
     for (const auto& [id, other] : current.nodes) {
         if (id == node || other.status != node_status::up) continue;
-        if (has_subnet_down(current, package, id)) return {};
         if (link.empty()) link = silent_link_of(current, package, id);
+        if (link.empty()) break;
+        for (const auto* member : packages_beside(current, package))
+            if (has_subnet_down(current, *member, id)) return {};
     }
     return link;
 }

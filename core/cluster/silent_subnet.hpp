@@ -12,8 +12,8 @@ namespace mainstay::cluster {
 // Only the heartbeat port may be blocked. So the package may still start there, but other nodes come first.
 [[nodiscard]] std::string silent_link_of(const state& current, const package_config& package, node_id node);
 
-// The same, for warnings. Two nodes can't tell at which end a link is broken. So an alarm of either one counts for
-// both, unless one of them has lost its carrier.
+// The same, for a package that could stay where it is. Two nodes can't tell at which end a link is broken. So an alarm
+// of either one counts for both, unless the other one has reported that a monitored subnet is down.
 [[nodiscard]] std::string doubtful_link_of(const state& current, const package_config& package, node_id node);
 
 [[nodiscard]] bool has_subnet_down(const state& current, const package_config& package, node_id node);

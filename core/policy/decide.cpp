@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "cluster/dependents.hpp"
 #include "cluster/fail_fast.hpp"
 #include "cluster/late_fence.hpp"
 #include "cluster/service_warnings.hpp"
@@ -236,17 +237,40 @@ private:
 
     // The plan changes if that node is lost, or gets the alarm log_stalled. So nothing is halted for this plan yet.
     [[nodiscard]] bool moves_to_unconfirmed_node() const {
-        return (!seen_.unconfirmed.empty() || !seen_.unheard.empty() || !seen_.untried.empty()) &&
+        return (!seen_.unconfirmed.empty() || !seen_.unheard.empty()) &&
                std::any_of(plan_->all().begin(), plan_->all().end(), [this](const auto& item) {
-                   const bool is_early =
-                       item.why == subject::choice::back_to_first && seen_.untried.contains(item.where);
-                   const bool follows_in_vain =
-                       item.why == subject::choice::taken_along && seen_.unheard.contains(item.where);
-                   return item.may_stay() && item.where != item.here &&
-                          (by_itself(item) || follows_in_vain || item.now->wish.avoid ||
-                           state_.nodes.at(item.here).power_away) &&
-                          (is_early || seen_.unconfirmed.contains(item.where) || seen_.unheard.contains(item.where));
+                   if (!item.may_stay() || item.where == item.here) return false;
+                   const bool is_unheard = seen_.unheard.contains(item.where);
+                   if (item.why == subject::choice::taken_along && is_unheard) return true;
+                   return (by_itself(item) || item.now->wish.avoid || state_.nodes.at(item.here).power_away) &&
+                          (is_unheard || seen_.unconfirmed.contains(item.where));
                });
+    }
+
+    // A failback waits for a link of its node, and any other halt may be only for that failback. But a package that has
+    // failed or must leave can't wait so long for its dependents, or for room.
+    [[nodiscard]] bool waits_with_failback(const subject& item) const {
+        auto is_early = [this](const subject& each) {
+            return each.why == subject::choice::back_to_first && each.may_stay() && each.where != each.here &&
+                   seen_.untried.contains(each.where);
+        };
+        auto is_urgent = [](const subject& each) { return each.here ? each.goes : each.where && each.now->failed; };
+        const auto& all = plan_->all();
+        if (seen_.untried.empty() || std::none_of(all.begin(), all.end(), is_early)) return false;
+        if (std::none_of(all.begin(), all.end(), is_urgent)) return true;
+        auto tied = cluster::tied_packages(state_, item.name());
+        tied.insert(item.name());
+        bool waits = false;
+        for (const auto& name : tied) {
+            const auto& each = *plan_->find(name);
+            if (is_urgent(each)) return false;
+            for (const auto& link : each.of->needs)
+                for (auto target : link.targets)
+                    if (is_urgent(all[target]) && at_place(link.location, all[target].now->owner, each.now->owner))
+                        return false;
+            waits = waits || is_early(each);
+        }
+        return waits;
     }
 
     // Starts the package on its planned node, once the packages around it are as the plan wants them.
@@ -361,7 +385,8 @@ private:
     void stay_or_go(const subject& item) {
         if (!item.here) return end_by_lease(item.name(), *item.now);  // its node is lost
         if (item.leaving) {
-            if (waits_for_dependents(item) || (!item.goes && moves_to_unconfirmed_node())) return;
+            if (waits_for_dependents(item)) return;
+            if (!item.goes && (moves_to_unconfirmed_node() || waits_with_failback(item))) return;
             end_request_at_shutdown(item);
             return add(cluster::package_halt{item.name(), item.now->generation, leaving_.at(item.name())});
         }

@@ -119,7 +119,7 @@ void forecaster::tell_doubts(const std::string& name, node_id node) {
     if (cluster::has_failed_start(state_, name, node))
         warn("last start of " + there + " has failed: this one may fail too");
     // A third node may be lost only in this forecast. It has shown at which end the link is broken.
-    const auto link_of = state_.nodes.size() == 2 ? cluster::doubtful_link_of : cluster::silent_link_of;
+    const auto link_of = began_with_two_ ? cluster::doubtful_link_of : cluster::silent_link_of;
     if (auto link = link_of(state_, *state_.find_package(name), node); !link.empty() && node != before_[name])
         warn("clients of " + there + " may not reach it, because link " + link + " in their network is down there");
     if (!copy_of_service_on(state_, name, node).empty())

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "cluster/apply.hpp"
+#include "cluster/staying.hpp"
 #include "model/timing.hpp"
 #include "policy/decide.hpp"
 #include "policy/forecast.hpp"
@@ -108,6 +109,7 @@ private:
     void says(const std::string& name, cluster::report what, std::string detail);
 
     cluster::state state_;
+    bool began_with_two_ = cluster::nodes_up(state_) == 2;
     outset from_;
     view seen_;
     planner planner_;

@@ -126,7 +126,8 @@ class Programs(MainstayCase):
         self.assertIn("mail-probe is missing on node1", said)
         self.assertIn("not looked at on other nodes", said)
         self.assertNotIn("node2", said)
-        info = ["plugin", "info", "--socket", "/nowhere", "--plugin-dir", self.lab.plugins]
+        self.assertIn("without mainstayd", self.lab.hactl("node1", "plugin", "list", "--socket", "/nowhere").stderr)
+        info = ["plugin", "info", "--plugin-dir", self.lab.plugins]
         self.assertIn("direct_cable", self.lab.hactl("node1", *info, "heartbeat-udp").stdout)
         self.assertIn("there is no plugin lamp", self.lab.hactl("node1", *info, "lamp", check=False).stderr)
 

@@ -39,6 +39,7 @@ struct switched {
     sim::world world;
     sim::dice random;
     std::string trace;
+    std::set<std::size_t> kinds_done;  // of commands; some may be refused at a bad moment
 
     switched(std::uint64_t seed, const std::vector<std::string>& nodes)
         : world(seed, nodes, switched_cluster(nodes, "first")), random(seed) {
@@ -52,8 +53,10 @@ struct switched {
     void wait(duration how_long) { world.run_until(world.now() + how_long); }
 
     void ask(const cluster::command_body& command) {
-        world.admin(random.pick(world.names()), command);
+        const auto request = world.admin(random.pick(world.names()), command);
         wait(random.between(200ms, 3s));
+        if (const auto answer = world.answer(request); answer && answer->result == node::admin_result::done)
+            kinds_done.insert(command.index());
     }
 
     // The manual allows 2 s between the ports as they go, and 10 s as they come back.
@@ -119,4 +122,10 @@ TEST_CASE("no package is halted while the switch of its clients restarts, whatev
         REQUIRE(item.generation.value == 1);
         REQUIRE(lab.world.active_on(name).size() == 1);
     }
+}
+
+TEST_CASE("each of the five harmless commands is really done") {
+    switched lab(1, {"n1", "n2"});
+    for (int i = 0; i < 40; ++i) lab.do_something_harmless();
+    CHECK(lab.kinds_done.size() == 5);
 }

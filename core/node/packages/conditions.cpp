@@ -89,7 +89,7 @@ void conditions::follow_log(const view& now, const std::map<std::string, runner>
     for (const auto& [name, item] : runners) {
         if (!policy::awaited_subnets(now.state, item.config()).empty()) {
             waits_[name].lacks(policy::wait_before_halt(now.state, item.config(), now.wall), now.at);
-            waits_[name].has_leader(!is_alone_of_two(now), now.at);
+            waits_[name].note_leader(is_alone_of_two(now), now.at);
         } else if (const auto known = waits_.find(name); known != waits_.end()) {
             known->second.has_subnet(now.at);
         }

@@ -22,8 +22,9 @@ public:
             until_ = std::max(until_, now + *wait);
     }
     // Without a leader nobody could take the package, and the reports of the other nodes may be old.
-    void has_leader(bool has, time_point now) {
-        if (std::exchange(misses_leader_, !has) || !has) until_ = std::max(until_, now + policy::reports_differ);
+    void note_leader(bool is_missed, time_point now) {
+        if (std::exchange(misses_leader_, is_missed) || is_missed)
+            until_ = std::max(until_, now + policy::reports_differ);
     }
     // The time goes on, because a port that has just come back may go once more.
     void has_subnet(time_point now) {

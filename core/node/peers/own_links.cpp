@@ -137,14 +137,17 @@ bool own_links::misses_a_link(const view& now, node_id id) const {
 }
 
 std::set<node_id> own_links::untried(const view& now) const {
+    // A node that can't send raises its alarm late: when the others have forgotten its hardware address.
+    constexpr duration until_first_alarm{50'000'000};
+    constexpr duration until_further_alarm{20'000'000};
     std::set<node_id> list;
     for (const auto& [id, item] : now.state.nodes) {
         if (item.status != cluster::node_status::up || !misses_a_link(now, id)) continue;
-        // A node that can't send raises its alarm late: when the others have forgotten its hardware address.
         auto is_told = [&, &name = item.name](const auto& link) {
             return now.state.alarms.contains(cluster::link_alarm(link.first, name));
         };
-        const duration until_alarm{std::any_of(links_.begin(), links_.end(), is_told) ? 20'000'000 : 50'000'000};
+        const duration until_alarm{std::any_of(links_.begin(), links_.end(), is_told) ? until_further_alarm
+                                                                                      : until_first_alarm};
         auto is_recent = [&](wall_time when) {
             return std::chrono::abs(duration{now.wall.us - when.us}) < until_alarm;
         };
