@@ -14,6 +14,7 @@
 #include "cluster/staying.hpp"
 #include "cluster/stray_words.hpp"
 #include "cluster/unfit_node.hpp"
+#include "policy/decide.hpp"
 #include "policy/nested_mounts.hpp"
 #include "policy/restarts.hpp"
 #include "policy/start_in_doubt.hpp"
