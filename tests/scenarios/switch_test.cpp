@@ -5,6 +5,7 @@
 
 #include "cluster/configuration.hpp"
 #include "model/syntax/print.hpp"
+#include "node/packages/subnet_wait.hpp"
 #include "sim/world.hpp"
 
 using namespace mainstay;
@@ -128,4 +129,13 @@ TEST_CASE("each of the five harmless commands is really done") {
     switched lab(1, {"n1", "n2"});
     for (int i = 0; i < 40; ++i) lab.do_something_harmless();
     CHECK(lab.kinds_done.size() == 5);
+}
+
+TEST_CASE("the wait for a switch port grows when only an unfit node is left") {
+    node::subnet_wait wait;
+    wait.lacks(1s, time_point{100s});
+    CHECK_FALSE(wait.goes_on(time_point{102s}));
+    wait.lacks(10s, time_point{100s + 200ms});
+    wait.lacks(10s, time_point{105s});
+    CHECK(wait.deadline(time_point{105s}) == time_point{110s});
 }
