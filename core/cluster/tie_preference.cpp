@@ -34,6 +34,14 @@ bool serves_nobody(const state& now, const std::string& node, const std::set<std
     });
 }
 
+bool has_said_it_serves_nobody(const state& now, node_id node) {
+    std::set<std::string> down;
+    if (const auto reported = now.subnets.find(node); reported != now.subnets.end())
+        for (const auto& [subnet, status] : reported->second)
+            if (!status.up) down.insert(subnet);
+    return serves_nobody(now, now.node_name(node), down);
+}
+
 duration wait_in_tie(const state& now, consensus::tie_break kind, bool is_preferred, bool comes_last, duration turn) {
     const auto wait = ((is_preferred ? 0 : 1) + (comes_last ? 2 : 0)) * turn;
     // The lease would not outlast three turns. An arbitrator grants only one half, so a short distance is enough.

@@ -18,6 +18,8 @@ namespace mainstay::cluster {
 // Clients could not reach an active package on that node: its cable is pulled, or its switch is dead. `down`: the
 // monitored subnets that the node has lost.
 [[nodiscard]] bool serves_nobody(const state& now, const std::string& node, const std::set<std::string>& down);
+// The same, by the subnets that the log has as down.
+[[nodiscard]] bool has_said_it_serves_nobody(const state& now, node_id node);
 
 // How long a half waits before it breaks a tie. The preferred half goes first, then the other half. A single node that
 // serves nobody comes after both. Each has `turn` for its try.

@@ -111,8 +111,11 @@ bool examiner::loses_the_tie(const std::set<node_id>& part, const std::vector<pl
     std::vector<node_id> ours;
     std::vector<node_id> theirs;
     for (node_id id : now_.voters) (part.contains(id) ? ours : theirs).push_back(id);
-    return why_no_quorum(part).empty() && why_no_quorum(rest).empty() &&
-           cluster::preferred_in_tie(state_, theirs, ours);
+    if (!why_no_quorum(part).empty() || !why_no_quorum(rest).empty()) return false;
+    auto comes_last = [this](const std::vector<node_id>& half) {
+        return half.size() == 1 && cluster::has_said_it_serves_nobody(state_, half.front());
+    };
+    return comes_last(ours) != comes_last(theirs) ? comes_last(ours) : cluster::preferred_in_tie(state_, theirs, ours);
 }
 
 // Returns why no group of nodes could go on with only these links; empty = one group can.

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "cluster/tie_preference.hpp"
 #include "model/problem.hpp"
 #include "runtime/admin/json_text.hpp"
 #include "runtime/admin/standing.hpp"
@@ -172,11 +173,14 @@ json node_or_null(const cluster::state& state, node_id node) {
     return node ? json(state.node_name(node)) : json(nullptr);
 }
 
-// Where this node hears nobody, its own cable is taken to be out: of the others it knows nothing.
-std::map<node_id, std::set<std::string>> links_gone(const policy::standing& standing) {
+// Where this node hears nobody, its own cable is taken to be out, unless only the others have reported a lost subnet.
+std::map<node_id, std::set<std::string>> links_gone(const cluster::state& state, const policy::standing& standing) {
+    const bool is_at_their_end = std::all_of(standing.present.begin(), standing.present.end(), [&](node_id id) {
+        return cluster::has_said_it_serves_nobody(state, id) == (id != standing.self);
+    });
     std::map<node_id, std::set<std::string>> gone;
     for (const auto& [link, heard] : standing.heard_on) {
-        bool deaf = heard.size() < 2 && standing.present.size() > 1;
+        bool deaf = heard.size() < 2 && standing.present.size() > 1 && !is_at_their_end;
         if (deaf) gone[standing.self].insert(link);
         for (node_id node : standing.present)
             if (!deaf && !heard.contains(node)) gone[node].insert(link);
@@ -210,7 +214,7 @@ forecast_answer<std::vector<policy::happening>> read_happenings(const cluster::s
 policy::outset outset_of(const node::node& core, const std::vector<link_status>& links, time_point now,
                          wall_time wall) {
     auto out = node::outset_of(core, now, wall);
-    out.links_gone = links_gone(standing_of(core, links, now));
+    out.links_gone = links_gone(core.state(), standing_of(core, links, now));
     return out;
 }
 

@@ -729,3 +729,16 @@ TEST_CASE("while a third voter is added, the loss of one of the former two is no
     s.now.former_voters = {n1, n3};
     CHECK_THAT(s.told(), Catch::StartsWith("n1: the change of the voters is not confirmed yet\nn2 ok\n"));
 }
+
+TEST_CASE("a node that has lost the subnet of its package loses a tie") {
+    situation s(text(two_strips) + "  monitored_subnet 10.77.0.0/24\n");
+    s.gone(n3);
+    s.now.voters = {n1, n2};
+    s.now.tie = cluster_config::tie::proof;
+    s.now.heard_on["eth0"] = {n1};
+    s.lab.state.packages.at("web").switching = false;
+    for (node_id node : {n1, n2}) s.lab.state.subnets[node]["10.77.0.0/24"].up = true;
+    CHECK_THAT(s.told(), Catch::Contains("eth1 ok"));
+    s.lab.state.subnets[n1]["10.77.0.0/24"].up = false;
+    CHECK_THAT(s.told(), Catch::Contains("eth1: "));
+}
