@@ -21,10 +21,7 @@ std::vector<const package_config*> packages_beside(const state& current, const p
     if (package.everywhere()) return all;
     std::set<const package_config*> seen{&package};
     auto add = [&](const package_config* other) {
-        const auto item = current.packages.find(other->name);  // a multi-node package is not found, and does not move
-        if (item != current.packages.end() && (item->second.active() || item->second.switching) &&
-            seen.insert(other).second)
-            all.push_back(other);
+        if (!other->everywhere() && seen.insert(other).second) all.push_back(other);
     };
     std::size_t next = 0;
     for (; next < all.size(); ++next)

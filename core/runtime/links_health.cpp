@@ -29,7 +29,12 @@ bool links::worker::is_dead(link& item, time_point now) const {
         if (peer == name) continue;
         // A dead link works again only when beats come over it.
         auto sign = item.dead && is_in_audience(item, peer) ? &peer_record::beat : sign_of_life(peer, now);
-        here = here || has_brought(item, peer, now, sign);
+        // A link over which this node can't send is dead too, although it brings the beats of the others.
+        auto answers = [&](const peer_record& known) {
+            if (item.slow || !is_in_audience(item, peer)) return true;
+            return item.dead ? known.works_both_ways() : !known.gives_no_answer(now);
+        };
+        here = here || (has_brought(item, peer, now, sign) && answers(item.peers.at(peer)));
         elsewhere = elsewhere ||
                     std::any_of(list.begin(), list.end(), [&](const auto& on) { return has_brought(*on, peer, now); });
     }

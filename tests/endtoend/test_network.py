@@ -61,6 +61,8 @@ class MutePort(MainstayCase):
         self.lab.run("node1", "tc", "qdisc", "add", "dev", "eth0", "root", "pfifo", "limit", "0")
         self.lab.cut("node1", "eth0", carrier=True)
         self.lab.wait_running("web", "node2")
+        forecast = self.lab.hactl("node2", "simulate", "--fail-link", "node2:eth1", check=False).stdout
+        self.assertRegex(forecast, r"web +node2 +node2")
         self.lab.mend("node1", "eth0")
         self.lab.wait("an alarm tells of the link", lambda: "either end" in str(self.lab.status("node2")["alarms"]), 60)
         self.assertNotIn("halt web on node2", self.lab.hactl("node2", "history").stdout)
@@ -203,8 +205,10 @@ class PoorLinks(NetworkCase):
         self.lab.cut("node3", "eth1", direction="from")
         tells = lambda: "eth1 works in one direction only" in str(self.lab.status("node3")["alarms"])
         self.lab.wait("node3 says so", tells, 60)
+        all_know = lambda: "eth1 of node node3 is down" in str(self.lab.status("node1")["alarms"])
+        self.lab.wait("an alarm tells the others", all_know, 60)
         self.lab.mend("node3", "eth1")
-        self.lab.wait("it ends", lambda: not tells())
+        self.lab.wait("it ends", lambda: not tells() and not all_know())
 
     def add_package(self, node, name, kilobytes):
         text = f"package_name {name}\nauto_run no\nservice_name {name}_s\n  service_cmd /bin/sleep 1000\n"

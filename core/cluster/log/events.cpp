@@ -25,7 +25,8 @@ void forget_failed_fences(state& current, const cluster_event& body) {
 
 std::string link_text(const cluster_event& body) {
     auto who = "heartbeat link " + body.source + " of node " + detail_of(body, "target");
-    return body.severity == "alarm" ? who + " is down: nothing comes over it, other links work" : who + " works again";
+    return body.severity == "alarm" ? who + " is down: no answer comes over it, other links work"
+                                    : who + " works again";
 }
 
 std::string arbitrator_text(const cluster_event& body) {

@@ -137,7 +137,7 @@ bool own_links::misses_a_link(const view& now, node_id id) const {
 }
 
 std::set<node_id> own_links::untried(const view& now) const {
-    // A node that can't send raises its alarm late: when the others have forgotten its hardware address.
+    // A node that can't send raises its alarm later than one that hears nothing.
     constexpr duration until_first_alarm{50'000'000};
     constexpr duration until_further_alarm{20'000'000};
     std::set<node_id> list;
@@ -154,7 +154,7 @@ std::set<node_id> own_links::untried(const view& now) const {
         // With spanning tree, a port has its carrier long before it passes anything.
         auto has_come_back = [&](const auto& subnet) { return subnet.second.up && is_recent(subnet.second.since); };
         const auto subnets = now.state.subnets.find(id);
-        if (is_recent(item.status_by.when) ||
+        if (is_recent(item.status_by.when) || is_recent(item.halted_by.when) ||
             (subnets != now.state.subnets.end() &&
              std::any_of(subnets->second.begin(), subnets->second.end(), has_come_back)))
             list.insert(id);

@@ -153,4 +153,9 @@ TEST_CASE("a package without an address does not take its client to a dead switc
     // A short loss of the carrier does not lead there either.
     s.lab.state.alarms[cluster::link_alarm("eth0", "n3")].text = "down";
     CHECK(policy::wait_before_halt(s.lab.state, *s.lab.state.find_package("app"), {}) == policy::ports_return_within);
+    // The client may be halted only for a moment.
+    s.lab.state.alarms.erase(cluster::link_alarm("eth0", "n3"));
+    s.lab.state.packages.at("app").phase = cluster::package_phase::down;
+    s.lab.state.packages.at("app").switching = false;
+    CHECK(next() == n3);
 }
