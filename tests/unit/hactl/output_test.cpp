@@ -46,9 +46,9 @@ TEST_CASE("the health of a cluster, and what it is busy with") {
     CHECK(health_of(exposed).level == health::ok);  // it has no other node, and that is its configuration
     exposed["packages"][0]["next"] = "n2";
     CHECK(health_of(exposed).text == "no failover if node n1 dies: no fence");
-    auto unfenced = exposed;
-    unfenced["alarms"] = {{{"severity", "critical"}, {"configured", true}, {"text", "fencing none"}}};
-    CHECK(health_of(unfenced).text == "fencing none; no failover if node n1 dies: no fence");
+    auto by_choice = exposed;
+    by_choice["alarms"] = {{{"severity", "critical"}, {"configured", true}, {"text", "fencing none"}}};
+    CHECK(health_of(by_choice).text == "fencing none; no failover if node n1 dies: no fence");
     exposed["packages"][0].update({{"switching", false}, {"maintenance", nlohmann::json::object()}});
     CHECK(health_of(exposed).text == "package web is in maintenance");
     auto halted = status;
