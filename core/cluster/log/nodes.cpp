@@ -131,7 +131,8 @@ void apply(fold& at, const node_lost& body) {
         return !item.first.ends_with(stray_alarm("", node->name)) ||
                (!tells_of_stray_disk(text) && !tells_of_stray_server(text));
     });
-    forget_words_of(at.state, node->name);
+    // An upgrade repairs nothing, and the new daemon would need many seconds to raise the same alarms again.
+    if (!at.state.is_detached(body.node)) forget_words_of(at.state, node->name);
     at.state.alarms.merge(strays);
     touch_packages_of(at, body.node);
     if (!has_left(at.state, body.node)) fail_fence_test_of(at.state, body.node, at.entry.when);

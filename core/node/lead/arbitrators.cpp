@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "node/peers/hearing.hpp"
+#include "node/requests.hpp"
 
 namespace mainstay::node {
 
@@ -33,15 +34,16 @@ void note_settings(const arbitrator_config& item, arbitrator_view& known) {
 }
 
 void say_of_arbitrator(turn& now, const std::string& name, arbitrator_view& known, bool lost) {
-    bool stands = now.state.alarms.contains(cluster::arbitrator_alarm(name, now.self.name));
-    if (known.lost_said.value_or(stands) == lost) return;
-    known.lost_said = lost;
+    known.is_lost = lost;
+    // The log forgets the alarm when this node is lost, so it may have to be raised once more.
+    const auto subject = cluster::arbitrator_alarm(name, now.self.name);
+    if (now.state.alarms.contains(subject) == lost || now.ask.is_open(subject)) return;
     cluster::cluster_event event{
         now.self.id, name, cluster::arbitrator_event, lost ? "alarm" : "info", {{"target", now.self.name}}};
     if (lost && known.ahead != 0) event.details.emplace_back("ahead", std::to_string(known.ahead));
     if (lost && !known.trouble.empty()) event.details.emplace_back("said", known.trouble);
     if (lost && known.refuses) event.details.emplace_back("answers", "yes");
-    now.submit(std::move(event));
+    now.ask.submit_about(now, subject, std::move(event));
 }
 
 }  // namespace

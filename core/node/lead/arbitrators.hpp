@@ -14,18 +14,18 @@ struct arbitrator_view {
     time_point since = time_point::min();  // asked regularly since then
     time_point asked = time_point::min();
     time_point answered = time_point::min();
-    std::uint64_t told = 0;         // newest voter set version it was told
-    std::uint64_t tried = 0;        // newest version that we have tried to tell it
-    std::uint64_t ahead = 0;        // its last answer named this version, which is later than ours
-    bool used_up = false;           // it holds a grant of the present version
-    std::optional<bool> lost_said;  // to the cluster, in this life
+    std::uint64_t told = 0;   // newest voter set version it was told
+    std::uint64_t tried = 0;  // newest version that we have tried to tell it
+    std::uint64_t ahead = 0;  // its last answer named this version, which is later than ours
+    bool used_up = false;     // it holds a grant of the present version
+    bool is_lost = false;     // it has given no answer that counts for too long
     request_id open;
     std::string settings;  // its plugin and parameters, when it was asked last
     bool changed = false;  // it has not answered with these settings yet
     std::string trouble;   // why its last answer did not count
     bool refuses = false;  // it has answered, but would refuse a tie
     [[nodiscard]] bool has_just_answered(time_point at) const;
-    MAINSTAY_FIELDS(store, since, asked, answered, told, tried, ahead, used_up, lost_said, open, settings, changed,
+    MAINSTAY_FIELDS(store, since, asked, answered, told, tried, ahead, used_up, is_lost, open, settings, changed,
                     trouble, refuses)
 };
 

@@ -98,7 +98,7 @@ consensus::voter_wish voter_wish(const view& now, const std::map<std::string, ar
     } else if (wish.kind == consensus::tie_break::arbitrator) {
         auto named = now.raft.active().back().set.arbitrator;
         for (const auto& [name, item] : arbiters) {
-            bool answers = item.answered != time_point::min() && !item.lost_said.value_or(false);
+            bool answers = item.answered != time_point::min() && !item.is_lost;
             if (!answers) continue;
             if (!wish.arbitrator || item.store == named) wish.arbitrator = item.store;
             if (item.store == named) wish.renew = item.used_up && item.told == now.raft.active().back().set.version;
