@@ -175,7 +175,10 @@ void fencing::warn_of_late_fences(turn& now) {
         if (target->second.status != cluster::node_status::up ||
             now.heard.silent(item.first, {}, now.at, now.times.heartbeat_interval))
             return false;
-        if (!cluster::may_still_lose_power(now.state, item.first))
+        // A warning about an earlier fence would end too soon for this one.
+        const auto told =
+            now.state.alarms.find(cluster::subject_of(cluster::alarm_kind::fence_given_up, target->second.name));
+        if (told == now.state.alarms.end() || duration{now.wall.us - told->second.since.us} > now.at - item.second)
             now.submit(cluster::late_fence_warning(now.self.id, target->second.name, cluster::fence_outcome::unknown));
         return true;
     });
