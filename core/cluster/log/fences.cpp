@@ -3,6 +3,7 @@
 
 #include "cluster/fence_test.hpp"
 #include "cluster/log/fold.hpp"
+#include "cluster/staying.hpp"
 
 namespace mainstay::cluster {
 namespace {
@@ -52,6 +53,11 @@ void correct_proof(state& current, node_id lives) {
 void died_with_node(state& current, const std::string& package, proof_kind proof, provenance why) {
     forget_parts(current, package);
     auto& item = current.packages.at(package);
+    // The alarm names what the halt has left behind. Nobody should look for that any more.
+    if (auto alarm = current.alarms.find(subject_of(alarm_kind::package_failed, package));
+        alarm != current.alarms.end() && has_failed_to_halt(item))
+        alarm->second.text = "package " + package + " had failed to halt on " + current.node_name(item.owner) +
+                             ". Nothing of it is left there now: " + why.reason;
     end_wish(item);
     item.failed = true;
     item.failing = false;
