@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/fail_fast.hpp"
+#include "cluster/service_warnings.hpp"
 #include "cluster/state.hpp"
 #include "model/weight.hpp"
 
@@ -137,7 +138,7 @@ std::string state::against_leaving_maintenance(const std::string& instance) cons
         bool part =
             down.find(' ') != std::string::npos || std::any_of(package->resources.begin(), package->resources.end(),
                                                                [&down](const auto& each) { return each.name == down; });
-        return part ? down + " is down" : "service " + down + " has ended";
+        return part ? why_part_is_down(*this, instance, down) : "service " + down + " has ended";
     }
     auto missing = lacks(*package, item.owner);
     if (!missing.empty()) return missing.front().text;

@@ -60,4 +60,7 @@ inline constexpr duration longest_pause{600'000'000};
 // The same, and its check has failed.
 [[nodiscard]] bool fails_changed_check(const state& current, const std::string& instance);
 
+// Says that this part of a package in maintenance does not work, and what was seen of it.
+[[nodiscard]] std::string why_part_is_down(const state& current, const std::string& instance, const std::string& part);
+
 }  // namespace mainstay::cluster

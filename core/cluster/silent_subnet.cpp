@@ -15,7 +15,7 @@ bool is_beside(const dependency_config& link) {
     return link.up && link.location == dependency_config::place::same_node;
 }
 
-// The package, those that need it on their node, and those that it needs on its node.
+// The package, its dependents on the same node, and the packages that it needs there.
 std::vector<const package_config*> packages_beside(const state& current, const package_config& package) {
     std::vector<const package_config*> all{&package};
     if (package.everywhere()) return all;
@@ -88,6 +88,18 @@ bool has_subnet_down(const state& current, const package_config& package, node_i
         const auto found = seen->second.find(item.subnet);
         return found != seen->second.end() && !found->second.up;
     });
+}
+
+std::string partner_without_subnet(const state& current, const package_config& package, node_id node) {
+    const auto seen = current.subnets.find(node);
+    auto is_up = [](const auto& subnet) { return subnet.second.up; };
+    if (seen == current.subnets.end() || std::all_of(seen->second.begin(), seen->second.end(), is_up)) return {};
+    for (const auto* member : packages_beside(current, package)) {
+        if (member == &package) continue;
+        const auto& item = current.packages.at(member->name);
+        if ((item.switching || item.wish.to_run()) && has_subnet_down(current, *member, node)) return member->name;
+    }
+    return {};
 }
 
 }  // namespace mainstay::cluster

@@ -18,4 +18,8 @@ namespace mainstay::cluster {
 
 [[nodiscard]] bool has_subnet_down(const state& current, const package_config& package, node_id node);
 
+// Returns a package that is meant to run beside this one, and could not follow it to `node` because a monitored subnet
+// is down there; or empty.
+[[nodiscard]] std::string partner_without_subnet(const state& current, const package_config& package, node_id node);
+
 }  // namespace mainstay::cluster

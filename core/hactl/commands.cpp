@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <nlohmann/json.hpp>
+#include <thread>
 
 #include "hactl/command.hpp"
 #include "hactl/fields.hpp"
@@ -135,12 +136,14 @@ template <const char* const& method>
 exit_code on_node(context& c) {
     return act(c, method, {{"node", c.given.words.at(0)}});
 }
-exit_code detach(context& c, const char* method, json params) {
+exit_code act_with_reason(context& c, const char* method, json params) {
     if (!c.given.reason.empty()) params["reason"] = c.given.reason;
     return act(c, method, std::move(params));
 }
-exit_code node_detach(context& c) { return detach(c, "node.detach", {{"node", c.given.words.at(0)}}); }
-exit_code cluster_detach(context& c) { return detach(c, "cluster.detach", json::object()); }
+exit_code node_detach(context& c) { return act_with_reason(c, "node.detach", {{"node", c.given.words.at(0)}}); }
+exit_code cluster_detach(context& c) { return act_with_reason(c, "cluster.detach", json::object()); }
+
+exit_code disable_package(context& c) { return act_with_reason(c, "package.disable", package_params(c)); }
 
 exit_code cluster_key(context& c) {
     if (c.given.words.front() != "new") return report(c, {exit_code::usage, "hactl cluster key new was expected", {}});
@@ -158,13 +161,26 @@ exit_code cluster_key(context& c) {
     return act(c, "cluster.key", std::move(params));
 }
 
+// A node that has just joined may have a dead switch port. The plan knows of that only when the link has its alarm.
+json plan_of_halt(const context& c, const std::string& node) {
+    using namespace std::chrono_literals;
+    const auto end = std::chrono::steady_clock::now() + 50s;  // a port that flaps is untried again and again
+    for (bool is_first = true;; is_first = false) {
+        auto plan = ask_daemon(c, "node.halt", {{"node", node}, {"plan", true}}).value_or(json::object());
+        const auto untried = joined(member(plan, "untried"), " and ");
+        if (untried.empty() || std::chrono::steady_clock::now() >= end) return plan;
+        if (is_first) c.to.line("Waiting up to 50 s for all heartbeat links of " + untried + " to answer.");
+        std::this_thread::sleep_for(250ms);  // pace: the daemon does not tell when a link has answered
+    }
+}
+
 // At a terminal it asks first if a package would be left without a node, or may fail at its next start. A script may
 // halt the last node on purpose, so it gets a warning of the first, and a refusal for the second.
 exit_code node_halt(context& c) {
     json params{{"node", c.given.words.at(0)}};
     if (c.given.yes || c.to.json || c.given.plan || !c.given.plan_id.empty())
         return act(c, "node.halt", std::move(params));
-    auto plan = ask_daemon(c, "node.halt", {{"node", params["node"]}, {"plan", true}}).value_or(json::object());
+    auto plan = plan_of_halt(c, c.given.words.at(0));
     std::string down;
     bool one_waits = false;
     for (const auto& package : member(plan, "packages")) {
@@ -213,7 +229,6 @@ exit_code on_cluster(context& c) {
 
 constexpr const char* package_move = "package.move";
 constexpr const char* package_enable = "package.enable";
-constexpr const char* package_disable = "package.disable";
 constexpr const char* node_run = "node.run";
 constexpr const char* node_attach = "node.attach";
 constexpr const char* cluster_attach = "cluster.attach";
@@ -273,8 +288,8 @@ constexpr std::array table_of_commands{
     command{"package enable", "PACKAGE [NODE]", "allow automatic starts of a package, on all nodes or on one", 1, 2,
             "node all-nodes wait plan plan-id", enable_package, "web node1"},
     command{"package disable", "PACKAGE [NODE]",
-            "forbid automatic starts of a package; a running package keeps running", 1, 2, "node wait plan plan-id",
-            on_package<package_disable>, "web"},
+            "forbid automatic starts of a package; a running package keeps running", 1, 2,
+            "node reason wait plan plan-id", disable_package, "web node2 --reason disks"},
     command{"package maintenance", "on|off PACKAGE",
             "turn maintenance of a package on or off; in maintenance its failures are ignored, and only commands start "
             "or halt it",

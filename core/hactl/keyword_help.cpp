@@ -15,7 +15,7 @@ std::string_view when_it_counts(parsing::counts when) {
         case parsing::counts::at_once:
             return "A change counts at once.";
         case parsing::counts::next_start:
-            return "A change counts from the next start of the package.";
+            return "A change counts from the next start of the package, or of one of its parts.";
         case parsing::counts::next_halt:
             return "A change counts from the next halt of the package.";
         case parsing::counts::next_cluster_start:

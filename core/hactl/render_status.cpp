@@ -50,7 +50,7 @@ table::cell links_cell(const json& node) {
     return out;
 }
 
-table::cell stonith_cell(const json& node, std::int64_t now) {
+table::cell stonith_cell(const json& node, std::int64_t now, bool has_quorum) {
     table::cell out;
     const auto& fencing = member(node, "fencing");
     if (fencing.is_object()) {
@@ -64,7 +64,8 @@ table::cell stonith_cell(const json& node, std::int64_t now) {
         auto state = text_of(device, "state", "unknown");
         auto how = state == "failed" ? tone::bad : tone::plain;
         if (auto from = joined(member(device, "only_from"), ","); !from.empty()) state = "fails from " + from;
-        out.push_back({text_of(device, "name", "-") + ' ' + (state == "unknown" ? "untried" : state), how});
+        out.push_back(
+            {text_of(device, "name", "-") + ' ' + (state == "unknown" && has_quorum ? "untried" : state), how});
         // Devices are asked only now and then.
         constexpr std::int64_t worth_a_word_us = 60'000'000;
         auto age = now - number_of(device, "checked_at").value_or(now);
@@ -104,7 +105,7 @@ std::string node_table(const json& status, const console& to) {
         std::vector<table::cell> row{{{text_of(node, "name", "-")}},
                                      {{state, tone_of_state(state)}},
                                      links_cell(node),
-                                     stonith_cell(node, now),
+                                     stonith_cell(node, now, is_set(member(status, "quorum"), "have")),
                                      {{load_text(node)}},
                                      {{or_dash(joined(member(node, "packages"), " "))}}};
         if (sites) row.insert(row.begin() + 1, {{text_of(node, "site", "-")}});
@@ -193,7 +194,9 @@ std::string fencing_text(const json& status, const console& to, std::int64_t now
     if (auto devices = joined(member(fencing, "verified_with"), ","); state == "verified" && !devices.empty())
         return "fencing verified by " + devices;
     if (state == "verified" && at) return "fencing verified " + age_text(now - *at) + " ago";
-    return state == "answers" ? "fencing answers" : "fencing not tried yet";
+    if (state == "answers") return "fencing answers";
+    // After a boot a node asks no device until it has a quorum, and it may not have read the former tests yet.
+    return is_set(member(status, "quorum"), "have") ? "fencing not tried yet" : "fencing unknown";
 }
 
 // A halted cluster runs nothing, so it has nothing to protect.

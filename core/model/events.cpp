@@ -138,6 +138,8 @@ constexpr std::array kinds{
     event_kind{"service_warning_over", severity::info, "the warning about a service's answers has ended"},
     event_kind{"resource_restarted", severity::warning,
                "a plugin resource was gone or did not work, and is started again in place"},
+    event_kind{"restart_not_counted", severity::warning,
+               "a service or resource has ended while something that it needs restarts, and is started again"},
     event_kind{"address_put_back", severity::warning, "an address of a running package was gone, and is there again"},
     event_kind{"service_down", severity::info, "a service has ended while its package is in maintenance"},
     event_kind{"parts_looked_at", severity::info,

@@ -10,6 +10,7 @@
 #include "node/packages/lease.hpp"
 #include "node/peers/audience.hpp"
 #include "node/peers/hearing.hpp"
+#include "node/peers/own_links.hpp"
 #include "node/peers/stall_watch.hpp"
 #include "node/peers/transport.hpp"
 #include "policy/next_nodes.hpp"
@@ -48,6 +49,12 @@ bool awaits_nodes(const view& now, const admin_call& item) {
         bool there = id == now.self.id || !now.is_silent(id);
         return there && (is_joining(now, id) || now.state.subnets_untold(*package, id));
     });
+}
+
+// A move that names no node avoids a node whose link has an alarm. A node that has just joined has none yet.
+bool awaits_links(const view& now, const admin_call& item) {
+    const auto* move = std::get_if<cluster::package_move>(&std::get<cluster::command_body>(item.body));
+    return move != nullptr && move->node.empty() && !now.links.untried(now).empty();
 }
 
 // A voter that has just failed still counts as there. The fence of one more could end the quorum. So a majority of
@@ -214,7 +221,7 @@ void requests::write_events(turn& now) {
 
 // A move just after a change would take a part along whose trial nobody has heard of yet.
 bool requests::is_too_early(const view& now, const admin_call& item) const {
-    return awaits_nodes(now, item) ||
+    return awaits_nodes(now, item) || awaits_links(now, item) ||
            (now.at < trial_told_by_ && std::holds_alternative<cluster::package_move>(
                                            cluster::asked_of(std::get<cluster::command_body>(item.body))));
 }
@@ -227,6 +234,10 @@ void requests::take(turn& now, const admin_call& item, const std::string& waits_
         return;
     }
     if (!is_too_early(now, item)) return hand_in(now, item, waits_for);
+    if (awaits_links(now, item)) {
+        now.out.add(admin_progress{item.id, "waits for the heartbeat links of a node that has just joined"});
+        return held_.push_back({item, "", now.at, now.at + item.patience / 2});
+    }
     const bool awaits_trial = !awaits_nodes(now, item);
     if (awaits_trial) now.out.add(admin_progress{item.id, "waits a few seconds for the outcome of the last change"});
     const auto until = std::max(now.at + report_time, trial_told_by_);

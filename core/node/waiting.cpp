@@ -83,6 +83,7 @@ std::string waits_in_tie(const view& now, const std::vector<tie_attempt>& attemp
         if (attempt.fencing) return ("a fencing device to switch off " + others).append(so_far);
         if (!attempt.open.empty()) return "the arbitrator's answer" + seconds(now.at - attempt.since);
         if (detached) return others.append(" to be heard; nobody is fenced while nodes are detached").append(so_far);
+        if (arbitrator && !attempt.said.empty()) return "the arbitrator's grant; it asks again and again" + so_far;
         if (now.at < attempt.again)
             return std::string("its turn to ")
                 .append(arbitrator ? "ask the arbitrator" : "fence " + others)

@@ -417,7 +417,8 @@ std::vector<std::string> side_effects(const cluster::state& state, const cluster
     if (const auto* whole = std::get_if<cluster::cluster_admin>(&asked); whole != nullptr && whole->run && state.halted)
         return switched_on_by_cluster_run(state);
     // A disable is never refused. But a package that waits for one node may now take the place of another package.
-    const bool may_move = may_move_others(asked) || std::holds_alternative<cluster::package_switching>(asked);
+    const bool may_move = may_move_others(asked) || std::holds_alternative<cluster::package_switching>(asked) ||
+                          std::holds_alternative<cluster::package_disable>(asked);
     const auto then = may_move ? state_after(state, asked) : std::nullopt;
     if (!then) return {};
     const plan after(*then);
@@ -451,7 +452,7 @@ std::string against_sending(const cluster::state& state, const cluster::command_
     if (found == state.packages.end() || !found->second.switching) return {};
     if (move != nullptr && found->second.active()) node = target_of(state, *move);
     if (!node) return {};
-    // Plan with the state as it will be when the package runs there. Those that need it have not started again by then.
+    // Plan with the state as it will be when the package runs there. Its dependents have not started again by then.
     auto then = state;
     if (node != found->second.owner)
         for (const auto& other : cluster::all_active_dependents(state, name))

@@ -440,8 +440,12 @@ const std::vector<node_id>& plan::by_policy(std::size_t index, std::vector<node_
     const auto& item = *all_[index].of;
     auto site = all_[index].site;
     if (const auto* pinned = all_[index].pinned) return sorted = {pinned->node};
-    auto is_reached = [&](node_id node) { return cluster::silent_link_of(*state_, *all_[index].config, node).empty(); };
-    bool any_silent = !state_->alarms.empty() && !std::all_of(item.list.begin(), item.list.end(), is_reached);
+    auto is_reached = [&, &config = *all_[index].config](node_id node) {
+        return cluster::silent_link_of(*state_, config, node).empty() &&
+               (item.dependents.empty() || cluster::partner_without_subnet(*state_, config, node).empty());
+    };
+    bool any_silent = (!state_->alarms.empty() || !item.dependents.empty()) &&
+                      !std::all_of(item.list.begin(), item.list.end(), is_reached);
     auto gets_log = [this](node_id node) { return !cluster::gets_no_log(*state_, node); };
     bool any_stalled = !std::all_of(item.list.begin(), item.list.end(), gets_log);
     if (!item.balances && site == 0 && !any_battery_ && !any_silent && !any_stalled) return item.list;

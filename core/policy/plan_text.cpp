@@ -69,6 +69,8 @@ std::string plan::by_list_text(const subject& item) const {
         if (weak(node)) better += "; " + state_->node_name(node) + ": on battery";
         if (auto link = cluster::silent_link_of(*state_, *item.config, node); !link.empty())
             better += "; " + state_->node_name(node) + ": link " + link + " is down";
+        if (auto other = cluster::partner_without_subnet(*state_, *item.config, node); !other.empty())
+            better += "; " + state_->node_name(node) + ": a subnet of " + other + " is down";
     }
     if (item.of->balances) return "fewest packages of the nodes of its list (min_package_node)" + better;
     if (item.site == 0 && item.now->wish.avoid)

@@ -492,6 +492,8 @@ std::optional<cluster::command_body> interpreter::body_of(const words& said) {
         if (!word(5).empty()) body = cluster::package_halt_asked_on{word(4), word(5)};
     } else if (what == "package move") {
         body = cluster::package_move{word(4), word(5)};
+    } else if (what == "package disable" && !word(6).empty()) {
+        body = cluster::package_disable{word(4), word(5), word(6)};
     } else if (what == "package enable" || what == "package disable") {
         body = cluster::package_switching{word(4), word(5), what == "package enable"};
     } else if (said.at(2) == "resource") {  // hactl n1 resource set lun up [n2]

@@ -294,6 +294,14 @@ struct package_switching {  // hactl package enable|disable P [--node N]
     MAINSTAY_FIELDS(package, node, enabled)
 };
 
+struct package_disable {  // hactl package disable P [--node N] --reason R
+    MAINSTAY_AWAITED_COMMAND(package_disable, first_feature_level)
+    std::string package;
+    std::string node;
+    std::string reason;
+    MAINSTAY_FIELDS(package, node, reason)
+};
+
 struct node_admin {  // hactl node run|halt N
     MAINSTAY_AWAITED_COMMAND(node_admin, first_feature_level)
     friend std::string already_so(const state& current, const node_admin& asked);
@@ -528,7 +536,7 @@ using command_body =
                  proof_broken, fence_node, package_move_given_up, resource_set, subnet_seen, package_maintenance,
                  service_down, planned, package_halt_asked_on, node_detach, node_attach, detachment_report,
                  certify_detached, package_pin, partial_start_asked, partial_halt_asked, restarts_reset, links_reached,
-                 links_back, parts_look>;
+                 links_back, parts_look, package_disable>;
 
 // `origin` and `serial` name a submission: the same one never counts twice, however often it is
 // sent (a node's serials grow within one life; decisions of the leader itself have none).

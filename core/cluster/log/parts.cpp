@@ -136,6 +136,15 @@ bool awaits_a_part(const state& current, const std::string& instance) {
            (unready_since(current, instance) || !parts_warned_of(current, instance, "change_takes_long").empty());
 }
 
+// A unit that is still starting, or a server that hangs, is not simply "down". The warning has the plugin's own words.
+std::string why_part_is_down(const state& current, const std::string& instance, const std::string& part) {
+    const auto warning = current.alarms.find(part_alarm(instance) + part);
+    const auto head = ": resource down: " + part + ": ";
+    const auto at = warning == current.alarms.end() ? std::string::npos : warning->second.text.find(head);
+    if (at == std::string::npos) return part + " is down";
+    return part + " is down or not ready (" + warning->second.text.substr(at + head.size()) + ")";
+}
+
 std::string lack_in_maintenance(const state& current, const std::string& instance) {
     const auto& item = current.packages.at(instance);
     const bool lacks =

@@ -525,8 +525,9 @@ void describe(story& told, const package_move_given_up& body) {
 
 // ---- package_switching --------------------------------------------------------------------------
 
-void apply(fold& at, const package_switching& body) {
-    auto reason = std::string("package ") + (body.enabled ? "enable" : "disable");
+namespace {
+
+void set_switching(fold& at, const package_switching& body, const std::string& reason) {
     auto list = at.instances(body.package);
     if (list.empty()) return;
     const auto& config = *at.state.find_package(body.package);
@@ -566,6 +567,12 @@ void apply(fold& at, const package_switching& body) {
     }
 }
 
+}  // namespace
+
+void apply(fold& at, const package_switching& body) {
+    set_switching(at, body, body.enabled ? "package enable" : "package disable");
+}
+
 void describe(story& told, const package_switching& body) {
     told.say("package_switching", std::string("package ") + (body.enabled ? "enable " : "disable ") +
                                       told.package_on(body.package, body.node));
@@ -584,6 +591,22 @@ verdict done(const waiting& now, const package_switching& asked) {
     if (off.empty()) return verdict::done("done");
     return verdict::done("switching of package " + asked.package + " is on, but it is still off on " + off +
                          ": hactl package enable " + asked.package + " NODE, or --all-nodes");
+}
+
+// ---- package_disable ----------------------------------------------------------------------------
+
+// The reason of a flag begins with our own words, because other code reads from them why the flag is off.
+void apply(fold& at, const package_disable& body) {
+    if (auto wrong = against_reason(body.reason); !wrong.empty()) return at.refuse(std::move(wrong));
+    set_switching(at, {body.package, body.node, false}, "package disable: " + body.reason);
+}
+
+void describe(story& told, const package_disable& body) {
+    told.say("package_switching", "package disable " + told.package_on(body.package, body.node) + ": " + body.reason);
+}
+
+verdict done(const waiting& now, const package_disable& asked) {
+    return done(now, package_switching{asked.package, asked.node, false});
 }
 
 }  // namespace mainstay::cluster

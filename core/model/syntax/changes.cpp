@@ -127,7 +127,7 @@ std::string_view counts_from(const std::string& keyword) {
     const auto* row = parsing::find_keyword(parsing::package_keywords(), keyword);
     switch (row == nullptr ? parsing::counts::at_once : row->when) {
         case parsing::counts::next_start:
-            return "its next start";
+            return "its next start, or that of one of its parts";
         case parsing::counts::next_halt:
             return "its next halt";
         case parsing::counts::next_cluster_start:

@@ -180,6 +180,8 @@ bool health::seen_part::is_news(const char* event, const std::string& text, time
     auto own_words = text.substr(0, text.find(before_output));
     const bool is_same = doubt == event && is_taken == text.ends_with(has_address_too) &&
                          said.ends_with(or_halt_fails) == own_words.ends_with(or_halt_fails);
+    // A unit that has stopped trying must not be shown as "activating" for an hour.
+    if (said.ends_with(unit_on_its_way) != own_words.ends_with(unit_on_its_way)) quiet = duration{0};
     if (is_same && (doubt.empty() || own_words == said || at < said_at + quiet)) return false;
     quiet = is_same ? std::clamp(2 * quiet, quiet_min, quiet_max) : quiet_min;
     doubt = event;
@@ -281,6 +283,7 @@ bool health::restart(situation& now, held_part& held, const std::string& why, bo
     seen.gone = seen.start_failed = false;
     seen.broken = 0;
     seen.judged_at = never;
+    if (!counts && looked_at_ >= seen.unsteady_until) now.tell("restart_not_counted", why);
     seen.was_excused = !counts;
     seen.note_restart(looked_at_);
     if (counts) {
@@ -318,6 +321,7 @@ void health::check_all_parts(log_index asked) {
     if (asked <= check_asked_by_) return;
     check_asked_by_ = asked;
     look_told_ = false;
+    for (auto& [name, seen] : seen_) seen.quiet = duration{0};  // a refusal quotes the newest words
     look_at_ = look_at_resources_ = look_at_all_ = time_point::min();
 }
 

@@ -284,6 +284,8 @@ void services::restart_for_free(situation& now, const held_part& held, const std
         "service " + held.what.name + " is started again, which does not count: what the package needs restarts", out);
     own.restart_at = at + again;
     own.free_restarts = at < own.started + steady_after ? own.free_restarts + 1 : 1;
+    // Only the first end in a row is told, because the service may end once a second for minutes.
+    if (own.free_restarts == 1) now.tell("restart_not_counted", name_of(held.what) + ' ' + how);
     own.graced = at < own.started + steady_after ? own.graced + (now.awaits_repair() ? 0 : 1) : 0;
     if (own.free_restarts >= often) warn_of_restarts(now, held, how);
 }

@@ -82,6 +82,11 @@ void package_halt(admin_request& r) {
     submit(r, cluster::package_halt_asked_on{name, where});
 }
 
+void package_disable(admin_request& r) {
+    if (r.text("reason").empty()) return submit(r, cluster::package_switching{r.package_name(), r.node_name(), false});
+    submit(r, cluster::package_disable{r.package_name(), r.node_name(), r.text("reason")});
+}
+
 void package_maintenance(admin_request& r) {
     auto name = r.package_name();
     cluster::package_maintenance asked{name, r.node_name(), r.is_true("on"), r.text("reason"), r.until()};
@@ -112,7 +117,9 @@ void node_run(admin_request& r) {
 
 void node_halt(admin_request& r) {
     const cluster::command_body asked{cluster::node_admin{r.text("node"), false}};
-    const auto more = relays_in_plan(r);
+    auto more = relays_in_plan(r);
+    for (node_id id : r.is_true("plan") ? r.core().links().untried(r.core().look(boot_now())) : std::set<node_id>())
+        if (auto name = r.state().node_name(id); name != r.text("node")) more["untried"].push_back(std::move(name));
     more.empty() ? submit(r, asked) : plan(r, asked, more);
 }
 
