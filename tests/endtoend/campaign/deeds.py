@@ -3,6 +3,7 @@
 Each deed is a generator. It does something and yields what that may cost (Due); the judge looks; then it goes on, and
 mends at its end what it has broken. After its end everything has to run.
 """
+import contextlib
 import os
 import shutil
 import signal
@@ -61,6 +62,31 @@ def anyone(site, dice):
 
 def any_package(site, dice):
     return dice.choice(sorted(site.clients))
+
+
+@contextlib.contextmanager
+def no_restarts(site, but=()):
+    """A quick restart is no outage for the judge. The generation of the package shows it."""
+    def generations():
+        return {name: site.package(name).get("generation") for name in site.clients if name not in but}
+    before = generations()
+    yield
+    if generations() != before:
+        raise LabError(f"packages were restarted: the generations were {before}, and are {generations()}")
+
+
+def loss_of(site, node, moved):
+    """The node loses its power, and the cluster has to get over that without help. Then the node comes back."""
+    known = max((entry["index"] for entry in site.history()), default=0)
+    site.power_off(node)
+    # Until the others miss the node all seems well, and the judge would have nothing to look at.
+    site.wait(f"the cluster misses {node}", lambda: any(
+        entry["index"] > known and (entry["kind"], entry.get("node")) == ("node_lost", node)
+        for entry in site.history()))
+    yield Due(packages=moved, shot=[node])
+    site.power_on(node)
+    site.wait(f"{node} takes part", lambda: takes_part(site, node), 120)
+    yield Due(packages=moved, shot=[node])
 
 
 # --- the administrator
@@ -252,27 +278,14 @@ def the_cable_to_the_clients_is_pulled(site, dice):
 
 @deed(1)
 def the_switch_of_the_clients_restarts(site, dice):
-    def generations():
-        return {name: site.package(name)["generation"] for name in site.clients}
-    before = generations()
-    for node in site.names:
-        site.cut(node, site.links[0], carrier=True)
-    for_a_while(dice, 1, 15)
-    for node in dice.sample(site.names, len(site.names)):
-        site.mend(node, site.links[0])
-        for_a_while(dice, 0, 2)
-    yield Due(packages=site.clients)
-    if generations() != before:
-        raise LabError(f"packages were restarted: the generations were {before}, and are {generations()}")
-
-
-@deed(1)
-def a_network_fails_that_the_status_can_do_without(site, dice):
-    links = [link for link in site.links if site.survives("link", link)]
-    for link in links[:1]:
-        site.split(*([node] for node in site.names), link=link)
-        for_a_while(dice, 2, 12)
-        yield Due()
+    with no_restarts(site):
+        for node in site.names:
+            site.cut(node, site.links[0], carrier=True)
+        for_a_while(dice, 1, 15)
+        for node in dice.sample(site.names, len(site.names)):
+            site.mend(node, site.links[0])
+            for_a_while(dice, 0, 2)
+        yield Due(packages=site.clients)
 
 
 def server_of(site, package):

@@ -81,10 +81,17 @@ class Site(Cluster):
     def living(self):
         return [name for name in self.names if self.power(name) == "on"]
 
+    def faults(self, kind, asked=None):
+        """name -> would the cluster survive its loss, as status says. What is lost already is not among them."""
+        faults = (self.status(asked) or {}).get("protection", {}).get("faults", [])
+        return {f["name"]: f["survived"] for f in faults if f["kind"] == kind}
+
+    def promises(self, kind, asked=None):
+        return sorted(name for name, survived in self.faults(kind, asked).items() if survived)
+
     def survives(self, kind, name):
         """Does status promise it?"""
-        faults = (self.status() or {}).get("protection", {}).get("faults", [])
-        return any(f["survived"] for f in faults if (f["kind"], f["name"]) == (kind, name))
+        return name in self.promises(kind)
 
     def on(self, node):
         """Packages that are active there, as the cluster says."""
@@ -111,7 +118,7 @@ class Site(Cluster):
         with open(self.path(node, "/var/log/mainstay/again.log"), "ab") as log:
             self.services.append(self.spawn(node, *self.boot_command(node), stdout=log, stderr=subprocess.STDOUT))
 
-    def start_arbitrator(self):
+    def start_arbitrator(self, port=5406):
         """On the machine of the clients. It keeps its key and its records from one start to the next."""
         place = f"{self.directory}/arbitrator"
         if not os.path.exists(place):
@@ -123,7 +130,8 @@ class Site(Cluster):
                 self.write(node, "/etc/mainstay/arbitrator.key", key, 0o600)
         with open(f"{place}/log", "ab") as log:
             self.services.append(self.spawn("client", program("mainstay-arbitrator"), "--key-dir", f"{place}/keys",
-                                            "--state-dir", f"{place}/state", stdout=log, stderr=subprocess.STDOUT))
+                                            "--state-dir", f"{place}/state.{port}", "--port", str(port),
+                                            stdout=log, stderr=subprocess.STDOUT))
         return self.services[-1]
 
     def down(self):
