@@ -4,7 +4,7 @@
 usage: dev campaign [--minutes M] [--seed S] [--only WORD] [--twice]
 
 Each lab has two or three machines and three packages: a service, a web server, a database. One thing after another
-happens to it (deeds.py, changes.py, promises.py).
+happens to it (deeds.py, changes.py, hard_faults.py, promises.py).
 After each one a judge (judge.py) compares what status says with what clients get, looks for
 whatever is active twice, for nodes that were switched off without a reason, for rows that were acknowledged and are
 gone. A lab ends with its first problem, or after 25 deeds. --seed S makes the same things happen in the same order;
@@ -24,6 +24,7 @@ from cluster import BUILD  # noqa: E402
 from lab import LabError  # noqa: E402
 
 import campaign.changes  # noqa: E402, F401
+import campaign.hard_faults  # noqa: E402, F401
 import campaign.promises  # noqa: E402, F401
 from campaign.deeds import DEEDS, put_right  # noqa: E402
 from campaign.judge import Due, Judge  # noqa: E402
