@@ -1,10 +1,11 @@
 """More deeds (see deeds.py): the administrator changes one thing while clients are served, and takes it back."""
+import pathlib
 import re
 
 from cluster import PROGRAMS, program
 from lab import LabError
 
-from campaign.deeds import any_package, anyone, applied, deed, for_a_while, until_taken
+from campaign.deeds import any_package, anyone, applied, command, deed, for_a_while, no_restarts, until_taken
 from campaign.judge import Due
 
 ADDITIONS = ("service_name extra\nservice_user nobody\nservice_cmd /bin/sleep 100000\n",
@@ -33,15 +34,26 @@ def insist(site, dice, *words, editor="false"):
     until_taken(site, " ".join(words), lambda: site.run(dice.choice(site.living()), *line, check=False, limit_s=200))
 
 
-def hand_out(site, text):
+def hand_out(site, text, name="given"):
     for node in site.names:
-        site.write(node, "/var/given.conf", text)
-    return "/var/given.conf"
+        site.write(node, f"/var/{name}.conf", text)
+    return f"/var/{name}.conf"
 
 
 def text_of(site, package):
     text = site.packages[package]
     return text(site) if callable(text) else text
+
+
+def all_files(site, **changed):
+    """The whole configuration, as from a repository. `changed`: another text for a package or "cluster", or None."""
+    texts = {"cluster": site.text, **{name: text_of(site, name) for name in site.packages}, **changed}
+    return [hand_out(site, text, name) for name, text in texts.items() if text]
+
+
+def must_be_refused(site, dice, *words):
+    if command(site, *words, node=anyone(site, dice)):
+        raise LabError(f"hactl {' '.join(words)} was not refused")
 
 
 def with_keywords(text, keywords, dice):
@@ -139,6 +151,89 @@ def a_package_comes_and_goes(site, dice):
 
 
 @deed(1)
+def a_package_is_removed_and_put_back(site, dice):
+    package = any_package(site, dice)
+    with no_restarts(site, but=[package]):
+        insist(site, dice, "package", "halt", package)
+        others = all_files(site, **{package: None})
+        must_be_refused(site, dice, "cluster", "apply", *others)
+        insist(site, dice, "cluster", "apply", "--remove", package, *others)
+        site.wait(f"{package} is gone", lambda: not site.package(package))
+        yield Due(packages=[package], down=[package])
+        insist(site, dice, "cluster", "apply", *all_files(site))
+        insist(site, dice, "package", "start", package)
+        yield Due(packages=[package])
+
+
+@deed(1)
+def a_node_list_gets_shorter(site, dice):
+    package = any_package(site, dice)
+    text, owner = text_of(site, package), site.owner(package)
+    dropped = dice.choice([node for node in site.names if node != owner])
+    with no_restarts(site):
+        must_be_refused(site, dice, "package", "change", hand_out(site, text.replace(f"node_name {owner}\n", "")))
+        insist(site, dice, "package", "change", hand_out(site, text.replace(f"node_name {dropped}\n", "")))
+        must_be_refused(site, dice, "package", "move", package, dropped)
+        yield Due()
+        insist(site, dice, "package", "change", hand_out(site, text))
+        yield Due()
+
+
+@deed(1)
+def a_package_needs_another_for_a_while(site, dice):
+    package, needed = dice.sample(sorted(site.clients), 2)
+    text, home = text_of(site, package), site.owner(needed)
+    if site.owner(package) != home:
+        insist(site, dice, "package", "move", package, home)
+        yield Due(packages=[package])
+    with no_restarts(site):
+        lines = f"dependency_name other\ndependency_condition {needed} = UP\n"
+        insist(site, dice, "package", "change", hand_out(site, text + lines))
+        must_be_refused(site, dice, "package", "halt", needed)
+        yield Due()
+    target = dice.choice([node for node in site.names if node != home])
+    insist(site, dice, "package", "move", needed, target)
+    yield Due(packages=[package, needed])
+    if site.owner(package) != target:
+        raise LabError(f"{package} runs on {site.owner(package)}, and has not followed {needed} to {target}")
+    with no_restarts(site):
+        insist(site, dice, "package", "change", hand_out(site, text))
+        yield Due()
+
+
+@deed(1)
+def two_packages_get_too_heavy_for_one_node(site, dice):
+    one, other = dice.sample(sorted(site.clients), 2)
+    heavy = {name: text_of(site, name) + "weight_name load\nweight_value 6\n" for name in (one, other)}
+    cluster = re.sub(r"node_name \w+\n", r"\g<0>  capacity_name load\n  capacity_value 10\n", site.text)
+    files, home = all_files(site, cluster=cluster, **heavy), site.owner(other)
+    if site.owner(one) == home:
+        must_be_refused(site, dice, "cluster", "apply", *files)
+        insist(site, dice, "package", "move", one, dice.choice([node for node in site.names if node != home]))
+        yield Due(packages=[one])
+    with no_restarts(site):
+        insist(site, dice, "cluster", "apply", *files)
+        must_be_refused(site, dice, "package", "move", one, home)
+        yield Due()
+        insist(site, dice, "cluster", "apply", *all_files(site))
+        yield Due()
+
+
+@deed(1)
+def a_notifier_is_added_and_tells_of_a_move(site, dice):
+    package, told = any_package(site, dice), pathlib.Path(f"{site.directory}/shared/told")
+    told.write_text("")
+    lines = ("notifier_name operator\n  notifier_plugin notify-exec\n  notifier_event package_running\n"
+             f"  notifier_param command echo $MAINSTAY_EVENT_PACKAGE >> {told}\n")
+    with no_restarts(site, but=[package]):
+        applied(site, dice, lambda text: text + lines)
+        insist(site, dice, "package", "move", package, dice.choice([n for n in site.names if n != site.owner(package)]))
+        site.wait(f"the notifier tells of {package}", lambda: package in told.read_text().split())
+        applied(site, dice, lambda text: text.replace(lines, ""))
+        yield Due(packages=[package])
+
+
+@deed(1)
 def a_package_is_in_maintenance(site, dice):
     package = dice.choice(["web", "db"])
     for words in (["disable"], ["reset-restarts"], ["maintenance", "on"]):
@@ -231,3 +326,20 @@ def a_node_is_reset_and_joins_again(site, dice):
     site.power_off(node)
     site.power_on(node)
     yield Due(packages=moved)
+
+
+@deed(1)
+def a_node_is_removed_and_comes_back_as_a_new_one(site, dice):
+    node = anyone(site, dice)
+    moved = site.on(node)
+    with no_restarts(site, but=moved):
+        site.wait_stopped(node, site.stop_service(node))
+        site.hactl(node, "node", "reset", "--yes")
+        site.power_off(node)
+        insist(site, dice, "node", "remove", node)
+        yield Due(packages=moved)
+        # The files still name the node, and the machine has kept the key: it is added by hand.
+        insist(site, dice, "cluster", "apply", *all_files(site))
+        site.power_on(node)
+        site.wait_nodes({node: "running"}, 120)
+        yield Due()
