@@ -178,7 +178,7 @@ private:
         if (now >= next_check_ && !finding_.valid()) {
             finding_ = std::async(std::launch::async, [own = peers_[own_].address] {
                 auto found = udp::find_interface(own);
-                if (found) udp::keep_neighbours(found->name, own.ss_family);
+                if (found) udp::tune_neighbours(found->name, own.ss_family);
                 return found;
             });
             checked_ = now;

@@ -77,12 +77,14 @@ std::optional<interface_state> find_interface(const sockaddr_storage& address) {
     return interface_state{};
 }
 
-void keep_neighbours(const std::string& interface, int family) {
+void tune_neighbours(const std::string& interface, int family) {
     const auto device = interface.substr(0, interface.find(':'));  // an address may have a label: eth0:1
     if (device.empty() || device == "lo") return;
     const auto setting = family == AF_INET ? "/proc/sys/net/ipv4/conf/" + device + "/arp_evict_nocarrier"
                                            : "/proc/sys/net/ipv6/conf/" + device + "/ndisc_evict_nocarrier";
     if (std::ifstream(setting).get() == '1') std::ofstream(setting) << "0\n";
+    const auto filter = "/proc/sys/net/ipv4/conf/" + device + "/arp_filter";
+    if (std::ifstream(filter).get() == '0') std::ofstream(filter) << "1\n";
 }
 
 bool look_again(int socket, interface_state& known) {

@@ -19,9 +19,11 @@ struct interface_state {
 // May wait for the kernel's lock of all networks, which any user can keep busy. Not for the heartbeat thread.
 // Returns nothing if the kernel could not be asked, for lack of files or memory. That says nothing about the link.
 [[nodiscard]] std::optional<interface_state> find_interface(const sockaddr_storage& address);
+// Switches two habits of Linux off for the interface, where the kernel allows it.
 // When the carrier is lost, Linux forgets the hardware addresses of the peers. It asks for them only once a second, so
-// the node would be silent for up to 1 s longer. This switches that off for the interface, where the kernel allows it.
-void keep_neighbours(const std::string& interface, int family);
+// the node would be silent for up to 1 s longer.
+// And it answers ARP for all its addresses on each interface. Two links in one VLAN would then share one cable.
+void tune_neighbours(const std::string& interface, int family);
 // A cheap check for every beat; it never waits. Returns false if find_interface() is needed to learn more.
 [[nodiscard]] bool look_again(int socket, interface_state& known);
 

@@ -117,6 +117,27 @@ TEST_CASE("heartbeat-udp: knows local faults and mends itself") {
     });
 }
 
+TEST_CASE("heartbeat-udp: its interface answers no ARP for the address of another link in the same VLAN") {
+    const test::net_namespace one;
+    const test::net_namespace two;
+    test::join(one, two, "ring0");
+    test::join(one, two, "ring1");
+    one.shell("ip addr add 10.99.0.1/24 dev ring0; ip addr add 10.99.1.1/24 dev ring1");
+    one.shell("cd /proc/sys/net/ipv4/conf; for each in all ring0; do echo 0 > $each/rp_filter; done");
+    two.shell("ip addr add 10.99.0.2/24 dev ring0; ip addr add 10.99.1.2/24 dev ring1");
+    auto is_answered = [&two](const std::string& network) {
+        const auto ask = "arping -c 1 -w 1 -I ring0 -s " + network + ".2 " + network + ".1 || true";
+        return two.shell(ask).find("Unicast reply") != std::string::npos;
+    };
+    REQUIRE(test::eventually([&] { return is_answered("10.99.1"); }));
+    auto link = make("a", "10.99.0.1", "10.99.0.2");
+    CHECK(test::eventually([&] {
+        one.run([&] { link->tick(now()); });
+        return !is_answered("10.99.1");
+    }));
+    CHECK(test::eventually([&] { return is_answered("10.99.0"); }));
+}
+
 TEST_CASE("heartbeat-udp: the kernel lets in the peers, and of others a few") {
     const test::net_namespace one;
     bool old = GENERATE(true, false);
