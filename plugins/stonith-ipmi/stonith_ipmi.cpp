@@ -11,6 +11,7 @@
 #include "bmc.hpp"
 #include "common/stonith_parameters.hpp"
 #include "common/text.hpp"
+#include "outage.hpp"
 
 namespace mainstay::ipmi {
 
@@ -21,16 +22,6 @@ using namespace std::chrono_literals;
 // How long a BMC may be silent at first. A status is short because a person waits; a fence must survive a busy BMC.
 constexpr std::chrono::milliseconds status_patience = 1500ms;
 constexpr std::chrono::milliseconds switch_patience = 4s;
-constexpr std::chrono::milliseconds long_silence = 250ms;
-constexpr std::chrono::milliseconds time_to_be_heard = 2s;
-// When a switch has restarted, its ports come back one after the other.
-constexpr std::chrono::milliseconds time_to_be_heard_after_outage = 10s;
-
-// The last time that a BMC was out of reach.
-struct silence {
-    clock::time_point ended;
-    bool was_outage = false;  // a whole call has found no BMC
-};
 
 // Different spellings of one address give the same text.
 std::string place_of(const sdk::node& node) {
@@ -102,6 +93,7 @@ public:
                         "cipher suite " + node.params.text("cipher") +
                         " does not sign its answers, so anybody could say that a node is off: use 17 or 3");
             bmcs_.try_emplace(node.name, node, bmc_notes(node.params.text("password_file"), place_of(node)));
+            outages_.try_emplace(node.name, place_of(node));
         }
     }
 
@@ -119,26 +111,22 @@ private:
         const auto begin = clock::now();
         const auto deadline = begin + device.timeout();
         auto problem = device.obstacle(std::min(deadline, clock::now() + (looks ? status_patience : switch_patience)));
-        note_silence(found->first, clock::now() - begin, !problem.empty());
+        outages_.at(found->first).note_try(begin, clock::now(), !problem.empty());
         if (!problem.empty()) return {looks ? sdk::outcome::unknown : sdk::outcome::failed, problem};
-        if (auto away = out_of_reach_.extract(found->first); away && action == "off")
-            let_node_be_heard(away.mapped(), deadline);
+        if (action == "off") let_node_be_heard(found->first, deadline);
         device.find_address();
         return looks ? probe(device, deadline) : switch_to(device, action, deadline);
     }
 
-    void note_silence(const std::string& node, clock::duration took, bool has_failed) {
-        if (!has_failed && took <= long_silence) return;
-        auto& last = out_of_reach_[node];
-        const bool goes_on = last.was_outage && clock::now() - last.ended < 1min;
-        last = {clock::now(), goes_on || has_failed};
-    }
-
     // The network may have been away, and not the node. Mainstay ends this call if it hears the node meanwhile.
-    static void let_node_be_heard(const silence& last, clock::time_point deadline) {
-        if (clock::now() - last.ended >= 1min) return;
-        const clock::duration wanted = last.was_outage ? time_to_be_heard_after_outage : time_to_be_heard;
-        std::this_thread::sleep_for(std::min(wanted, (deadline - clock::now()) / 2));
+    void let_node_be_heard(const std::string& node, clock::time_point deadline) {
+        const auto now = clock::now();
+        const auto until = std::min(outages_.at(node).node_is_awaited_until(), now + (deadline - now) / 2);
+        if (until <= now) return;
+        host_.log(
+            sdk::severity::info,
+            "the BMC of " + node + " was out of reach a moment ago, so the fence waits for " + node + " to be heard");
+        std::this_thread::sleep_until(until);
     }
 
     sdk::answer probe(bmc& device, clock::time_point deadline) {
@@ -180,7 +168,7 @@ private:
     sdk::host host_;
     std::set<std::string> logged_;
     std::map<std::string, bmc, std::less<>> bmcs_;
-    std::map<std::string, silence> out_of_reach_;  // by node
+    std::map<std::string, outage> outages_;  // by node
 };
 
 }  // namespace

@@ -120,6 +120,17 @@ void tell_of_tie(turn& now, const consensus::tie_wanted& wanted) {
                                "), the others are silent: " + others);
 }
 
+// The network may come back just before our turn, and the other half's port a moment later. A device that was missed
+// meanwhile can allow for that (stonith-ipmi does). So it is asked now; its answer is of no use here.
+void let_devices_notice_outage(turn& now, const consensus::tie_wanted& wanted) {
+    if (wanted.kind != consensus::tie_break::proof || preferred(now, wanted)) return;
+    for (auto target : wanted.silent)
+        for (const auto& device : now.state.config.cluster.stonith)
+            if (const auto name = now.state.node_name(target);
+                device.covers(name) && device.probe_interval.count() > 0 && now.is_silent(target))
+                (void)now.out.call(asker::tie, device.name, "status", {{"node", name}}, device.timeout);
+}
+
 void ask_arbitrators(turn& now, tie_attempt& attempt) {
     const auto& wanted = attempt.wanted;
     std::string half;
@@ -243,6 +254,7 @@ std::vector<cluster::fence_request> ties::pursue(turn& now, const device_probes&
             ties_.push_back({wanted, now.at, time_point::min(), {}, false});
             found = ties_.end() - 1;
             tell_of_tie(now, wanted);
+            let_devices_notice_outage(now, wanted);
         }
         const auto from = std::max(found->since, network_settles_at(now, wanted, links_back_));
         found->again = std::max({found->again, from + wait_for_turn(now, wanted, devices, seen.subnets_down()),

@@ -83,6 +83,19 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: off is read back until the power is gon
     CHECK(host.call(verb::off, "c").outcome == outcome::failed);
 }
 
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a fence waits for the node if a probe has just missed the BMC") {
+    const std::string run_dir = dir / "";
+    auto with_run_dir = [&run_dir] { ::setenv("MAINSTAY_RUN_DIR", run_dir.c_str(), 1); };
+    net.shell("tc qdisc add dev lo root pfifo limit 0");
+    CHECK(test::host_process(config(), &net, with_run_dir).call(verb::status, "b").outcome == outcome::unknown);
+    net.shell("tc qdisc del dev lo root");
+    test::host_process fence(config({{"timeout", "10s"}}), &net, with_run_dir);
+    std::string said;
+    fence.on_log([&said](const std::string& line) { said += line; });
+    CHECK(fence.call(verb::off, "b").outcome == outcome::off);
+    CHECK_THAT(said, Contains("the fence waits for b to be heard"));
+}
+
 TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a fence does not need the name server, if the name was known before") {
     test::write_file(dir / "hosts", "127.0.0.1 bmc.lab\n");
     // With the first line the lookup fails, with the second the name is unknown.
