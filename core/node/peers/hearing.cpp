@@ -98,6 +98,21 @@ time_point together_since(const view& now) {
     return since[majority - 1];
 }
 
+time_point port_is_awaited_until(const view& now, node_id other) {
+    constexpr duration ports_differ{10'000'000};
+    const auto* late = now.heard.find(other);
+    const auto together = together_since(now);
+    if (late == nullptr || late->heard == time_point::min() || late->heard >= together) return time_point::min();
+    // A voter that has only booted or restarted shows no outage of the network.
+    const bool was_outage = std::any_of(now.heard.all().begin(), now.heard.all().end(), [together](const auto& item) {
+        return item.second.steady == together && item.second.since < together;
+    });
+    if (!was_outage) return time_point::min();
+    // A node that resets itself at the end of its lease gains nothing from a longer wait.
+    const bool halts = now.state.config.cluster.on_quorum_loss == cluster_config::quorum_loss::halt;
+    return halts ? together + ports_differ : std::min(together + ports_differ, late->heard + now.times.lease);
+}
+
 // Such a node can neither vote in a tie nor run anything.
 bool is_joining(const view& now, node_id id) {
     auto logged = now.state.nodes.find(id);

@@ -20,6 +20,9 @@ namespace mainstay::node {
 [[nodiscard]] bool is_spared(const view& now, node_id other, const hearing& heard);
 // Since when this node has heard a majority of the voters without a break; min() if it does not now.
 [[nodiscard]] time_point together_since(const view& now);
+// Until then `other` may only be waiting for its switch port: a majority has found each other again after an outage of
+// the network, and that node was not heard since. min() if there is no sign of that.
+[[nodiscard]] time_point port_is_awaited_until(const view& now, node_id other);
 // The node has started again, and the log does not have that start yet.
 [[nodiscard]] bool is_joining(const view& now, node_id id);
 // The cluster was certified to go on without that node, and the node still has its own log (R5).
