@@ -139,7 +139,7 @@ constexpr std::array kinds{
     event_kind{"resource_restarted", severity::warning,
                "a plugin resource was gone or did not work, and is started again in place"},
     event_kind{"restart_not_counted", severity::warning,
-               "a service or resource has ended while something that it needs restarts, and is started again"},
+               "a service or resource is started again: it may have ended by a restart of what it needs"},
     event_kind{"address_put_back", severity::warning, "an address of a running package was gone, and is there again"},
     event_kind{"service_down", severity::info, "a service has ended while its package is in maintenance"},
     event_kind{"parts_looked_at", severity::info,

@@ -275,6 +275,9 @@ bool packages::reconcile(turn& now) {
     for (const auto& [name, item] : now.state.packages) follow_log(now, name, item);
     auto needed = needed_packages(now.state.config);
     const auto paused = behind_a_pause(now.state, needed);
+    // A runner that catches up judges the services that have ended. It has to know first what they rest on.
+    if (std::any_of(runners_.begin(), runners_.end(), [](const auto& each) { return each.second.is_behind(); }))
+        tell_repairs(runners_, now.state.config, now.self.name, now.at);
     // A generation that the log knows to be over must not run on here.
     for (auto& [name, runner] : runners_) {
         auto found = now.state.packages.find(name);

@@ -553,6 +553,9 @@ void services::caught_up(situation& now, bool judged, time_point at, effects& ou
         if (!std::exchange(own.unjudged, false) || !judged || !failures_.empty()) continue;
         // A change halts an unwanted service before this time. But the change may have to wait, or be taken back.
         constexpr duration time_for_change{1'000'000};
+        // Its server may have restarted meanwhile, and nobody has seen that either.
+        if (may_rest_on_a_restart(now) && !settings_of(now, held).fail_fast)
+            own.excused_until = std::max(own.excused_until, at + duration{1});
         if (held.wanted)
             ended(now, held, {.code = unseen_end}, at, out);
         else

@@ -96,7 +96,7 @@ TEST_CASE("a service that dies while what the package needs restarts is started 
     lab.item.needed_restarts(lab.now);
     for (int i = 1; i <= 6; ++i) {
         CHECK(lab.ends("run service:probe", 1).empty());
-        CHECK(lab.told().substr(0, 17) == (i == 5 ? "service_unsteady:" : ""));
+        CHECK(lab.told().substr(0, 17) == (i == 1 ? "restart_not_count" : i == 5 ? "service_unsteady:" : ""));
         CHECK(lab.item.deadline() == lab.now + 1'000 * ms);
         lab.now = lab.item.deadline();
         lab.item.tick(lab.now, lab.out);
