@@ -115,16 +115,21 @@ applied apply(state& current, log_index index, const consensus::entry& item) {
 
 description describe(const state& after, const consensus::entry& item, const applied& outcome) {
     story told{after, outcome};
+    std::string was_so;
     if (const auto* life = std::get_if<consensus::boot_entry>(&item.body)) {
         describe_boot(told, *life);
     } else if (const auto* set = std::get_if<consensus::voter_set>(&item.body)) {
         describe_voters(told, *set);
     } else if (const auto* data = std::get_if<consensus::payload>(&item.body)) {
         auto decoded = decode<command>(data->data);
+        // The administrator is told that such a command is done.
+        if (decoded && !outcome.refusal.empty()) was_so = is_so_already(told.state, decoded->body);
         if (decoded) std::visit([&told](const auto& body) { describe(told, body); }, decoded->body);
         if (!decoded) told.say("unknown_entry", "an entry of a kind this version does not know");
     }
-    if (!outcome.refusal.empty()) told.say("refused", told.out.text + " - refused: " + outcome.refusal);
+    if (!outcome.refusal.empty())
+        told.say("refused",
+                 told.out.text + (was_so.empty() ? " - refused: " + outcome.refusal : " - no change: " + was_so));
     constexpr std::array ends{"node_fenced", "node_joined", "certified_down", "tie_broken"};
     std::string ended;
     if (std::find(ends.begin(), ends.end(), told.out.event) != ends.end())

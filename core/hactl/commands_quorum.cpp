@@ -198,7 +198,10 @@ exit_code node_fence(context& c) {
         if (lives)
             return refuse(c, "the fencing device said that " + node +
                                  " is off, but it is still heard. Another machine "
-                                 "may have been switched off. Correct the device's address or outlet: hactl edit");
+                                 "may have been switched off. If " +
+                                 node +
+                                 " has run packages, it ends them and may reset itself. Correct the device's address "
+                                 "or outlet: hactl edit");
         std::this_thread::sleep_for(100ms);  // pace: silence is no event
     }
     return show_result(c, fenced);

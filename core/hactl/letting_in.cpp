@@ -135,7 +135,8 @@ json add_and_welcome(const context& c, const token_use& use, one_change& change,
     auto stay = heartbeat_addresses(change.wanted.cluster.nodes.front());
     for (const auto& address : heartbeat_addresses(change.before.cluster.nodes.front()))
         if (std::count(stay.begin(), stay.end(), address) == 0)
-            notes += fmt::format("{} carries no heartbeats, because {} is not in that network.\n", address, asker.name);
+            notes += fmt::format("{} carries no heartbeats, because {} has no address of its own in that network.\n",
+                                 address, asker.name);
     return welcome(c, use, change.wanted, asker.name, notes);
 }
 

@@ -24,6 +24,8 @@ std::vector<std::string> silent_links(const json& status) {
             bool is_peer = text_of(node, "state") == "running" && text_of(node, "name") != text_of(status, "node");
             if (is_peer && !is_set(link, "up") && std::none_of(alarms.begin(), alarms.end(), tells))
                 found.push_back("nothing comes from " + text_of(node, "name") + " over " + name);
+            // Only the node itself knows such a cause.
+            if (auto cause = text_of(link, "text"); !cause.empty()) found.push_back(name.append(": ").append(cause));
         }
     return found;
 }

@@ -139,6 +139,7 @@ duration lease_wait(timings now, const timings& longest, duration age, duration 
 std::string explain(const timings& t) {
     auto text = [](duration value) {
         bool whole = value.count() % 1'000 == 0;
+        if (value > std::chrono::seconds(1)) return fmt::format("{:g}s", static_cast<double>(value.count()) / 1e6);
         return whole ? duration_text(value) : fmt::format("{:g}ms", static_cast<double>(value.count()) / 1e3);
     };
     auto out = fmt::format(

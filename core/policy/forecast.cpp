@@ -197,7 +197,7 @@ std::string forecaster::begin(const happening& item) {
     auto outcome = say(wish.body, wish.actor);
     if (outcome.configuration_changed) replace_services(former);
     auto title = out_.entries.back().text;
-    auto refused = title.find(" - refused: ");
+    auto refused = std::min(title.find(" - refused: "), title.find(" - no change: "));
     out_.happenings.back() = title.substr(0, refused);
     return outcome.accepted ? std::string() : outcome.refusal;
 }

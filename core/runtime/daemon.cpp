@@ -163,9 +163,14 @@ public:
                    options_.node;
         if (!machine_->plugin_or_store_trouble().empty()) return machine_->plugin_or_store_trouble();
         if (!machine_->is_store_removed()) return machine_->key_trouble();
+        const auto& sets = node_->log().active();
+        const bool votes_alone =
+            !sets.empty() && sets.back().set.voters.size() == 1 && node_->log().is_voter(node_->self());
         return "the store in " + options_.state_dir +
-               " was removed, replaced or emptied, and no new daemon could go on here: reboot this machine. If several "
-               "nodes say this, first put the original back";
+               " was removed, replaced or emptied, and no new daemon could go on here" +
+               (votes_alone ? ". Do NOT reboot yet: this node has the only vote, and the cluster would end with it. "
+                              "First put the original back, or let another node run"
+                            : ": reboot this machine. If several nodes say this, first put the original back");
     }
     [[nodiscard]] std::string key_warning() const override {
         auto unfinished = unfinished_key_change(options_.config_dir);

@@ -104,6 +104,7 @@ class Fencing(MachinesCase):
         # No new daemon could go on without the store.
         self.on("node1", "rm /var/lib/mainstay/*")
         self.until("node1", "hactl status --check", "was removed")
+        self.assertIn("Do NOT reboot yet", self.refused("node1", "hactl status --check"))  # node2 is halted
         self.refused("node1", "systemctl reload mainstay")
         self.assertNotIn("detach node1", self.on("node2", "hactl history"))
 

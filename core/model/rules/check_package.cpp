@@ -95,9 +95,10 @@ void check_owner(const package_config& package, const std::string& text, const s
                  const char* keyword, address_book& book, problems& found) {
     auto plain = parse_address(text);
     if (!plain) return;
-    auto [first, fresh] = book.emplace(*plain, "package " + package.name);
+    auto [first, fresh] = book.emplace(*plain, "package " + package.name + " (" + to_string(where) + ")");
     if (fresh) return;
-    add_error(found, where, keyword, text + " is already an address of " + first->second,
+    // Either of two packages may be the new one, so both places are named.
+    add_error(found, where, keyword, text + " is also an address of " + first->second,
               "an address that nobody else has");
 }
 

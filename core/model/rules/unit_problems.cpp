@@ -233,10 +233,12 @@ void judge_unit(const named_program& item, const program_looks& looks, problems&
         checking::add_error(found, item.where, item.keyword, std::move(text));
     }
     for (const auto& [starter, nodes] : enabled) {
-        auto text = unit + " starts at boot on " + listed(nodes);
+        // A unit of a package that is in force has its lock already.
+        auto text = unit + (item.required ? " starts at boot on " : " is enabled on ") + listed(nodes);
         // With --now the command would also stop a package that the cluster runs already.
         const bool stops = item.required && !is_active_on_one_of(item, nodes);
-        text.append(", so it could run on two nodes at once; run there: systemctl disable ")
+        text.append(item.required ? ", so it" : ". Without Mainstay's lock it would start at boot, and")
+            .append(" could run on two nodes at once; run there: systemctl disable ")
             .append(stops ? "--now " : "")
             .append(starter);
         if (!stops) text += ", and stop it on each node where the package does not run";

@@ -119,7 +119,8 @@ std::vector<const cluster::alarm*> alarms_about(const cluster::state& now, const
     std::vector<std::string> subjects{cluster::wrong_device_alarm(device.name, "")};
     for (const auto& [id, node] : now.nodes) {
         subjects.push_back(cluster::wrong_device_alarm(device.name, node.name));
-        if (device.covers(node.name)) subjects.push_back(subject_of(cluster::alarm_kind::fence_failed, node.name));
+        if (device.covers(node.name) && !cluster::was_test_of_another(now, device.name, id))
+            subjects.push_back(subject_of(cluster::alarm_kind::fence_failed, node.name));
         if (node.status != cluster::node_status::up) continue;
         subjects.push_back(cluster::device_alarm(device.name, node.name));
         for (const auto& [other, target] : now.nodes)

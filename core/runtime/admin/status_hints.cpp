@@ -127,6 +127,10 @@ private:
     }
     [[nodiscard]] std::string kept_out_hint(const std::string& name) const {
         bool has_device = !fence_levels(state_.config.cluster, name).empty();
+        const auto& sets = core_.log().active();
+        if (!sets.empty() && sets.back().set.voters.size() == 1 && sets.back().set.contains(state_.find_node(name)))
+            return "a machine with an empty store wants to join as " + name + ", which had the only vote. If it is " +
+                   name + " itself, see \"The machine that was stopped last does not come back\" in the manual";
         return "a machine with an empty store wants to join as " + name + ". It is kept out, because the packages of " +
                name + " may still run. If it is a second machine, switch it off. If it is " + name +
                " itself: " + (has_device ? "hactl node fence " : "hactl cluster run --certify-down ") + name;

@@ -371,7 +371,7 @@ TEST_CASE("a fault that a package has already does not hold up the removal of on
     for (auto& [node, look] : all.looks)
         look.seen["unit:web.service"] = {.what = kind::good, .at_boot = true, .writer = "web.service"};
     spare_unchanged(all.programs, in_force, all.config);
-    CHECK_THAT(all.judged().at(0), Catch::Contains("warning: resource_param: web.service starts at boot"));
+    CHECK_THAT(all.judged().at(0), Catch::Contains("warning: resource_param: web.service is enabled on"));
 }
 
 TEST_CASE("a new log may not be a file of the system") {
