@@ -246,6 +246,16 @@ class Network(NetworkCase):
         self.assertEqual(self.prober.answered_by(), before)
         self.assertNotIn("fence_requested", self.kinds("node2"))
 
+    def test_a_node_halt_waits_for_the_port_of_a_node_that_has_just_booted(self):
+        self.lab.power_off("node2")
+        self.lab.cut("node2", "eth0")
+        self.lab.power_on("node2")
+        self.lab.wait("node2 has joined again", lambda: self.kinds("node1", node="node2").count("node_joined") >= 2)
+        self.lab.hactl("node1", "node", "halt", "node1")
+        self.lab.wait_running("web", "node3")
+        self.assertNotIn("start web on node2", self.lab.hactl("node3", "history").stdout)
+        self.check_safety()
+
     def test_a_node_that_hears_nothing_in_the_network_of_the_clients(self):
         self.lab.cut("node1", "eth0", direction="to")
         self.lab.wait("the status names the package",

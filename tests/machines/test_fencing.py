@@ -30,6 +30,19 @@ class Fencing(MachinesCase):
             self.until("node2", "hactl cluster check >/dev/null 2>&1; hactl status --check", reason)
             self.until("node1", "hactl status --check", reason)
 
+    def test_the_network_is_back_before_the_standby_has_its_turn(self):
+        self.form_as_the_readme_says()
+        self.until("node1", "hactl status", "any one of 2 nodes")
+        self.on("node1", "touch /run/same-boot")
+        for node in ("node1", "node2"):
+            self.on(node, "tc qdisc add dev eth0 root pfifo limit 0")
+        self.until("node2", "ls /run/mainstay", "bmc-outage")
+        self.on("node2", "tc qdisc del dev eth0 root")
+        self.until("node2", "grep BMC /var/log/mainstay/mainstayd.log", "the fence waits for node1 to be heard")
+        self.on("node1", "tc qdisc del dev eth0 root")
+        self.until("node2", "hactl status", "2/2 nodes")
+        self.on("node1", "test -e /run/same-boot")
+
     def test_a_fence_test_with_swapped_bmcs(self):
         self.form_as_the_readme_says()
         self.on("node1", SWAP)

@@ -162,6 +162,12 @@ TEST_CASE("package maintenance: reason and end") {
     CHECK(run_command({"package", "maintenance", "maybe", "web"}, {{"x", {answer}}}).code == exit_code::usage);
 }
 
+TEST_CASE("package disable passes its reason on") {
+    auto run = run_command({"package", "disable", "web", "node2", "--reason", "new disks"},
+                           {{"package.disable", {std::string(R"({"id":@ID,"result":{}})") + '\n'}}});
+    CHECK(run.requests.at(0) == R"({"node":"node2","package":"web","reason":"new disks","wait_ms":30000})");
+}
+
 TEST_CASE("package pin and unpin") {
     const char* answer = R"({"id":@ID,"result":{}})"
                          "\n";

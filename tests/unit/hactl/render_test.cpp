@@ -195,6 +195,21 @@ TEST_CASE("status of a cluster in trouble says what is wrong") {
           "ALARM    node2 is lost (for 1m)\n");
 }
 
+TEST_CASE("without a quorum the status does not claim that the fencing was never tried") {
+    auto status = portal();
+    status["fencing"] = {{"state", "unverified"}};
+    status["nodes"][1]["stonith"][0]["state"] = "unknown";
+    CHECK_THAT(render_status(status, plain), Catch::Contains("fencing not tried yet") && Catch::Contains("untried"));
+    status["quorum"]["have"] = false;
+    CHECK_THAT(render_status(status, plain), Catch::Contains("fencing unknown") && !Catch::Contains("tried"));
+}
+
+TEST_CASE("the line for monitoring has the cause of a fault in one of the node's own links") {
+    auto status = portal();
+    status["nodes"][0]["links"][0].update({{"up", false}, {"text", "interface eth0 is set down"}});
+    CHECK_THAT(health_of(status).text, Catch::Contains("heartbeat link ring0: interface eth0 is set down"));
+}
+
 TEST_CASE("status says who has switched a package off, when and why") {
     auto status = portal();
     auto flag = [&](const char* by, const char* reason, std::int64_t minutes) {

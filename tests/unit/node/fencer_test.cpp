@@ -101,6 +101,7 @@ TEST_CASE("only `off` is off") {
         auto news = lab.item.take_news();
         REQUIRE(news.size() == 1);
         CHECK(news[0].result.outcome == item.outcome);
+        CHECK(news[0].result.detail.ends_with("but only off is a proof)") == (item.answer == call_outcome::ok));
     }
 }
 

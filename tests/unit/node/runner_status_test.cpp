@@ -470,6 +470,18 @@ TEST_CASE("a resource that can't start while its server restarts is tried again,
     CHECK(lab.item.has_failed());
 }
 
+TEST_CASE("a warning that a unit is on its way gets new words at the first look that finds otherwise") {
+    auto config = web_package();
+    config.resource_check_interval = 1'000 * ms;
+    status_lab lab(config);
+    lab.run();
+    lab.item.tick(lab.now, lab.out);
+    lab.look_with("status nginx", call_outcome::unknown, std::string("activating") + unit_on_its_way);
+    CHECK_THAT(lab.told(), Catch::Contains("activating"));
+    lab.look_with("status nginx", call_outcome::unknown, "systemd does not answer");
+    CHECK_THAT(lab.told(), Catch::Contains("systemd does not answer"));
+}
+
 TEST_CASE("extra looks do not shorten the time that systemd has for a restart") {
     status_lab lab;
     lab.up();

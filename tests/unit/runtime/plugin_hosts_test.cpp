@@ -20,7 +20,7 @@ public:
           hosts(
               loop_, {"n1", "/plugins", "/host", "/log"}, guard_, [this] { return request_id{++hosts_begun}; },
               [this](const node::plugin_answer& item) { answers[item.request.value] = item.outcome; },
-              [](const auto&) {}, [](const auto&, const auto&) {}) {
+              [](const auto&) {}, [this](const auto&, const std::string& line) { logged.push_back(line); }) {
         configuration config;
         auto& web = config.packages.emplace_back();
         web.name = "web";
@@ -81,6 +81,7 @@ private:
 public:
     std::uint64_t hosts_begun = 0;
     std::map<std::uint64_t, node::call_outcome> answers;
+    std::vector<std::string> logged;
     runtime::plugin_hosts hosts;
 };
 
@@ -155,4 +156,19 @@ TEST_CASE("a process that can't be ended holds up the steps of its package, but 
     lab.turn();
     CHECK(lab.hosts_begun == 4);  // the second fence has a host of its own
     CHECK_FALSE(lab.answers.contains(100));
+}
+
+TEST_CASE("a plugin that writes without end does not fill the daemon's log, and is named") {
+    hosts_lab lab;
+    lab.call(1, "start");
+    lab.host_is_ready();
+    std::size_t written = 0;
+    auto is_named = [&lab] {
+        return std::any_of(lab.logged.begin(), lab.logged.end(), [](const std::string& line) {
+            return line.starts_with(std::string(hosts_lab::instance) + ": wrote too much");
+        });
+    };
+    for (; !is_named() && written < 10'000'000; ++written) lab.host_says(plugin::log_line{.text = "again"});
+    CHECK(is_named());
+    CHECK(lab.logged.size() < written);
 }
