@@ -122,7 +122,7 @@ description describe(const state& after, const consensus::entry& item, const app
         describe_voters(told, *set);
     } else if (const auto* data = std::get_if<consensus::payload>(&item.body)) {
         auto decoded = decode<command>(data->data);
-        // The administrator is told that such a command is done.
+        // A command that asks for what is so already is shown as "no change", not as refused.
         if (decoded && !outcome.refusal.empty()) was_so = is_so_already(told.state, decoded->body);
         if (decoded) std::visit([&told](const auto& body) { describe(told, body); }, decoded->body);
         if (!decoded) told.say("unknown_entry", "an entry of a kind this version does not know");

@@ -170,7 +170,7 @@ json plan_of_halt(const context& c, const std::string& node) {
         const auto untried = joined(member(plan, "untried"), " and ");
         if (untried.empty() || std::chrono::steady_clock::now() >= end) return plan;
         if (is_first) c.to.line("Waiting up to 50 s for all heartbeat links of " + untried + " to answer.");
-        std::this_thread::sleep_for(250ms);  // pace: the daemon does not tell when a link has answered
+        std::this_thread::sleep_for(500ms);  // pace: the daemon does not tell when a link has answered
     }
 }
 

@@ -235,7 +235,7 @@ void requests::take(turn& now, const admin_call& item, const std::string& waits_
     }
     if (!is_too_early(now, item)) return hand_in(now, item, waits_for);
     if (awaits_links(now, item)) {
-        now.out.add(admin_progress{item.id, "waits for the heartbeat links of a node that has just joined"});
+        now.out.add(admin_progress{item.id, "waits for a node that has not answered over each heartbeat link yet"});
         return held_.push_back({item, "", now.at, now.at + item.patience / 2});
     }
     const bool awaits_trial = !awaits_nodes(now, item);

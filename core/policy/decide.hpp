@@ -43,7 +43,7 @@ struct view {
     // For a node that is up in the log but silent since a device switched it off: nothing starts there before this
     // time.
     std::map<node_id, time_point> dead_after;
-    std::map<node_id, time_point> fence_again;  // back-off after a failed fence: no new try before this time
+    std::map<node_id, time_point> fence_again;  // no fence before then: a try has failed, or a port may be late
     std::map<node_id, std::uint32_t> fence_tries;
     // An administrator has asked to fence these nodes, and they were not heard since. The fence waits for a beat until
     // this time, because only the silence of a node that was heard tests the device.

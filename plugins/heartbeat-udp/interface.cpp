@@ -77,14 +77,42 @@ std::optional<interface_state> find_interface(const sockaddr_storage& address) {
     return interface_state{};
 }
 
+namespace {
+
+// An address may have a label: eth0:1.
+std::string device_of(const std::string& interface) { return interface.substr(0, interface.find(':')); }
+
+// With arp_filter an interface answers only if the way back leads through it. That may not hold in a shared subnet.
+bool has_subnets_to_itself(const std::string& device) {
+    ifaddrs* list = nullptr;
+    if (::getifaddrs(&list) != 0) return false;
+    const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner(list, ::freeifaddrs);
+    auto bits = [](const sockaddr* address) { return reinterpret_cast<const sockaddr_in*>(address)->sin_addr.s_addr; };
+    std::vector<const ifaddrs*> own;
+    std::vector<const ifaddrs*> others;
+    for (const auto* entry = list; entry != nullptr; entry = entry->ifa_next)
+        if (entry->ifa_addr != nullptr && entry->ifa_netmask != nullptr && entry->ifa_addr->sa_family == AF_INET &&
+            (entry->ifa_flags & IFF_LOOPBACK) == 0)
+            (device_of(entry->ifa_name) == device ? own : others).push_back(entry);
+    for (const auto* one : own)
+        for (const auto* other : others)
+            if (((bits(one->ifa_addr) ^ bits(other->ifa_addr)) & bits(one->ifa_netmask) & bits(other->ifa_netmask)) ==
+                0)
+                return false;
+    return true;
+}
+
+}  // namespace
+
 void tune_neighbours(const std::string& interface, int family) {
-    const auto device = interface.substr(0, interface.find(':'));  // an address may have a label: eth0:1
+    const auto device = device_of(interface);
     if (device.empty() || device == "lo") return;
     const auto setting = family == AF_INET ? "/proc/sys/net/ipv4/conf/" + device + "/arp_evict_nocarrier"
                                            : "/proc/sys/net/ipv6/conf/" + device + "/ndisc_evict_nocarrier";
     if (std::ifstream(setting).get() == '1') std::ofstream(setting) << "0\n";
     const auto filter = "/proc/sys/net/ipv4/conf/" + device + "/arp_filter";
-    if (std::ifstream(filter).get() == '0') std::ofstream(filter) << "1\n";
+    if (family == AF_INET && std::ifstream(filter).get() == '0' && has_subnets_to_itself(device))
+        std::ofstream(filter) << "1\n";
 }
 
 bool look_again(int socket, interface_state& known) {

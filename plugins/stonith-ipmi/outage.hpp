@@ -1,32 +1,34 @@
-// When was a BMC last out of reach? Then the network may have been away, and not the node. The probe that sees this and
-// the fence that has to know it run in different processes, so they share a note in Mainstay's run directory.
+// Was a BMC out of reach a moment ago? Then the network may have been away, and not the node.
+// Probes run in another process than fences. So a probe that finds no BMC leaves a note in Mainstay's run directory.
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <string>
 
 namespace mainstay::ipmi {
 
 class outage {
 public:
-    using time_point = std::chrono::steady_clock::time_point;
+    using clock = std::chrono::steady_clock;
 
     // `place` is the address and port of one BMC.
     explicit outage(const std::string& place);
 
-    // A call has tried to reach the BMC from `begin` to `end`.
-    void note_try(time_point begin, time_point end, bool has_failed);
-    // Until then the node may still be cut off by the same fault of the network. Call note_try() first.
-    [[nodiscard]] time_point node_is_awaited_until() const;
+    // A call has tried to reach the BMC for that long.
+    void note_try(clock::duration took, bool has_failed);
+    // The BMC has answered, so the outage is over and is forgotten. Returns for how long the node may still be cut off.
+    [[nodiscard]] clock::duration end();
 
 private:
-    void read_note();
-    void write_note() const;
+    struct silence {
+        clock::time_point ended;
+        bool was_whole = false;  // a whole call has found no BMC
+    };
+    [[nodiscard]] bool take_note() const;
 
-    std::string file_;        // empty if there is no run directory
-    time_point silent_at_;    // the newest sign of a silence
-    time_point back_at_;      // the first answer after that; earlier than `silent_at_` if there was none
-    bool was_whole_ = false;  // a whole call has found no BMC
+    std::string note_;  // empty if there is no run directory
+    std::optional<silence> last_;
 };
 
 }  // namespace mainstay::ipmi

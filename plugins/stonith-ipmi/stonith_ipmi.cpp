@@ -111,22 +111,20 @@ private:
         const auto begin = clock::now();
         const auto deadline = begin + device.timeout();
         auto problem = device.obstacle(std::min(deadline, clock::now() + (looks ? status_patience : switch_patience)));
-        outages_.at(found->first).note_try(begin, clock::now(), !problem.empty());
+        outages_.at(found->first).note_try(clock::now() - begin, !problem.empty());
         if (!problem.empty()) return {looks ? sdk::outcome::unknown : sdk::outcome::failed, problem};
-        if (action == "off") let_node_be_heard(found->first, deadline);
+        if (const auto wait = outages_.at(found->first).end(); wait.count() > 0 && action == "off")
+            let_node_be_heard(found->first, std::min(wait, (deadline - clock::now()) / 2));
         device.find_address();
         return looks ? probe(device, deadline) : switch_to(device, action, deadline);
     }
 
     // The network may have been away, and not the node. Mainstay ends this call if it hears the node meanwhile.
-    void let_node_be_heard(const std::string& node, clock::time_point deadline) {
-        const auto now = clock::now();
-        const auto until = std::min(outages_.at(node).node_is_awaited_until(), now + (deadline - now) / 2);
-        if (until <= now) return;
+    void let_node_be_heard(const std::string& node, clock::duration time) {
         host_.log(
             sdk::severity::info,
             "the BMC of " + node + " was out of reach a moment ago, so the fence waits for " + node + " to be heard");
-        std::this_thread::sleep_until(until);
+        std::this_thread::sleep_for(time);
     }
 
     sdk::answer probe(bmc& device, clock::time_point deadline) {

@@ -102,7 +102,6 @@ duration wait_for_turn(const view& now, const consensus::tie_wanted& wanted, con
 // both halves would shoot at once. The wait is the same on all nodes, so it keeps the order of the turns. A node whose
 // lease can end has no time for this wait.
 time_point network_settles_at(const view& now, const consensus::tie_wanted& wanted, time_point links_back) {
-    constexpr duration ports_differ{10'000'000};
     auto has_heard_us = [&](node_id id) { return now.heard.echoed(id, now.self.id, now.self.boot) > links_back; };
     if (links_back == time_point::min() || !lease_is_endless(now) ||
         std::any_of(wanted.silent.begin(), wanted.silent.end(), has_heard_us))
@@ -123,7 +122,6 @@ void tell_of_tie(turn& now, const consensus::tie_wanted& wanted) {
 // The network may come back just before our turn, and the other half's port a moment later. A device that was missed
 // meanwhile can allow for that (stonith-ipmi does). So it is asked now; its answer is of no use here.
 void let_devices_notice_outage(turn& now, const consensus::tie_wanted& wanted) {
-    if (wanted.kind != consensus::tie_break::proof || preferred(now, wanted)) return;
     for (auto target : wanted.silent)
         for (const auto& device : now.state.config.cluster.stonith)
             if (const auto name = now.state.node_name(target);
@@ -217,6 +215,11 @@ void ties::links_are_back(time_point now) {
     links_back_ = now;
 }
 
+bool ties::awaits_turn(time_point now) const {
+    return std::any_of(ties_.begin(), ties_.end(),
+                       [now](const auto& item) { return item.awaits_turn && now < item.again && item.again != never; });
+}
+
 time_point ties::deadline(const view& now) const {
     auto due = never;
     for (const auto& attempt : ties_)
@@ -254,12 +257,14 @@ std::vector<cluster::fence_request> ties::pursue(turn& now, const device_probes&
             ties_.push_back({wanted, now.at, time_point::min(), {}, false});
             found = ties_.end() - 1;
             tell_of_tie(now, wanted);
-            let_devices_notice_outage(now, wanted);
+            found->awaits_turn = wanted.kind == consensus::tie_break::proof && !preferred(now, wanted);
+            if (found->awaits_turn) let_devices_notice_outage(now, wanted);
         }
         const auto from = std::max(found->since, network_settles_at(now, wanted, links_back_));
         found->again = std::max({found->again, from + wait_for_turn(now, wanted, devices, seen.subnets_down()),
                                  half_stands_at(now, wanted)});
         if (!found->open.empty() || found->fencing || leaves_alone(now, *found) || now.at < found->again) continue;
+        found->awaits_turn = false;
         if (wanted.kind == consensus::tie_break::arbitrator) {
             ask_arbitrators(now, *found);
             if (mutated(mutation::both_tie_breaks)) fence_for_tie(now, *found, fences);

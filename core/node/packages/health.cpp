@@ -181,7 +181,7 @@ bool health::seen_part::is_news(const char* event, const std::string& text, time
     const bool is_same = doubt == event && is_taken == text.ends_with(has_address_too) &&
                          said.ends_with(or_halt_fails) == own_words.ends_with(or_halt_fails);
     // A unit that has stopped trying must not be shown as "activating" for an hour.
-    if (said.ends_with(unit_on_its_way) != own_words.ends_with(unit_on_its_way)) quiet = duration{0};
+    if (said.ends_with(unit_on_its_way) != own_words.ends_with(unit_on_its_way)) quiet = std::min(quiet, quiet_min);
     if (is_same && (doubt.empty() || own_words == said || at < said_at + quiet)) return false;
     quiet = is_same ? std::clamp(2 * quiet, quiet_min, quiet_max) : quiet_min;
     doubt = event;

@@ -99,7 +99,6 @@ time_point together_since(const view& now) {
 }
 
 time_point port_is_awaited_until(const view& now, node_id other) {
-    constexpr duration ports_differ{10'000'000};
     const auto* late = now.heard.find(other);
     const auto together = together_since(now);
     if (late == nullptr || late->heard == time_point::min() || late->heard >= together) return time_point::min();
@@ -107,7 +106,11 @@ time_point port_is_awaited_until(const view& now, node_id other) {
     const bool was_outage = std::any_of(now.heard.all().begin(), now.heard.all().end(), [together](const auto& item) {
         return item.second.steady == together && item.second.since < together;
     });
-    if (!was_outage) return time_point::min();
+    // A majority that loses each other again and again must not put the fence off for ever.
+    const auto& logged = now.state.nodes.at(other);
+    const bool has_had_its_time =
+        logged.status == cluster::node_status::lost && duration{now.wall.us - logged.status_by.when.us} >= ports_differ;
+    if (!was_outage || has_had_its_time) return time_point::min();
     // A node that resets itself at the end of its lease gains nothing from a longer wait.
     const bool halts = now.state.config.cluster.on_quorum_loss == cluster_config::quorum_loss::halt;
     return halts ? together + ports_differ : std::min(together + ports_differ, late->heard + now.times.lease);

@@ -8,6 +8,9 @@
 
 namespace mainstay::node {
 
+// When a switch has restarted, its ports come back within this time of each other.
+inline constexpr duration ports_differ{10'000'000};
+
 // Which voters report that they hear this boot of the node.
 [[nodiscard]] hearing who_hears(const view& now, node_id target, boot_id boot,
                                 const consensus::tie_wanted* tie = nullptr);

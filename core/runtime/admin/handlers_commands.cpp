@@ -28,6 +28,18 @@ json relays_in_plan(const admin_request& r) {
     return more;
 }
 
+// The nodes that could get a package from the halted one, and may have a dead link without an alarm.
+std::vector<std::string> untried_in_plan(const admin_request& r) {
+    const auto& state = r.state();
+    const auto halted = state.find_node(r.text("node"));
+    auto is_there = [halted](const auto& item) { return item.second.active() && item.second.owner == halted; };
+    std::vector<std::string> names;
+    if (!r.is_true("plan") || std::none_of(state.packages.begin(), state.packages.end(), is_there)) return names;
+    for (node_id id : r.core().links().untried(r.core().look(boot_now())))
+        if (id != halted && state.may_host(id)) names.push_back(state.node_name(id));
+    return names;
+}
+
 }  // namespace
 
 bool look_up_package(admin_request& r) {
@@ -118,8 +130,7 @@ void node_run(admin_request& r) {
 void node_halt(admin_request& r) {
     const cluster::command_body asked{cluster::node_admin{r.text("node"), false}};
     auto more = relays_in_plan(r);
-    for (node_id id : r.is_true("plan") ? r.core().links().untried(r.core().look(boot_now())) : std::set<node_id>())
-        if (auto name = r.state().node_name(id); name != r.text("node")) more["untried"].push_back(std::move(name));
+    if (auto names = untried_in_plan(r); !names.empty()) more["untried"] = std::move(names);
     more.empty() ? submit(r, asked) : plan(r, asked, more);
 }
 

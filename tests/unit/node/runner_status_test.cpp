@@ -470,15 +470,19 @@ TEST_CASE("a resource that can't start while its server restarts is tried again,
     CHECK(lab.item.has_failed());
 }
 
-TEST_CASE("a warning that a unit is on its way gets new words at the first look that finds otherwise") {
+TEST_CASE("a warning that a unit is on its way does not outlast that for long") {
     auto config = web_package();
     config.resource_check_interval = 1'000 * ms;
     status_lab lab(config);
     lab.run();
     lab.item.tick(lab.now, lab.out);
-    lab.look_with("status nginx", call_outcome::unknown, std::string("activating") + unit_on_its_way);
-    CHECK_THAT(lab.told(), Catch::Contains("activating"));
-    lab.look_with("status nginx", call_outcome::unknown, "systemd does not answer");
+    // Words that keep changing are told less and less often.
+    for (int second = 0; second < 110; ++second) {
+        lab.look_with("status nginx", call_outcome::unknown, "step " + std::to_string(second) + unit_on_its_way);
+        (void)lab.told();
+    }
+    for (int second = 0; second < 16; ++second)
+        lab.look_with("status nginx", call_outcome::unknown, "systemd does not answer");
     CHECK_THAT(lab.told(), Catch::Contains("systemd does not answer"));
 }
 

@@ -138,6 +138,25 @@ TEST_CASE("heartbeat-udp: its interface answers no ARP for the address of anothe
     CHECK(test::eventually([&] { return is_answered("10.99.0"); }));
 }
 
+TEST_CASE("heartbeat-udp: an interface that shares its subnet with another one keeps answering ARP") {
+    const test::net_namespace one;
+    const test::net_namespace two;
+    test::join(one, two, "ring0");
+    test::join(one, two, "ring1");
+    one.shell("ip addr add 10.99.0.3/24 dev ring1; ip addr add 10.99.0.1/24 dev ring0");
+    auto link = make("a", "10.99.0.1", "10.99.0.2", {{"interface", "ring0"}});
+    auto setting = [&](const std::string& name) {
+        one.run([&] { link->tick(now()); });
+        return one.shell("cat /proc/sys/net/ipv4/conf/ring0/" + name + " || echo 0").substr(0, 1);
+    };
+    // The second change of this setting shows that a whole look has ended.
+    for (int look = 0; look < 2; ++look) {
+        one.shell("echo 1 > /proc/sys/net/ipv4/conf/ring0/arp_evict_nocarrier || true");
+        REQUIRE(test::eventually([&] { return setting("arp_evict_nocarrier") == "0"; }));
+    }
+    CHECK(setting("arp_filter") == "0");
+}
+
 TEST_CASE("heartbeat-udp: the kernel lets in the peers, and of others a few") {
     const test::net_namespace one;
     bool old = GENERATE(true, false);
