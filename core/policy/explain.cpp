@@ -178,7 +178,8 @@ std::string headline(const cluster::state& state, const plan& made, const std::s
         case package_phase::running:
             told = package + (lost || silent || past ? " ran on " : " runs on ") + owner +
                    cluster::lack_in_maintenance(state, package);
-            for (const auto& subnet : config == nullptr ? std::vector<std::string>() : awaited_subnets(state, *config))
+            for (const auto& subnet :
+                 config == nullptr || lost || silent ? std::vector<std::string>() : awaited_subnets(state, *config))
                 told.append(", but subnet ").append(subnet).append(" is down there");
             // The reason describes other nodes as they were at the start. "That node" below means the owner.
             if (!lost) told += " (at its start: " + now.phase_by.reason + ")";

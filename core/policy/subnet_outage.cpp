@@ -11,10 +11,11 @@ namespace mainstay::policy {
 
 namespace {
 
+// A node that was lost for a moment reads that in the log when it is back. Its report still holds then.
 bool is_subnet_down_on(const cluster::state& state, node_id node, const std::string& subnet) {
     const auto all = state.subnets.find(node);
     return all != state.subnets.end() && all->second.contains(subnet) && !all->second.at(subnet).up &&
-           state.nodes.at(node).status == cluster::node_status::up;
+           state.nodes.at(node).status != cluster::node_status::fenced;
 }
 
 // A detached node watches its packages until it has let them go, and again before the log calls it attached.
