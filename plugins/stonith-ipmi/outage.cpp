@@ -34,7 +34,7 @@ void outage::note_try(clock::duration took, bool has_failed) {
     if (!has_failed && took <= long_silence) return;
     const auto now = clock::now();
     const bool goes_on = last_ && last_->was_whole && now - last_->ended < remembered_for;
-    last_ = {now, goes_on || has_failed};
+    last_ = {now, took, goes_on || has_failed};
     if (has_failed && !note_.empty()) std::ofstream(note_) << now.time_since_epoch().count() << '\n';
 }
 
@@ -42,7 +42,8 @@ outage::clock::duration outage::end() {
     const auto last = std::exchange(last_, std::nullopt);
     if (take_note()) return time_to_be_heard_after_outage;
     if (!last || clock::now() - last->ended >= remembered_for) return {};
-    return last->was_whole ? time_to_be_heard_after_outage : time_to_be_heard;
+    // One lost datagram must not use up the reserve of the other node's wait. Both nodes would be switched off.
+    return last->was_whole ? time_to_be_heard_after_outage : std::min<clock::duration>(last->took, time_to_be_heard);
 }
 
 bool outage::take_note() const {

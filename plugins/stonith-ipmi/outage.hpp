@@ -23,6 +23,7 @@ public:
 private:
     struct silence {
         clock::time_point ended;
+        clock::duration took{};
         bool was_whole = false;  // a whole call has found no BMC
     };
     [[nodiscard]] bool take_note() const;

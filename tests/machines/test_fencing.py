@@ -34,9 +34,11 @@ class Fencing(MachinesCase):
         self.form_as_the_readme_says()
         self.until("node1", "hactl status", "any one of 2 nodes")
         self.on("node1", "touch /run/same-boot")
+        self.on("node2", "rm -f /run/mainstay/bmc-outage*")
         for node in ("node1", "node2"):
             self.on(node, "tc qdisc add dev eth0 root pfifo limit 0")
         self.until("node2", "ls /run/mainstay", "bmc-outage")
+        self.assertNotIn("fences node1", self.on("node2", "cat /var/log/mainstay/mainstayd.log"))
         self.on("node2", "tc qdisc del dev eth0 root")
         self.until("node2", "grep BMC /var/log/mainstay/mainstayd.log", "the fence waits for node1 to be heard")
         self.on("node1", "tc qdisc del dev eth0 root")

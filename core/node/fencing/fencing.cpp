@@ -104,10 +104,22 @@ std::map<std::string, std::string> fencing::device_troubles(const view& now) con
     return list;
 }
 
+// A node is heard again. The same repair of the network may have brought a failing device back.
+void fencing::ask_again_after_outage(const view& now) {
+    const auto& devices = devices_.all();
+    if (std::none_of(devices.begin(), devices.end(), [](const auto& item) { return item.second.works == false; }))
+        return;
+    auto newest = time_point::min();
+    for (const auto& [id, known] : now.heard.all())
+        if (known.steady > known.since) newest = std::max(newest, known.steady);
+    if (std::exchange(heard_again_at_, newest) < newest) devices_.ask_again();
+}
+
 void fencing::look_at_devices(turn& now) {
     if (!probes_devices_ || !now.settled() || now.self.leaves || now.replicated.stopped_applying()) return;
     // The guard starts nothing while it resets the node, so every question would fail.
     if (now.out.resets_node()) return;
+    ask_again_after_outage(now);
     // A probe that succeeds would make the device forget an outage that our fence has to know of.
     if (!ties_.awaits_turn(now.at)) devices_.tick(now.state, now.self.name, fencer_.is_busy(), now.at, now.out);
     auto troubles = device_troubles(now);

@@ -109,11 +109,13 @@ time_point network_settles_at(const view& now, const consensus::tie_wanted& want
     return links_back + std::max(ports_differ, now.times.member_timeout + 2 * configured_delay(now, wanted.kind));
 }
 
-// When the leadership is handed on, the election looks like a tie until the other voters have answered.
+// When the leadership is handed on, the election looks like a tie until the other voters have answered. A real tie may
+// begin a little before member_timeout is over.
+bool is_missed(const view& now, node_id id) { return now.heard.silent(id, {}, now.at, now.times.member_timeout / 2); }
+
 void tell_of_tie(turn& now, const consensus::tie_wanted& wanted) {
     auto others = now.state.node_names(wanted.silent);
-    auto is_silent = [&now](node_id id) { return now.heard.silent(id, {}, now.at, now.times.member_timeout / 2); };
-    if (std::none_of(wanted.silent.begin(), wanted.silent.end(), is_silent))
+    if (std::none_of(wanted.silent.begin(), wanted.silent.end(), [&now](node_id id) { return is_missed(now, id); }))
         return now.out.say("info", "waits for the vote of " + others);
     now.out.say("warning", "exactly half of the voters are here (" + now.state.node_names(wanted.half) +
                                "), the others are silent: " + others);
@@ -125,7 +127,7 @@ void let_devices_notice_outage(turn& now, const consensus::tie_wanted& wanted) {
     for (auto target : wanted.silent)
         for (const auto& device : now.state.config.cluster.stonith)
             if (const auto name = now.state.node_name(target);
-                device.covers(name) && device.probe_interval.count() > 0 && now.is_silent(target))
+                device.covers(name) && device.probe_interval.count() > 0 && is_missed(now, target))
                 (void)now.out.call(asker::tie, device.name, "status", {{"node", name}}, device.timeout);
 }
 
@@ -253,16 +255,19 @@ std::vector<cluster::fence_request> ties::pursue(turn& now, const device_probes&
             return item.wanted.version == wanted.version && item.wanted.set_term == wanted.set_term &&
                    item.wanted.half == wanted.half;
         });
-        if (found == ties_.end()) {
+        const auto wait = wait_for_turn(now, wanted, devices, seen.subnets_down());
+        const bool is_new = found == ties_.end();
+        if (is_new) {
             ties_.push_back({wanted, now.at, time_point::min(), {}, false});
             found = ties_.end() - 1;
             tell_of_tie(now, wanted);
-            found->awaits_turn = wanted.kind == consensus::tie_break::proof && !preferred(now, wanted);
-            if (found->awaits_turn) let_devices_notice_outage(now, wanted);
         }
         const auto from = std::max(found->since, network_settles_at(now, wanted, links_back_));
-        found->again = std::max({found->again, from + wait_for_turn(now, wanted, devices, seen.subnets_down()),
-                                 half_stands_at(now, wanted)});
+        found->again = std::max({found->again, from + wait, half_stands_at(now, wanted)});
+        if (is_new && wanted.kind == consensus::tie_break::proof && wait.count() > 0) {
+            found->awaits_turn = true;
+            let_devices_notice_outage(now, wanted);
+        }
         if (!found->open.empty() || found->fencing || leaves_alone(now, *found) || now.at < found->again) continue;
         found->awaits_turn = false;
         if (wanted.kind == consensus::tie_break::arbitrator) {
