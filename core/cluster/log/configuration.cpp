@@ -1,6 +1,7 @@
 // A configuration: which nodes and packages there are from now on, and what may not change while something runs
 // (SG 3.11).
 #include <algorithm>
+#include <utility>
 
 #include "cluster/change_refusals.hpp"
 #include "cluster/configuration.hpp"
@@ -66,6 +67,19 @@ void forget_failed_test(state& state, const std::string& device, const std::stri
         state.alarms.erase(subject_of(alarm_kind::fence_failed, node));
 }
 
+// A new name repairs no device.
+void carry_failed_test_to_new_name(state& state, const stonith_device& former, const std::string& node) {
+    const auto id = state.find_node(node);
+    if (!id || !has_failed_its_test(state, former.name, id)) return;
+    const auto last = state.fences.find(id);
+    const auto since = last == state.fences.end() ? wall_time{} : last->second.confirmed;
+    for (auto device : state.config.cluster.stonith) {
+        const auto name = std::exchange(device.name, former.name);
+        if (name != former.name && switches_as_before({device}, former, node))
+            state.alarms.try_emplace(failed_test_alarm(name, node), alarm{failed_test_text(name, node), since});
+    }
+}
+
 // An earlier fence says nothing about a device that has been changed since. So the fence result loses the name of the
 // device, and the device no longer counts as seen to work.
 void forget_what_it_did(state& state, const configuration& former) {
@@ -81,6 +95,7 @@ void forget_what_it_did(state& state, const configuration& former) {
         for (const auto& node : former.cluster.nodes) {
             auto known = state.nodes.find(state.find_node(node.name));
             if (known == state.nodes.end() || !switches_as_before(devices, device, node.name)) {
+                carry_failed_test_to_new_name(state, device, node.name);
                 forget_failed_test(state, device.name, node.name);
                 if (state.alarms.contains(wrong_device_alarm(device.name, node.name)))
                     remember_wrong_settings(state, device, node.name);
