@@ -114,14 +114,15 @@ std::string node_table(const json& status, const console& to) {
     return out.empty() ? std::string() : '\n' + out.text(to);
 }
 
-// Who has halted a node. The next administrator must know that before they let it run again.
+// Who has halted or detached a node. The next administrator must know that before they undo it.
 std::string halted_nodes(const json& status) {
-    if (is_set(status, "halted")) return {};
     std::string out;
     for (const auto& node : member(status, "nodes")) {
-        if (text_of(node, "state") != "halted") continue;
+        const auto state = text_of(node, "state");
+        if (state != "detached" && (state != "halted" || is_set(status, "halted"))) continue;
         auto age = number_of(status, "now").value_or(0) - number_of(node, "since").value_or(0);
-        out += fmt::format("{}: halted {} ago ({})\n", text_of(node, "name"), age_text(age), text_of(node, "reason"));
+        out +=
+            fmt::format("{}: {} {} ago ({})\n", text_of(node, "name"), state, age_text(age), text_of(node, "reason"));
     }
     return out.empty() ? out : '\n' + out;
 }

@@ -39,6 +39,11 @@ address_book node_addresses(const cluster_config& cluster) {
             }
         }
     }
+    for (const auto& device : cluster.stonith)
+        for (const auto& [node, params] : device.node_params)
+            for (const auto& param : params)
+                if (auto address = param.name == "host" ? parse_address(param.value) : std::nullopt)
+                    book.emplace(*address, "the fencing device of node " + node);
     return book;
 }
 

@@ -127,9 +127,13 @@ private:
             return ". That was its last try. A repair shows at its next event, or when you change the notifier";
         if (alarm == cluster::subject_of(cluster::alarm_kind::links_taken_back))
             return ". The next hactl cluster apply ends this alarm; first see whether your cluster.conf still has them";
-        for (const auto& [id, node] : state_.nodes)
-            if (node.status != node_status::up && alarm.ends_with(cluster::stray_alarm("", node.name)))
+        for (const auto& [id, node] : state_.nodes) {
+            const bool is_up = node.status == node_status::up;
+            if (!is_up && alarm.ends_with(cluster::stray_alarm("", node.name)))
                 return cluster::stray_as_last_heard(node.name);
+            if (is_up && alarm == cluster::subject_of(cluster::alarm_kind::fence_failed, node.name))
+                return " (That was the last try. After a repair, test it again: hactl node fence " + node.name + ")";
+        }
         return {};
     }
 
@@ -156,7 +160,9 @@ private:
         std::map<std::string, std::string> names;  // by subnet and node
         for (const auto& config : state_.config.packages)
             for (const auto& subnet : policy::awaited_subnets(state_, config)) {
-                auto& list = names[subnet + " is down on " + state_.node_name(state_.packages.at(config.name).owner)];
+                const auto& owner = state_.nodes.at(state_.packages.at(config.name).owner);
+                if (owner.status != node_status::up) continue;
+                auto& list = names[subnet + " is down on " + owner.name];
                 list.append(list.empty() ? "" : ", ").append(config.name);
             }
         for (const auto& [loss, packages] : names)

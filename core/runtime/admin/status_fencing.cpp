@@ -30,7 +30,7 @@ public:
                        fence.result.outcome == cluster::fence_outcome::unknown;
             bad = bad && !(is_fresh() && cluster::failed_by_executor(state_, target));
             // A node outside the cluster has not learnt of later repairs, and may not have asked the devices itself.
-            failed = failed || (bad && !seen_since(fence.confirmed) && (is_fresh() || core_.settled()));
+            failed = failed || (bad && !seen_since(target, fence.confirmed) && (is_fresh() || core_.settled()));
         }
         auto only_from = failed ? std::set<std::string>{} : fencing_fails_only_from();
         const auto& devices = state_.config.cluster.stonith;
@@ -71,7 +71,11 @@ public:
         if (!device.covers(name)) return;
         json out{{"name", device.name}, {"state", "unknown"}, {"checked_at", nullptr}};
         auto fence = state_.fences.find(id);
-        if (fence != state_.fences.end() && fence->second.done &&
+        // A daemon without a quorum has asked no device yet. A failure whose alarm has ended may be long repaired.
+        const bool may_be_over = !core_.settled() && fence != state_.fences.end() &&
+                                 fence->second.result.outcome != cluster::fence_outcome::off_confirmed &&
+                                 !state_.alarms.contains(cluster::subject_of(cluster::alarm_kind::fence_failed, name));
+        if (fence != state_.fences.end() && fence->second.done && !may_be_over &&
             cluster::names_device(fence->second.result, device.name)) {
             out["state"] = fence->second.result.outcome == cluster::fence_outcome::off_confirmed ? "ok" : "failed";
             out["checked_at"] = fence->second.confirmed.us;
@@ -126,11 +130,13 @@ private:
         return names;
     }
 
-    // All devices have told a status after that.
-    [[nodiscard]] bool seen_since(wall_time failure) const {
-        const auto& devices = core_.devices().all();
-        return !devices.empty() && std::all_of(devices.begin(), devices.end(), [failure](const auto& item) {
-            return item.second.works.value_or(false) && item.second.when.us > failure.us;
+    // A device of that node has told a status after the failure. One that was added since says nothing about it yet.
+    [[nodiscard]] bool seen_since(node_id target, wall_time failure) const {
+        const auto& devices = state_.config.cluster.stonith;
+        return std::any_of(devices.begin(), devices.end(), [&](const auto& device) {
+            const auto seen = core_.devices().all().find(device.name);
+            return device.covers(state_.node_name(target)) && seen != core_.devices().all().end() &&
+                   seen->second.works.value_or(false) && seen->second.when.us > failure.us;
         });
     }
 

@@ -204,6 +204,12 @@ TEST_CASE("without a quorum the status does not claim that the fencing was never
     CHECK_THAT(render_status(status, plain), Catch::Contains("fencing unknown") && !Catch::Contains("tried"));
 }
 
+TEST_CASE("status says who has detached a node without packages, and why") {
+    auto status = portal();
+    status["nodes"][1].update({{"state", "detached"}, {"reason", "alice@node1: new switch"}, {"since", status["now"]}});
+    CHECK_THAT(render_status(status, plain), Catch::Contains("node2: detached 0s ago (alice@node1: new switch)"));
+}
+
 TEST_CASE("the line for monitoring has the cause of a fault in one of the node's own links") {
     auto status = portal();
     status["nodes"][0]["links"][0].update({{"up", false}, {"text", "interface eth0 is set down"}});
