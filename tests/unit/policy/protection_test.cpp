@@ -572,7 +572,8 @@ TEST_CASE("a device that has failed its test is no protection, although its node
     CHECK(s.told().starts_with("n1 ok\n") == (outcome == cluster::fence_outcome::failed));
     // A new name changes nothing about that.
     auto renamed = s.lab.state.configuration_text;
-    renamed.replace(renamed.find("stonith_name strip"), std::strlen("stonith_name strip"), "stonith_name pdu");
+    const std::string name = "stonith_name strip";
+    renamed.replace(renamed.find(name), name.size(), "stonith_name pdu");
     REQUIRE(s.lab.say(cluster::configure{renamed, {}}).accepted);
     CHECK(cluster::has_failed_its_test(s.lab.state, "pdu", n1) == (outcome == cluster::fence_outcome::unknown));
 }
