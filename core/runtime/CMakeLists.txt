@@ -35,6 +35,7 @@ mainstay_library(runtime
   seal.cpp
   standstill.cpp
   store.cpp
+  store_files.cpp
   store_mark.cpp
   store_room.cpp
   store_sum.cpp

@@ -162,12 +162,14 @@ public:
                    "service: hostnamectl set-hostname " +
                    options_.node;
         if (!machine_->plugin_or_store_trouble().empty()) return machine_->plugin_or_store_trouble();
-        if (!machine_->is_store_removed()) return machine_->key_trouble();
+        const auto lost = store_->look().lost;
+        if (lost.empty()) return machine_->key_trouble();
         const auto& sets = node_->log().active();
         const bool votes_alone =
             !sets.empty() && sets.back().set.voters.size() == 1 && node_->log().is_voter(node_->self());
         return "the store in " + options_.state_dir +
-               " was removed, replaced or emptied, and no new daemon could go on here" +
+               " was removed, replaced or emptied, and can't be written again (" + lost +
+               "). No new daemon could go on here" +
                (votes_alone ? ". Do NOT reboot yet: this node has the only vote, and the cluster would end with it. "
                               "First put the original back, or let another node run"
                             : ": reboot this machine. If several nodes say this, first put the original back");
@@ -339,12 +341,14 @@ private:
             guard_->reset(why);
             flush_guard();
         }
+        tell_of_rewritten_store(stored.rewrites);
         follow_own_file();
         keep_files_in_force();
         reports_.repeat();
         if (looks_++ % machine_every == 0) {
             machine_->look();
             keep_admin_socket();
+            store_->look_at_files();
             units_.look(*node_);
         } else {
             machine_->look_between();
@@ -353,6 +357,16 @@ private:
         parts_timer_.async_wait([this](const boost::system::error_code& error) {
             if (!error) look_after_parts();
         });
+    }
+
+    void tell_of_rewritten_store(std::uint64_t rewrites) {
+        if (std::exchange(rewrites_told_, rewrites) == rewrites) return;
+        const auto said = "its store in " + options_.state_dir +
+                          " was removed or replaced, and the daemon has written it again. To empty a store, stop the "
+                          "service and run hactl node reset";
+        log_line("warning", "this node: " + said);
+        if (!node_->state().formed()) return;
+        feed(node::plugin_event{.event = "store_rewritten", .severity = "warning", .details = {{"said", said}}});
     }
 
     // Somebody may have emptied /run: administrators and control scripts would ask in vain for ever.
@@ -732,6 +746,7 @@ private:
     silent_part silent_guard_;
     silent_part silent_store_;
     std::uint64_t looks_ = 0;
+    std::uint64_t rewrites_told_ = 0;
     printed_secrets secrets_;
     request_id door_;                                   // the newest process for users.sock
     static constexpr std::uint64_t machine_every = 10;  // 5 s

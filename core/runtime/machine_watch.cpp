@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <memory>
 #include <utility>
 
@@ -30,19 +29,6 @@ constexpr int early_port_looks = 3;
 std::int64_t change_time_of(const std::string& file) {
     struct stat info {};
     return ::stat(file.c_str(), &info) == 0 ? info.st_ctim.tv_sec * 1'000'000'000 + info.st_ctim.tv_nsec : 0;
-}
-
-constexpr const char* store_name = "/mainstay.db";
-
-std::string identity_of(const struct stat& file) {
-    return std::to_string(file.st_dev) + ':' + std::to_string(file.st_ino);
-}
-
-// The file is not opened, because closing it would end the store's lock.
-bool is_store_lost(const std::string& state_dir, const std::string& opened) {
-    struct stat info {};
-    if (::stat((state_dir + store_name).c_str(), &info) != 0) return errno == ENOENT;
-    return info.st_size == 0 || (!opened.empty() && identity_of(info) != opened);
 }
 
 // This daemon has the key in its memory. The next one needs the file.
@@ -82,10 +68,7 @@ machine_watch::machine_watch(boost::asio::io_context& loop, options places, edge
       process_reader_(loop),
       program_reader_(loop),
       service_reader_(loop),
-      ports_(loop, places_.node, {around_.ask, [this] { tell({told_.parts}); }}) {
-    if (struct stat info{}; ::stat((places_.state_dir + store_name).c_str(), &info) == 0)
-        store_identity_ = identity_of(info);
-}
+      ports_(loop, places_.node, {around_.ask, [this] { tell({told_.parts}); }}) {}
 
 void machine_watch::look() {
     ++looks_;
@@ -99,14 +82,10 @@ void machine_watch::look() {
                               });
     if (around_.core().settled()) ports_.look(around_.core().state(), packages_begun());
     auto found = std::make_shared<service_files>();
-    auto read = [found, places = places_, store = store_identity_, key = around_.key_in_use(),
-                 cluster = around_.core().state().config.cluster] {
+    auto read = [found, places = places_, key = around_.key_in_use(), cluster = around_.core().state().config.cluster] {
         auto key_file = places.config_dir + "/key";
-        *found = {key,
-                  change_time_of(key_file),
-                  against_key_file(key_file, key),
+        *found = {key, change_time_of(key_file), against_key_file(key_file, key),
                   places.run_dir == options{}.run_dir && is_active_and_disabled("mainstay.service"),
-                  is_store_lost(places.state_dir, store),
                   against_link_plugins(cluster, places)};
         if (found->plugin_or_store_trouble.empty())
             found->plugin_or_store_trouble = against_store_owner(places.state_dir);

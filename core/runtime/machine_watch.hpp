@@ -49,7 +49,6 @@ public:
     [[nodiscard]] const std::string& plugin_or_store_trouble() const { return files_.plugin_or_store_trouble; }
     [[nodiscard]] const std::vector<std::string>& boot_troubles() const { return at_boot_; }
     [[nodiscard]] bool is_service_disabled() const { return files_.service_disabled; }
-    [[nodiscard]] bool is_store_removed() const { return files_.store_removed; }
 
 private:
     // What the service needs for its next start, as of the last look.
@@ -58,7 +57,6 @@ private:
         std::int64_t key_changed = 0;
         std::string key_trouble;
         bool service_disabled = false;
-        bool store_removed = false;
         std::string plugin_or_store_trouble;
     };
 
@@ -81,7 +79,6 @@ private:
     beside program_reader_;
     beside service_reader_;
     port_watch ports_;
-    std::string store_identity_;  // of the file that the daemon has opened. A copy in its place gets none of its writes
     std::uint64_t looks_ = 0;
     int early_looks_ = 0;
     bool reads_programs_ = false;

@@ -108,6 +108,17 @@ struct store::database {
     database(const database&) = delete;
     database& operator=(const database&) = delete;
 
+    result<void> open(const std::string& path) {
+        if (sqlite3_open(path.c_str(), &handle) != SQLITE_OK)
+            return fail(std::string(sqlite3_errmsg(handle)) + "; the state directory has to be writable");
+        ::chmod(path.c_str(), 0600);
+        // FULL: a commit is on the disk when it returns. EXCLUSIVE: no second daemon, no shared memory.
+        return run(
+            "PRAGMA locking_mode=EXCLUSIVE; PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA temp_store=MEMORY;"
+            "PRAGMA cache_size=-512;"
+            "CREATE TABLE IF NOT EXISTS meta (key BLOB PRIMARY KEY, value BLOB) WITHOUT ROWID;"
+            "CREATE TABLE IF NOT EXISTS log (number INTEGER PRIMARY KEY, entry BLOB);");
+    }
     result<void> run(const char* sql) {
         char* text = nullptr;
         if (sqlite3_exec(handle, sql, nullptr, nullptr, &text) == SQLITE_OK) return {};
@@ -180,15 +191,7 @@ result<std::unique_ptr<store>> store::open(const std::string& directory, const s
     std::unique_ptr<store> made(new store);
     made->database_ = std::make_unique<database>();
     auto& db = *made->database_;
-    if (sqlite3_open(path.c_str(), &db.handle) != SQLITE_OK)
-        return fail(path + ": " + sqlite3_errmsg(db.handle) + "; the state directory has to be writable");
-    ::chmod(path.c_str(), 0600);
-    // FULL: a commit is on the disk when it returns. EXCLUSIVE: no second daemon, no shared memory.
-    auto ready = db.run(
-        "PRAGMA locking_mode=EXCLUSIVE; PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA temp_store=MEMORY;"
-        "PRAGMA cache_size=-512;"
-        "CREATE TABLE IF NOT EXISTS meta (key BLOB PRIMARY KEY, value BLOB) WITHOUT ROWID;"
-        "CREATE TABLE IF NOT EXISTS log (number INTEGER PRIMARY KEY, entry BLOB);");
+    auto ready = db.open(path);
     if (auto wrong = ready ? "" : against_store_owner(directory); !wrong.empty()) return fail(wrong);
     if (!ready) return fail(path + ": " + ready.error().message);
     if (auto whole = db.check(); !whole) return fail(path + ": " + whole.error().message);
@@ -199,12 +202,8 @@ result<std::unique_ptr<store>> store::open(const std::string& directory, const s
     made->mark_ = std::move(*mark);
     auto known = made->read_identity(kernel_boot);
     if (!known) return fail(path + ": " + known.error().message);
-    // The directory's entry for a new file has to survive a power cut as well.
-    int folder = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool kept = folder >= 0 && ::fsync(folder) == 0;
-    int why = errno;
-    if (folder >= 0) ::close(folder);
-    if (!kept) return fail(directory + ": can't be written to the disk: " + std::strerror(why));
+    if (auto kept = sync_directory(directory); !kept) return tl::make_unexpected(kept.error());
+    made->files_ = store_files(path);
     return made;
 }
 
@@ -323,26 +322,85 @@ void store::write(node::store item) {
 
 store::progress store::look() const {
     std::lock_guard lock(mutex_);
-    return {count_, busy_ || !waiting_.empty()};
+    return {count_, busy_ || !waiting_.empty(), rewrites_, lost_};
+}
+
+void store::look_at_files() {
+    {
+        std::lock_guard lock(mutex_);
+        looks_at_files_ = true;
+    }
+    wake_.notify_one();
+}
+
+// A file that was emptied may still be copied without an error. So a copy has to hold exactly what was stored.
+result<std::unique_ptr<store::database>> store::open_copy(const std::string& path) const {
+    auto copy = std::make_unique<database>();
+    if (copy->open(path) && copy->check() && copy->compare_sum(transactions_) &&
+        copy->sum.value() == database_->sum.value())
+        return copy;
+    return fail("its contents are lost");
+}
+
+// The former database stays in use unless all of this works.
+result<void> store::go_on_with_copy() {
+    if (auto written = files_.write_copy(database_->handle); !written) return written;
+    if (auto tried = open_copy(files_.path_of_copy()); !tried) {
+        (void)::unlink(files_.path_of_copy().c_str());
+        return tl::make_unexpected(tried.error());
+    }
+    (void)database_->run("PRAGMA wal_checkpoint");  // its journal is removed before the copy has its name
+    if (auto placed = files_.put_copy_in_place(); !placed) return placed;
+    auto copy = open_copy(files_.path());
+    if (!copy) return tl::make_unexpected(copy.error());
+    auto mark = mark_file::open(files_.path() + "-mark");
+    if (!mark) return tl::make_unexpected(mark.error());
+    database_ = std::move(*copy);
+    mark_ = std::move(*mark);
+    (void)take_room(database_->handle, files_.path());
+    return {};
+}
+
+// Writes removed or replaced files again from the open database. If that fails, the store goes on without its files,
+// and tries again when it is asked to. An error means that it can't go on.
+result<void> store::keep_files(bool is_asked) {
+    const bool were_lost = !look().lost.empty();
+    if (were_lost && !is_asked) return {};
+    // A backup that is copied over the files keeps their inodes, but it brings an older mark.
+    const auto mark = mark_.read();
+    if (!were_lost && mark && mark->transactions == transactions_ && !files_.are_lost()) return {};
+    const auto copied = go_on_with_copy();
+    if (copied) {
+        if (auto first = commit({}); !first) return first;  // it fills the journal and the mark
+        files_ = store_files(files_.path());
+    }
+    std::lock_guard lock(mutex_);
+    lost_ = copied ? "" : copied.error().message;
+    if (copied) ++rewrites_;
+    return {};
 }
 
 void store::run() {
     be_punctual();
     for (;;) {
         std::vector<node::store> batch;
+        bool is_asked = false;
         {
             std::unique_lock lock(mutex_);
-            wake_.wait(lock, [this] { return stop_ || !waiting_.empty(); });
-            if (waiting_.empty()) return;
+            wake_.wait(lock, [this] { return stop_ || looks_at_files_ || !waiting_.empty(); });
+            is_asked = std::exchange(looks_at_files_, false);
+            if (waiting_.empty() && !is_asked) return;
             // What has piled up while the disk was slow is written in pieces: the journal has room for one.
             constexpr std::size_t batch_bytes = 1U << 20U;
             for (std::size_t size = 0; !waiting_.empty() && size < batch_bytes; waiting_.pop_front()) {
                 size += weight_of(waiting_.front());
                 batch.push_back(std::move(waiting_.front()));
             }
-            busy_ = true;
+            busy_ = !batch.empty();
         }
-        auto ok = commit(batch);
+        auto ok = keep_files(is_asked);
+        if (ok && batch.empty()) continue;
+        if (ok) ok = commit(batch);
         if (!ok) return broken_(ok.error().message);
         {
             std::lock_guard lock(mutex_);

@@ -16,6 +16,7 @@
 #include "base/result.hpp"
 #include "consensus/types.hpp"
 #include "node/io.hpp"
+#include "runtime/store_files.hpp"
 #include "runtime/store_mark.hpp"
 
 namespace mainstay::runtime {
@@ -57,8 +58,12 @@ public:
     struct progress {
         std::uint64_t done = 0;
         bool waits = false;
+        std::uint64_t rewrites = 0;  // so often its files were removed or replaced, and it has written them again
+        std::string lost;            // why that has failed the last time; empty = the files are in place
     };
     [[nodiscard]] progress look() const;
+    // The writer thread looks at the files before each write. Call this now and then, for the times without writes.
+    void look_at_files();
     // The disk does not hold what was stored. After this call, the next start treats the store as having lost data.
     void distrust() { distrusted_ = true; }
 
@@ -66,6 +71,9 @@ private:
     store() = default;
     struct database;
     void run();
+    [[nodiscard]] result<void> keep_files(bool is_asked);
+    [[nodiscard]] result<void> go_on_with_copy();
+    [[nodiscard]] result<std::unique_ptr<database>> open_copy(const std::string& path) const;
     [[nodiscard]] result<void> commit(const std::vector<node::store>& batch);
     [[nodiscard]] result<void> read_identity(const std::string& kernel_boot);
     [[nodiscard]] result<void> read_log();
@@ -74,6 +82,7 @@ private:
 
     std::unique_ptr<database> database_;
     stored_identity identity_;
+    store_files files_;
     mark_file mark_;
     // The contents of the mark. Only the writer thread uses them once it has started.
     boot_id marked_boot_;
@@ -87,7 +96,10 @@ private:
     std::deque<node::store> waiting_;
     bool stop_ = false;
     bool busy_ = false;
+    bool looks_at_files_ = false;
     std::uint64_t count_ = 0;
+    std::uint64_t rewrites_ = 0;
+    std::string lost_;
     std::thread thread_;
 };
 

@@ -261,11 +261,13 @@ class PowerLoss(QuorumCase):
 
     def test_a_lost_store_comes_back_as_a_learner_and_votes_again(self):
         folder = self.lab.path("node3", "/var/lib/mainstay")
-        os.truncate(f"{folder}/mainstay.db", 0)
-        self.lab.wait("its status says so", lambda: "or emptied" in str(self.lab.status("node3")["alarms"]))
         for file in os.listdir(folder):
             os.unlink(os.path.join(folder, file))
+        self.lab.wait("its daemon writes it again", lambda: "store_rewritten" in self.kinds("node1"))
         self.lab.power_off("node3")
+        folder = f"{self.lab.disk('node3')}/var/lib/mainstay"
+        for file in os.listdir(folder):
+            os.unlink(os.path.join(folder, file))
         self.lab.wait("node3 is lost", lambda: self.lab.node_state("node3", "node1") in ("lost", "fenced"))
         self.lab.power_on("node3")
         self.all_back()
@@ -326,6 +328,17 @@ class PowerLoss(QuorumCase):
                     shutil.copy(file + ending, f"{folder}/copy{ending}")
             with contextlib.closing(sqlite3.connect(f"{folder}/copy")) as db:
                 return db.execute("SELECT value FROM meta WHERE key = ?", (b"store",)).fetchone()[0]
+
+
+class LateFile(unittest.TestCase):
+    def test_a_node_gets_its_cluster_file_after_its_service_has_started(self):
+        with Cluster(nodes=2) as lab:
+            lab.power_off("node2")
+            os.unlink(f"{lab.disk('node2')}/etc/mainstay/cluster.conf")
+            lab.power_on("node2")
+            lab.wait("node2 misses the file", lambda: "cluster.conf" in str(lab.status("node2")))
+            lab.write("node2", "/etc/mainstay/cluster.conf", lab.text)
+            lab.form()
 
 
 if __name__ == "__main__":

@@ -116,12 +116,16 @@ class Fencing(MachinesCase):
         self.assertNotIn("former version", self.on("node2", INSTALL))
         self.on("node2", "systemctl reload mainstay")
         self.until("node1", "hactl status | grep ^node2", "halted")
-        # No new daemon could go on without the store.
+        # The only voter loses its store, because node2 is halted. The next daemon has to find it.
         self.on("node1", "rm /var/lib/mainstay/*")
+        self.until("node2", "hactl history", "has written it again")
+        self.on("node1", "systemctl reload mainstay")
+        # No new daemon could go on with a store that can't be written again.
+        self.on("node1", "mount -t tmpfs -o ro none /var/lib/mainstay")
         self.until("node1", "hactl status --check", "was removed")
-        self.assertIn("Do NOT reboot yet", self.refused("node1", "hactl status --check"))  # node2 is halted
+        self.assertIn("Do NOT reboot yet", self.refused("node1", "hactl status --check"))
         self.refused("node1", "systemctl reload mainstay")
-        self.assertNotIn("detach node1", self.on("node2", "hactl history"))
+        self.assertEqual(self.on("node2", "hactl history").count("detach node1"), 1)
 
     def test_a_busy_node_is_fenced_after_a_question_and_counts_as_tested_when_it_has_booted(self):
         self.form_as_the_readme_says()

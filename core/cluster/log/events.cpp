@@ -271,6 +271,8 @@ void describe(story& told, const cluster_event& body) {
         return told.say(
             body.event, body.severity,
             "the daemon of node " + told.node(body.node) + " was started again: " + detail_of(body, "said"));
+    if (body.event == "store_rewritten" && body.source.empty())
+        return told.say(body.event, body.severity, "node " + told.node(body.node) + ": " + detail_of(body, "said"));
     if (body.event == "self_reset")
         return told.say(body.event, body.severity,
                         "node " + told.node(body.node) + " began to reset itself at " + detail_of(body, "at") + ": " +

@@ -381,6 +381,21 @@ def damage_store(store, backup, dice):
                 file.write(dice.randbytes(8192 if damage == "garbage" else 0))
 
 
+@deed(1)
+def a_store_is_removed_while_its_node_has_the_only_vote(site, dice):
+    node = anyone(site, dice)
+    others = [name for name in site.names if name != node]
+    shutil.rmtree(f"{site.disk(node)}/var/lib/mainstay", ignore_errors=True)  # the daemon may be writing it again
+    for name in others:
+        command(site, "node", "halt", name)
+    yield Due(packages=site.clients)
+    site.power_off(node)
+    site.power_on(node)
+    yield Due(packages=site.clients, shot=[node])
+    for name in others:
+        command(site, "node", "run", name)
+
+
 @deed(2)
 def a_store_is_damaged_while_its_node_is_off(site, dice):
     def is_told_to_reset():

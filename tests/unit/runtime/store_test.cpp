@@ -381,3 +381,63 @@ TEST_CASE("a directory that is not there and can't be made") {
     REQUIRE_FALSE(made);
     CHECK(made.error().message.find("/proc/nowhere") != std::string::npos);
 }
+
+TEST_CASE("files that are removed or replaced under an open store are written again before the next write") {
+    namespace fs = std::filesystem;
+    temp_dir dir;
+    temp_dir backup;
+    const auto file = dir.path + "/mainstay.db";
+    store_id name;
+    {
+        confirmed done;
+        auto item = open(dir);
+        name = item->identity().store;
+        done.watch(*item);
+        fs::copy(dir.path, backup.path);
+        item->write(log_write(1, 1, 0, {"a", "b"}));
+        REQUIRE(done.wait(1));
+        CHECK(item->look().rewrites == 0);
+        SECTION("the whole directory") { fs::remove_all(dir.path); }
+        SECTION("the database") { fs::remove(file); }
+        SECTION("the journal") { fs::remove(file + "-wal"); }
+        SECTION("the mark") { fs::remove(file + "-mark"); }
+        SECTION("a backup takes their place") {
+            fs::remove_all(dir.path);
+            fs::copy(backup.path, dir.path);
+        }
+        const bool has_backup = fs::exists(file) && fs::exists(file + "-wal") && fs::exists(file + "-mark");
+        item->write(log_write(1, 2, 2, {"c"}));
+        REQUIRE(done.wait(2));
+        item->write(log_write(1, 3, 3, {"d"}));
+        REQUIRE(done.wait(3));
+        CHECK(item->look().rewrites == 1);
+        CHECK(item->look().lost.empty());
+        CHECK(fs::exists(file + ".set-aside") == has_backup);
+        CHECK(fs::status(file).permissions() == (fs::perms::owner_read | fs::perms::owner_write));
+        CHECK_THAT(refusal(dir), Catch::Contains("locked"));
+    }
+    const auto again = open(dir);
+    CHECK(again->identity().store == name);
+    CHECK(again->identity().trouble.empty());
+    CHECK(texts(again->identity().log) == std::vector<std::string>{"a", "b", "c", "d"});
+}
+
+TEST_CASE("a store that can't write its files again goes on, says why, and tries again when it is asked") {
+    namespace fs = std::filesystem;
+    temp_dir dir;
+    confirmed done;
+    auto item = open(dir);
+    done.watch(*item);
+    fs::remove_all(dir.path);
+    std::ofstream(dir.path) << "no directory";
+    item->write(log_write(1, 1, 0, {"a"}));
+    REQUIRE(done.wait(1));
+    CHECK_THAT(item->look().lost, Catch::Contains("Not a directory"));
+    fs::remove(dir.path);
+    item->look_at_files();
+    item->write(log_write(1, 2, 1, {"b"}));
+    REQUIRE(done.wait(2));
+    CHECK(item->look().lost.empty());
+    item.reset();
+    CHECK(texts(open(dir)->identity().log) == std::vector<std::string>{"a", "b"});
+}
