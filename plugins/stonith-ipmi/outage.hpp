@@ -1,5 +1,6 @@
 // Was a BMC out of reach a moment ago? Then the network may have been away, and not the node.
-// Probes run in another process than fences. So a probe that finds no BMC leaves a note in Mainstay's run directory.
+// Probes run in another process than fences, and a process may be ended at any time. So the newest silence of a BMC is
+// kept as a note in Mainstay's run directory. No call takes the note away: it only gets too old.
 #pragma once
 
 #include <chrono>
@@ -15,21 +16,22 @@ public:
     // `place` is the address and port of one BMC.
     explicit outage(const std::string& place);
 
-    // A call has tried to reach the BMC for that long.
-    void note_try(clock::duration took, bool has_failed);
-    // The BMC has answered, so the outage is over and is forgotten. Returns for how long the node may still be cut off.
-    [[nodiscard]] clock::duration end();
+    // A whole call has found no BMC.
+    void note_silence();
+    // The BMC has answered after `took`. Returns for how long the node may still be cut off.
+    [[nodiscard]] clock::duration note_answer(clock::duration took);
 
 private:
     struct silence {
-        clock::time_point ended;
-        clock::duration took{};
-        bool was_whole = false;  // a whole call has found no BMC
+        clock::time_point seen;  // for the last time
+        clock::duration wait{};
+        bool is_over = false;
     };
-    [[nodiscard]] bool take_note() const;
+    [[nodiscard]] std::optional<silence> recent() const;
+    void keep(const silence& item);
 
-    std::string note_;  // empty if there is no run directory
-    std::optional<silence> last_;
+    std::string note_;             // empty if there is no run directory
+    std::optional<silence> last_;  // for the case that the note can't be written
 };
 
 }  // namespace mainstay::ipmi

@@ -111,9 +111,12 @@ private:
         const auto begin = clock::now();
         const auto deadline = begin + device.timeout();
         auto problem = device.obstacle(std::min(deadline, clock::now() + (looks ? status_patience : switch_patience)));
-        outages_.at(found->first).note_try(clock::now() - begin, !problem.empty());
-        if (!problem.empty()) return {looks ? sdk::outcome::unknown : sdk::outcome::failed, problem};
-        if (const auto wait = outages_.at(found->first).end(); wait.count() > 0 && action == "off")
+        auto& network = outages_.at(found->first);
+        if (!problem.empty()) {
+            network.note_silence();
+            return {looks ? sdk::outcome::unknown : sdk::outcome::failed, problem};
+        }
+        if (const auto wait = network.note_answer(clock::now() - begin); wait.count() > 0 && action == "off")
             let_node_be_heard(found->first, std::min(wait, (deadline - clock::now()) / 2));
         device.find_address();
         return looks ? probe(device, deadline) : switch_to(device, action, deadline);

@@ -120,8 +120,7 @@ void fencing::look_at_devices(turn& now) {
     // The guard starts nothing while it resets the node, so every question would fail.
     if (now.out.resets_node()) return;
     ask_again_after_outage(now);
-    // A probe that succeeds would make the device forget an outage that our fence has to know of.
-    if (!ties_.awaits_turn(now.at)) devices_.tick(now.state, now.self.name, fencer_.is_busy(), now.at, now.out);
+    devices_.tick(now.state, now.self.name, fencer_.is_busy(), now.at, now.out);
     auto troubles = device_troubles(now);
     for (const auto& [device, seen] : devices_.all()) {
         if (!seen.works) continue;

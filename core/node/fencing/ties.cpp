@@ -217,11 +217,6 @@ void ties::links_are_back(time_point now) {
     links_back_ = now;
 }
 
-bool ties::awaits_turn(time_point now) const {
-    return std::any_of(ties_.begin(), ties_.end(),
-                       [now](const auto& item) { return item.awaits_turn && now < item.again && item.again != never; });
-}
-
 time_point ties::deadline(const view& now) const {
     auto due = never;
     for (const auto& attempt : ties_)
@@ -264,12 +259,9 @@ std::vector<cluster::fence_request> ties::pursue(turn& now, const device_probes&
         }
         const auto from = std::max(found->since, network_settles_at(now, wanted, links_back_));
         found->again = std::max({found->again, from + wait, half_stands_at(now, wanted)});
-        if (is_new && wanted.kind == consensus::tie_break::proof && wait.count() > 0) {
-            found->awaits_turn = true;
+        if (is_new && wanted.kind == consensus::tie_break::proof && wait.count() > 0)
             let_devices_notice_outage(now, wanted);
-        }
         if (!found->open.empty() || found->fencing || leaves_alone(now, *found) || now.at < found->again) continue;
-        found->awaits_turn = false;
         if (wanted.kind == consensus::tie_break::arbitrator) {
             ask_arbitrators(now, *found);
             if (mutated(mutation::both_tie_breaks)) fence_for_tie(now, *found, fences);

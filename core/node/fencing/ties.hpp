@@ -19,14 +19,12 @@ struct tie_attempt {
     bool fencing = false;
     bool fence_failed = false;  // one of its fences ended without a proof
     std::string said;           // the device's own words about that
-    bool awaits_turn = false;   // the other half may fence first, and our first turn has not come yet
-    MAINSTAY_FIELDS(wanted, since, again, open, fencing, fence_failed, said, awaits_turn)
+    MAINSTAY_FIELDS(wanted, since, again, open, fencing, fence_failed, said)
 };
 
 class ties {
 public:
     [[nodiscard]] const std::vector<tie_attempt>& all() const { return ties_; }
-    [[nodiscard]] bool awaits_turn(time_point now) const;
     // Our own links are back. The silence until now says nothing of the others.
     void links_are_back(time_point now);
     [[nodiscard]] time_point deadline(const view& now) const;

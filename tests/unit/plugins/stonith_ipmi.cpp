@@ -92,6 +92,9 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a fence waits for the node if a probe h
     test::host_process fence(config({{"timeout", "10s"}}), &net, with_run_dir);
     std::string said;
     fence.on_log([&said](const std::string& line) { said += line; });
+    // The `on` after a fence that was given up may be the first call that finds the BMC again.
+    CHECK(fence.call(verb::on, "b").outcome == outcome::on);
+    CHECK(said.find("the fence waits") == std::string::npos);
     CHECK(fence.call(verb::off, "b").outcome == outcome::off);
     CHECK_THAT(said, Contains("the fence waits for b to be heard"));
 }
