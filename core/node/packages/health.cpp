@@ -28,6 +28,13 @@ std::span<const plugin_instance> resources_before(const situation& now, const he
             std::find_if(all.begin(), all.end(), [&held](const auto& item) { return item.name == held.what.name; })};
 }
 
+// Something that it may need can be restarted in place.
+bool may_be_a_client(const situation& now, const held_part& held) {
+    const auto earlier = resources_before(now, held);
+    auto is_unit = [](const auto& item) { return item.plugin == "systemd-unit"; };
+    return now.rests_on_restarts || std::any_of(earlier.begin(), earlier.end(), is_unit);
+}
+
 // A restart gives an address no carrier. So each restart that it may have only gives it more time.
 bool is_broken_for_long(const situation& now, const held_part& held, std::int64_t looks) {
     if (looks < broken_max || address_of(now.config, held.what).empty()) return looks >= broken_max;
@@ -51,6 +58,8 @@ void health::tick(situation& now, time_point at, effects& out) {
     if (look_at_ == never) {
         // An address may have gone while nobody watched.
         bool soon = std::exchange(unwatched_, false);
+        for (const auto& item : now.config.resources)
+            if (soon) seen_[item.name].was_unwatched = true;
         look_at_resources_ = at + (soon ? look_soon_after : period);
         look_at_all_ = at + (soon ? look_soon_after : look_period);
     }
@@ -135,6 +144,7 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
     bool gone_again = gone && (seen.gone || now.maintained);
     seen.gone = gone;
     if (!gone) seen.failed_tries = 0;
+    if (answer.outcome == call_outcome::ok) seen.was_unwatched = false;
     const bool is_own_word = answer.text.find(before_output) == std::string::npos;  // a user may choose an output
     bool on_its_way = is_own_word && !gone && answer.text.ends_with(unit_on_its_way);
     bool is_back = is_own_word && answer.outcome == call_outcome::ok && answer.text.ends_with(unit_was_restarted);
@@ -156,6 +166,7 @@ std::optional<std::string> health::answered(situation& now, const plugin_answer&
         const bool is_address = !address_of(now.config, held->what).empty();
         if (is_address && dead && put_back(now, *held)) return std::nullopt;
         auto what = name + (dead ? " is gone" : " runs and does not work");
+        if (is_address && dead) what += " once more, and was put back too often";
         if (!is_address && restart(now, *held, what + (answer.text.empty() ? "" : ": " + answer.text), busy, out))
             return std::nullopt;
         now.hurried = now.hurried || !dead;
@@ -217,9 +228,7 @@ bool health::tries_address_again(const std::string& name) {
 
 // A client often ends before anybody has noticed that its server is gone.
 bool health::awaits_look_at_needed(const situation& now, const held_part& held) {
-    const auto earlier = resources_before(now, held);
-    auto is_unit = [](const auto& item) { return item.plugin == "systemd-unit"; };
-    if (!now.rests_on_restarts && std::none_of(earlier.begin(), earlier.end(), is_unit)) return false;
+    if (!may_be_a_client(now, held)) return false;
     auto& seen = seen_[held.what.name];
     if (seen.judged_at == never) {
         seen.judged_at = looked_at_ + time_to_look;
@@ -272,7 +281,9 @@ bool health::restart(situation& now, held_part& held, const std::string& why, bo
     const auto earlier = earlier_repair(now, held);
     busy = busy || earlier == repair::likely;
     bool waits = now.needed_repair != repair::none;
-    bool counts = !looked_unsteady_ && !waits && earlier == repair::none;
+    // While nobody watched, its server may have restarted unseen.
+    const bool is_unexplained = seen.was_unwatched && may_be_a_client(now, held);
+    bool counts = !looked_unsteady_ && !waits && earlier == repair::none && !is_unexplained;
     if (counts && now.config.resource_restart && seen.restarts >= *now.config.resource_restart) return false;
     if (auto name = name_of(held.what);
         (busy || waits) && std::exchange(seen_[name].doubt, "resource_in_doubt").empty())
@@ -280,7 +291,7 @@ bool health::restart(situation& now, held_part& held, const std::string& why, bo
                  why + "; its restart waits for " + (busy ? "another step of the package" : "a package that it needs"),
                  name);
     if (waits || now.behind || busy) return look_soon(), true;
-    seen.gone = seen.start_failed = false;
+    seen.gone = seen.start_failed = seen.was_unwatched = false;
     seen.broken = 0;
     seen.judged_at = never;
     if (!counts && looked_at_ >= seen.unsteady_until) now.tell("restart_not_counted", why);

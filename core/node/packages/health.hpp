@@ -74,11 +74,12 @@ private:
         time_point unsteady_since;                      // without a pause
         bool was_excused = false;                       // its newest restart
         bool start_failed = false;                      // in that restart
+        bool was_unwatched = false;                     // no look has seen it work since it was adopted
         void note_restart(time_point at);
         [[nodiscard]] bool is_news(const char* event, const std::string& text, time_point at);
         MAINSTAY_FIELDS(said, said_at, quiet, is_taken, gone, on_its_way, doubt, broken, counted_at, judged_at,
                         restarts, put_back, failed_tries, tries_again, unsteady_until, unsteady_since, was_excused,
-                        start_failed)
+                        start_failed, was_unwatched)
     };
 
     void look_at_addresses(situation& now, effects& out);
