@@ -354,7 +354,26 @@ std::vector<std::string> warnings_of_move(const cluster::state& state, const clu
     return {"warning: the last start of " + move.package + " on " + state.node_name(node) + " has failed"};
 }
 
+// The place of a package may depend on what else runs on a node.
+bool counts_packages(const configuration& config) {
+    const auto& nodes = config.cluster.nodes;
+    return std::any_of(nodes.begin(), nodes.end(), [](const auto& item) { return !item.capacities.empty(); }) ||
+           std::any_of(config.packages.begin(), config.packages.end(), [](const auto& item) {
+               return item.failover_policy == package_config::failover::min_package_node;
+           });
+}
+
 }  // namespace
+
+// The packages that need one of the lost node are halted before anything starts. That makes room on their nodes.
+plan next_nodes::without(node_id lost) {
+    auto first = made_.without(lost);
+    const auto halted = counts_packages(state_.config) ? restarted_in(first) : std::set<std::string>{};
+    if (halted.empty()) return first;
+    auto& then = after_halts_[lost] = state_;
+    for (const auto& name : halted) take_as_halted(then.packages.at(name));
+    return plan(then).without(lost);
+}
 
 node_id next_nodes::of(const std::string& package) {
     const auto* item = made_.find(package);
@@ -364,7 +383,7 @@ node_id next_nodes::of(const std::string& package) {
     if (now_ && config != nullptr && cluster::state::has_spent_failovers(*config, *item->now, *now_)) return {};
     auto owner = item->now->owner;
     auto known = without_.find(owner);
-    if (known == without_.end()) known = without_.emplace(owner, made_.without(owner)).first;
+    if (known == without_.end()) known = without_.emplace(owner, without(owner)).first;
     return known->second.find(package)->where;
 }
 

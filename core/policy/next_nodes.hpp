@@ -22,9 +22,12 @@ public:
     [[nodiscard]] node_id of(const std::string& package);
 
 private:
+    [[nodiscard]] plan without(node_id lost);
+
     const cluster::state& state_;
     const plan& made_;
     std::optional<wall_time> now_;
+    std::map<node_id, cluster::state> after_halts_;  // some of the plans below refer to these
     std::map<node_id, plan> without_;
 };
 

@@ -13,11 +13,7 @@ bool play_halts(cluster::state& state, const plan& made) {
     auto names = restarted_in(made);
     for (const auto& item : made.all())
         if (item.here && item.where != item.here) names.insert(item.name());
-    for (const auto& name : names) {
-        auto& item = state.packages.at(name);
-        item.phase = cluster::package_phase::down;
-        item.phase_by.when.us = std::numeric_limits<std::int64_t>::max();  // after every start: plan::prepared_node()
-    }
+    for (const auto& name : names) take_as_halted(state.packages.at(name));
     return !names.empty();
 }
 
@@ -40,6 +36,11 @@ bool play_starts(cluster::state& state, const plan& made) {
 }
 
 }  // namespace
+
+void take_as_halted(cluster::package_state& item) {
+    item.phase = cluster::package_phase::down;
+    item.phase_by.when.us = std::numeric_limits<std::int64_t>::max();  // after every start: plan::prepared_node()
+}
 
 std::set<std::string> restarted_in(plan made) {
     std::set<std::string> names;

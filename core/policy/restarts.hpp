@@ -9,6 +9,9 @@
 
 namespace mainstay::policy {
 
+// For a copy of the state that a plan is made from.
+void take_as_halted(cluster::package_state& item);
+
 // The packages that keep their node in this plan, but have to halt and start again.
 [[nodiscard]] std::set<std::string> restarted_in(plan made);
 // Those of them that would not have to in the plan `before`.

@@ -155,10 +155,8 @@ void drill::lose_node(const node::node& witness) {
         const policy::plan made(state);
         policy::next_nodes next(state, made, world_.wall());
         places announced;
-        // NEXT counts the packages that run now, although some may be halted before min_package_node counts them.
-        const bool has_a_minimum = state.configuration_text.find("min_package_node") != std::string::npos;
         for (const auto& [name, node] : running(state))
-            if (node == victim && !has_a_minimum) announced[name] = next.of(name) ? state.node_name(next.of(name)) : "";
+            if (node == victim) announced[name] = next.of(name) ? state.node_name(next.of(name)) : "";
         try_promise(victim, running(state));
         for (const auto& [name, node] : announced) expect_on(name, node, "NEXT");
     } else {
