@@ -79,8 +79,15 @@ void try_plugins_here(const context& c, const std::vector<named_text>& files, ru
     configs.reserve(instances.size());
     for (const auto& item : instances) configs.push_back(item.config);
     auto trials = runtime::try_plugins(c.around.plugin_host, configs);
-    if (trials) return runtime::add_problems(checked, files, runtime::judge_trials(instances, *trials));
-    if (!c.to.json) c.to.err("hactl: " + trials.error().message + '\n');
+    if (!trials) {
+        if (!c.to.json) c.to.err("hactl: " + trials.error().message + '\n');
+        return;
+    }
+    auto found = runtime::judge_trials(instances, *trials);
+    for (auto& item : found)
+        if (item.message.ends_with(runtime::while_address_is_taken))
+            item.message += ". That is no fault if the package runs there: without mainstayd this check can't know";
+    runtime::add_problems(checked, files, found);
 }
 
 }  // namespace

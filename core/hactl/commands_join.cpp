@@ -16,6 +16,7 @@
 #include "hactl/setting_up.hpp"
 #include "model/node_changes.hpp"
 #include "runtime/configuration_files.hpp"
+#include "runtime/instance_configs.hpp"
 #include "runtime/node_reports.hpp"
 #include "runtime/own_files.hpp"
 
@@ -156,7 +157,13 @@ exit_code cluster_join(context& c) {
     c.to.err(text_of(*answer, "notes"));
     if (auto in = come_in(c); !in) {
         // The administrator may reboot next, and has to know first that a package's server would start by itself.
-        c.to.err(render_problems(member(check_without_daemon(c, read_files(c, {})), "problems"), c.to));
+        // The addresses are in use, of course: their packages run on the other nodes.
+        auto found = json::array();
+        for (const auto checked = check_without_daemon(c, read_files(c, {}));
+             const auto& item : member(checked, "problems"))
+            if (text_of(item, "message").find(runtime::while_address_is_taken) == std::string::npos)
+                found.push_back(item);
+        c.to.err(render_problems(found, c.to));
         return refuse(c, in.error().message);
     }
     // Only now can the machine be asked: it may lack a script, or start a package's server by itself.

@@ -163,7 +163,7 @@ problems judge_trials(const std::vector<new_instance>& instances, const std::vec
                              where,
                              keyword,
                              trials[i].taken + (runs ? ": package " + package + " runs, and this change would fail it"
-                                                     : ": package " + package + " can't start as long as it is"),
+                                                     : ": package " + package + while_address_is_taken),
                              {},
                              {}});
         }

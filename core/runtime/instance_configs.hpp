@@ -43,6 +43,8 @@ struct new_instance {
 // the device is asked about that node.
 void ask_about(const std::vector<std::string>& absent, std::vector<new_instance>& instances);
 
+inline constexpr const char* while_address_is_taken = " can't start as long as it is";
+
 // A refusal is an error. A fencing device that does not answer is a warning, because it may be switched on later.
 // `heard`: nodes that are certainly on. `running`: packages that would lose an address in exchange for one that another
 // machine has. For other packages a used address is only a warning, because that machine may be about to give it up.

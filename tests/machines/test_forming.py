@@ -42,6 +42,8 @@ class Forming(MachinesCase):
         said = self.refused("node2", f"{self.join_line()} --bmc 10.77.0.12")
         self.assertIn("comes in after a reboot", said)
         self.assertIn("nginx.service starts at boot on node2", said)
+        self.assertNotIn("is in use by", said)  # by the package itself, on node1
+        self.assertIn("no fault if the package runs there", self.on("node2", "hactl cluster check --offline"))
 
     def test_each_mistake_is_named_and_leaves_what_was_there(self):
         self.boot(3)
