@@ -8,6 +8,7 @@
 #include "base/mutation.hpp"
 #include "cluster/log/fold.hpp"
 #include "cluster/plan_id.hpp"
+#include "cluster/refusal_words.hpp"
 
 namespace mainstay::cluster {
 namespace {
@@ -129,7 +130,7 @@ description describe(const state& after, const consensus::entry& item, const app
     }
     if (!outcome.refusal.empty())
         told.say("refused",
-                 told.out.text + (was_so.empty() ? " - refused: " + outcome.refusal : " - no change: " + was_so));
+                 told.out.text + (was_so.empty() ? refused_because + outcome.refusal : no_change_because + was_so));
     constexpr std::array ends{"node_fenced", "node_joined", "certified_down", "tie_broken"};
     std::string ended;
     if (std::find(ends.begin(), ends.end(), told.out.event) != ends.end())

@@ -74,16 +74,20 @@ std::string render_history(const json& history, const console& to) {
 
 std::string render_plugins(const json& plugins, const console& to) {
     table out({"PLUGIN", "KIND", "VERSION", "USED BY", "WHAT IT DOES"});
-    std::string broken;
+    std::string notes;
     for (const auto& plugin : member(plugins, "plugins")) {
         if (auto error = text_of(plugin, "error"); !error.empty()) {
             auto file = text_of(plugin, "file", "-");
             // The reason begins with the file when the loader gave it.
             bool named = error.find(file) != std::string::npos;
-            broken += to.paint("does not load  ", tone::bad);
-            broken += (named ? error : fmt::format("{}: {}", file, error)) + '\n';
+            notes += to.paint("does not load  ", tone::bad);
+            notes += (named ? error : fmt::format("{}: {}", file, error)) + '\n';
             continue;
         }
+        if (plugin.contains("changed"))
+            notes += text_of(plugin, "name") +
+                     ": its file has changed since this node's daemon started, so the former\n"
+                     "code may still run. To use the new one: systemctl reload mainstay\n";
         auto used = joined(member(plugin, "used_by"), " ");
         out.add({{{text_of(plugin, "name", "-")}},
                  {{text_of(plugin, "kind", "-")}},
@@ -92,8 +96,8 @@ std::string render_plugins(const json& plugins, const console& to) {
                  {{text_of(plugin, "summary")}}});
     }
     auto directory = text_of(plugins, "directory");
-    if (out.empty() && broken.empty()) return "There are no plugins in " + directory + ".\n";
-    return (out.empty() ? std::string() : out.text(to)) + (broken.empty() ? "" : '\n' + broken);
+    if (out.empty() && notes.empty()) return "There are no plugins in " + directory + ".\n";
+    return (out.empty() ? std::string() : out.text(to)) + (notes.empty() ? "" : '\n' + notes);
 }
 
 std::string render_plugin(const json& plugin, const console& to) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cluster/configuration.hpp"
+#include "cluster/refusal_words.hpp"
 #include "cluster/service_warnings.hpp"
 #include "cluster/unfit_node.hpp"
 #include "consensus/voters.hpp"
@@ -197,7 +198,7 @@ std::string forecaster::begin(const happening& item) {
     auto outcome = say(wish.body, wish.actor);
     if (outcome.configuration_changed) replace_services(former);
     auto title = out_.entries.back().text;
-    auto refused = std::min(title.find(" - refused: "), title.find(" - no change: "));
+    auto refused = std::min(title.find(cluster::refused_because), title.find(cluster::no_change_because));
     out_.happenings.back() = title.substr(0, refused);
     return outcome.accepted ? std::string() : outcome.refusal;
 }

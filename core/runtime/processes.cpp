@@ -2,6 +2,7 @@
 
 #include <poll.h>
 
+#include <csignal>
 #include <utility>
 
 #include "guard/as_user.hpp"
@@ -38,7 +39,11 @@ void processes::readable() {
             } else if (hosts_.erase(gone->request) > 0) {
                 auto how = gone->signal != 0 ? "by signal " + std::to_string(gone->signal)
                                              : "with exit code " + std::to_string(gone->exit_code);
-                events_.host_ended(gone->request, gone->tail.empty() ? "its process ended " + how : gone->tail);
+                auto why = gone->tail.empty() ? "its process ended " + how : gone->tail;
+                // The last words of a plugin may have nothing to do with its crash.
+                if (!gone->tail.empty() && gone->signal != 0 && gone->signal != SIGKILL)
+                    why += "; then its process ended " + how;
+                events_.host_ended(gone->request, why);
             } else {
                 auto code = gone->signal != 0 ? -gone->signal : gone->exit_code;
                 tell_exit({gone->request, code, gone->timed_out, gone->tail});

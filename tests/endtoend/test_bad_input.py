@@ -142,6 +142,30 @@ __attribute__((visibility("default"))) const mainstay_plugin* mainstay_plugin_en
 __attribute__((constructor)) static void at_load(void) { raise(SIGSEGV); }
 """
 
+    # heartbeat-udp under another name. It prints when it is loaded, and its first ticks block.
+    SLOW = """
+#include <dlfcn.h>
+#include <mainstay/plugin.h>
+#include <unistd.h>
+__attribute__((constructor)) static void at_load(void) { (void)!write(1, "hello\\n", 6); }
+static mainstay_plugin table;
+static mainstay_heartbeat_functions calls, usual;
+static int64_t slow_tick(void* instance, int64_t now) {
+    static int count;
+    if (++count <= 3) usleep(30000);
+    return count < 3 ? now : usual.tick(instance, now);
+}
+__attribute__((visibility("default"))) const mainstay_plugin* mainstay_plugin_entry(void) {
+    const mainstay_plugin* (*entry)(void) = dlsym(dlopen(ORIGINAL, RTLD_NOW), "mainstay_plugin_entry");
+    table = *entry();
+    table.name = (mainstay_string){"slow", 4};
+    calls = usual = *(const mainstay_heartbeat_functions*)table.functions;
+    calls.tick = slow_tick;
+    table.functions = &calls;
+    return &table;
+}
+"""
+
     def make(self):
         """The plugins of the build, one that is no library at all, one of another ABI, one that crashes its loader."""
         lab = super().make()
@@ -156,6 +180,9 @@ __attribute__((constructor)) static void at_load(void) { raise(SIGSEGV); }
                         f"{lab.plugins}/alien.so", "-"], input=self.OTHER_ABI, text=True, check=True)
         subprocess.run(["gcc", "-shared", "-fPIC", "-x", "c", "-o", f"{lab.plugins}/deadly.so", "-"],
                        input=self.DEADLY, text=True, check=True)
+        subprocess.run(["gcc", "-shared", "-fPIC", "-x", "c", f"-I{ROOT}/core/sdk/include",
+                        f'-DORIGINAL="{lab.plugins}/heartbeat-udp.so"', "-o", f"{lab.plugins}/slow.so", "-"],
+                       input=self.SLOW, text=True, check=True)
         return lab
 
     def test_a_plugin_that_does_not_load_or_has_another_abi(self):
@@ -164,6 +191,30 @@ __attribute__((constructor)) static void at_load(void) { raise(SIGSEGV); }
             self.assertIn(word, listed.stdout + listed.stderr)
         for name, reason in (("broken", "broken.so"), ("alien", "ABI"), ("deadly", "crashes")):
             self.refused(self.lab.text + f"stonith_name other\n  stonith_plugin {name}\n", "bad.conf", name, reason)
+        self.a_library_that_prints_does_not_end_the_check()
+        self.a_library_that_was_replaced_is_not_shown_as_in_use()
+        self.the_log_names_a_heartbeat_plugin_that_blocks()
+
+    def a_library_that_prints_does_not_end_the_check(self):
+        self.lab.write("node1", "/etc/mainstay/bad.conf", self.lab.text + "stonith_param comand x\n")
+        run = self.lab.hactl("node1", "cluster", "check", "--offline", "--plugin-dir", self.lab.plugins,
+                             "/etc/mainstay/bad.conf", check=False)
+        self.assertEqual(run.returncode, 1)
+        self.assertIn("comand", run.stdout + run.stderr)
+
+    def a_library_that_was_replaced_is_not_shown_as_in_use(self):
+        self.assertNotIn("former", self.lab.hactl("node1", "plugin", "list").stdout)
+        shutil.copy(f"{self.lab.plugins}/stonith-exec.so", f"{self.lab.plugins}/new")
+        os.rename(f"{self.lab.plugins}/new", f"{self.lab.plugins}/stonith-exec.so")
+        self.assertIn("stonith-exec: its file has changed", self.lab.hactl("node1", "plugin", "list").stdout)
+
+    def the_log_names_a_heartbeat_plugin_that_blocks(self):
+        link = "heartbeat_name third\nheartbeat_plugin slow\nheartbeat_param port 5409\n" + "".join(
+            f"heartbeat_node_param {node} address 10.77.0.{i}\n" for i, node in enumerate(self.lab.names, 1))
+        self.lab.write("node1", "/etc/mainstay/cluster.conf", self.lab.text + link)
+        self.lab.apply("node1")
+        self.lab.wait("the log names the link", lambda: "link third: its plugin blocks for" in self.lab.run(
+            "node1", "sh", "-c", "cat /var/log/mainstay/*.log").stdout)
 
 
 class BadScripts(MainstayCase):

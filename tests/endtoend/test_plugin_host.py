@@ -1,6 +1,7 @@
 """A plugin host that dies in the middle of a call: what the call had started is gone before anything else is done.
 And one whose settings change in the middle of a call: the call comes to its end."""
 import os
+import signal
 import threading
 import unittest
 
@@ -80,11 +81,14 @@ class PluginHost(MainstayCase):
         self.assertEqual(len(hosts), 1)
         with open(f"/proc/{hosts[0]}/cmdline") as f:
             self.assertEqual(f.read(), "")  # a user who reads it could stall the plugin
-        self.lab.kill("node1", "mainstay-plugin-host")
+        with open(f"/proc/{hosts[0]}/fd/2", "w") as f:
+            f.write("last words\n")
+        self.lab.kill("node1", "mainstay-plugin-host", signal.SIGSEGV)
         self.lab.wait("stop was called", lambda: os.path.exists(f"{self.state}/stops"))
         with open(f"{self.state}/stops") as f:
             self.assertEqual(f.readline().split(), ["stop:"])
         self.lab.wait("the start has failed", lambda: "package_failed" in self.kinds("node1", package="slow"))
+        self.assertRegex(self.lab.hactl("node1", "history").stdout, "(?s)last words.*ended by signal 11")
 
 
 class StatusHangs(MainstayCase):

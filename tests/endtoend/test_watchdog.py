@@ -60,7 +60,20 @@ class Watchdog(MainstayCase):
     def test_the_guard_is_killed(self):
         self.lose(signal.SIGKILL)
 
+    def it_is_no_proof_for_a_virtual_machine(self):
+        def warnings():
+            status = self.lab.status("node1")
+            return str(status["alarms"] + status["hints"])
+        self.assertNotIn("watchdog", warnings())
+        with open("/proc/cpuinfo") as file:
+            is_virtual = " hypervisor" in file.read()
+        text = self.lab.text.replace("  stonith_timeout", "stonith_node node2\nstonith_node node3\nstonith_timeout")
+        self.lab.write("node1", "/etc/mainstay/cluster.conf", text)
+        self.lab.apply("node1")
+        self.lab.wait(f"a warning: {is_virtual}", lambda: ("the watchdog stops too" in warnings()) == is_virtual)
+
     def test_an_orderly_end_disarms_it(self):
+        self.it_is_no_proof_for_a_virtual_machine()
         self.lab.kill("node1", "mainstay-guard", signal.SIGTERM)
         self.lab.wait("node1's watchdog is disarmed", lambda: "disarmed" in self.lab.watchdog_said("node1"))
         self.lab.wait_running("web", ["node2", "node3"])

@@ -132,7 +132,9 @@ void resource_list(admin_request& r) {
 
 void plugins_list(admin_request& r) {
     with_plugins(r, [](const admin_request& self, const plugin_list& installed) {
-        self.answer(json::parse(plugins_json(installed, self.state().config, self.backend().plugin_dir())));
+        const auto now = boot_now();
+        const wall_time started{wall_now().us - (now - self.core().look(now).clock.started_at).count()};
+        self.answer(json::parse(plugins_json(installed, self.state().config, self.backend().plugin_dir(), started)));
     });
 }
 

@@ -1,5 +1,7 @@
 #include "runtime/admin/plugins.hpp"
 
+#include <sys/stat.h>
+
 #include <nlohmann/json.hpp>
 
 #include "model/parts.hpp"
@@ -50,11 +52,21 @@ json summary(const plugin::listed_plugin& item, const configuration& config) {
             {"file", item.file.string()},    {"used_by", used_by(config, item.info->name)}};
 }
 
+bool has_changed_since(const std::filesystem::path& file, wall_time when) {
+    struct stat info {};
+    return ::stat(file.c_str(), &info) == 0 && info.st_ctim.tv_sec * 1'000'000 + info.st_ctim.tv_nsec / 1000 > when.us;
+}
+
 }  // namespace
 
-std::string plugins_json(const plugin_list& installed, const configuration& config, const std::string& directory) {
+std::string plugins_json(const plugin_list& installed, const configuration& config, const std::string& directory,
+                         wall_time started) {
     json list = json::array();
-    for (const auto& item : installed) list.push_back(summary(item, config));
+    for (const auto& item : installed) {
+        auto told = summary(item, config);
+        if (item.info && !told["used_by"].empty() && has_changed_since(item.file, started)) told["changed"] = true;
+        list.push_back(std::move(told));
+    }
     return dump({{"directory", directory}, {"plugins", std::move(list)}});
 }
 

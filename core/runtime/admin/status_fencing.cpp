@@ -130,7 +130,7 @@ private:
         return names;
     }
 
-    // A device of that node has told a status after the failure. One that was added since says nothing about it yet.
+    // True if a fencing device of the target has answered a probe since the failure.
     [[nodiscard]] bool seen_since(node_id target, wall_time failure) const {
         const auto& devices = state_.config.cluster.stonith;
         return std::any_of(devices.begin(), devices.end(), [&](const auto& device) {
