@@ -25,7 +25,7 @@ constexpr std::array kinds{
     event_kind{"daemon_failed", severity::warning,
                "the daemon of a node has crashed or was killed, and the guard has started a new one"},
     event_kind{"store_rewritten", severity::warning,
-               "the store of a node was removed or replaced while its daemon ran, and is written again"},
+               "the store of a node was removed or overwritten while its daemon ran, and is written again"},
     event_kind{"self_reset", severity::warning,
                "a node is back after it has reset itself; the event says when and why"},
     event_kind{"no_leader", severity::alarm,

@@ -38,7 +38,7 @@ mainstay_library(runtime
   store_files.cpp
   store_mark.cpp
   store_room.cpp
-  store_sum.cpp
+  store_rows.cpp
   store_wipe.cpp
   stray_parts.cpp
   stray_servers.cpp

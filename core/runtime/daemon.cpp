@@ -167,12 +167,11 @@ public:
         const auto& sets = node_->log().active();
         const bool votes_alone =
             !sets.empty() && sets.back().set.voters.size() == 1 && node_->log().is_voter(node_->self());
-        return "the store in " + options_.state_dir +
-               " was removed, replaced or emptied, and can't be written again (" + lost +
-               "). No new daemon could go on here" +
-               (votes_alone ? ". Do NOT reboot yet: this node has the only vote, and the cluster would end with it. "
-                              "First put the original back, or let another node run"
-                            : ": reboot this machine. If several nodes say this, first put the original back");
+        return "the store in " + options_.state_dir + " was removed or overwritten, and can't be written again (" +
+               lost + "). No new daemon could go on here" +
+               ". Make that directory writable, and free some space; the daemon tries again every 5 s" +
+               (votes_alone ? ". Do NOT reboot yet: this node has the only vote, and the cluster would end with it"
+                            : "");
     }
     [[nodiscard]] std::string key_warning() const override {
         auto unfinished = unfinished_key_change(options_.config_dir);
@@ -361,9 +360,10 @@ private:
 
     void tell_of_rewritten_store(std::uint64_t rewrites) {
         if (std::exchange(rewrites_told_, rewrites) == rewrites) return;
-        const auto said = "its store in " + options_.state_dir +
-                          " was removed or replaced, and the daemon has written it again. To empty a store, stop the "
-                          "service and run hactl node reset";
+        const auto said =
+            "its store in " + options_.state_dir +
+            " was removed or overwritten, and the daemon has written it again. To empty a store, stop the "
+            "service and run hactl node reset";
         log_line("warning", "this node: " + said);
         if (!node_->state().formed()) return;
         feed(node::plugin_event{.event = "store_rewritten", .severity = "warning", .details = {{"said", said}}});

@@ -16,7 +16,7 @@
 #include "node/packages/record.hpp"
 #include "runtime/punctual.hpp"
 #include "runtime/store_room.hpp"
-#include "runtime/store_sum.hpp"
+#include "runtime/store_rows.hpp"
 
 namespace mainstay::runtime {
 
@@ -102,7 +102,7 @@ struct store::database {
     sqlite3* handle = nullptr;
     std::string unreadable;
     std::string wrong;  // with what was to be written
-    store_sum sum;
+    store_rows rows;
     ~database() { sqlite3_close(handle); }
     database() = default;
     database(const database&) = delete;
@@ -154,24 +154,36 @@ struct store::database {
         return damaged(said);
     }
     bool set(std::string_view key, std::string_view value) {
-        if (key != std::string_view(sum_key)) sum.meta(std::string(key), value);
+        if (key != std::string_view(sum_key)) rows.set_meta(std::string(key), value);
         statement write(handle, "INSERT OR REPLACE INTO meta VALUES (?, ?)", &wrong);
         return write.bind(1, key).bind(2, value).done();
     }
     // The last of a transaction.
     bool set_sum(std::uint64_t transactions) {
-        return set("transactions", encode(transactions)) && set(sum_key, encode(std::pair{transactions, sum.value()}));
+        return set("transactions", encode(transactions)) && set(sum_key, encode(std::pair{transactions, rows.sum()}));
+    }
+    // Makes a new database that holds these rows, and needs no journal.
+    result<void> fill(const std::string& path, const store_rows& from, std::uint64_t transactions) {
+        if (auto opened = open(path); !opened) return opened;
+        bool ok = run("BEGIN IMMEDIATE").has_value();
+        for (const auto& [key, row] : from.meta()) ok = ok && set(key, row.value);
+        for (statement add(handle, "INSERT INTO log VALUES (?, ?)", &wrong); const auto& [number, row] : from.log()) {
+            rows.set_entry(number, row.value);
+            ok = ok && add.bind(1, number).bind(2, row.value).done();
+        }
+        if (!ok || !set_sum(transactions)) return fail(wrong.empty() ? sqlite3_errmsg(handle) : wrong);
+        return run("COMMIT; PRAGMA wal_checkpoint(TRUNCATE)");
     }
     // What was read may have been changed by the disk, and still be read.
     result<void> compare_sum(std::uint64_t transactions) {
         statement meta(handle, "SELECT key, value FROM meta");
         while (meta.row())
-            if (auto key = meta.blob(0); key != sum_key) sum.meta(key, meta.blob(1));
+            if (auto key = meta.blob(0); key != sum_key) rows.set_meta(key, meta.blob(1));
         statement log(handle, "SELECT number, entry FROM log");
-        while (log.row()) sum.entry(log.number(0), log.blob(1));
+        while (log.row()) rows.set_entry(log.number(0), log.blob(1));
         if (!meta.ended() || !log.ended()) return fail(sqlite3_errmsg(handle));
         auto known = decode<std::pair<std::uint64_t, std::uint64_t>>(get(sum_key));
-        bool differs = known && known->first == transactions && known->second != sum.value();
+        bool differs = known && known->first == transactions && known->second != rows.sum();
         return differs ? damaged("what it holds is not what was stored") : result<void>();
     }
 };
@@ -333,50 +345,41 @@ void store::look_at_files() {
     wake_.notify_one();
 }
 
-// A file that was emptied may still be copied without an error. So a copy has to hold exactly what was stored.
-result<std::unique_ptr<store::database>> store::open_copy(const std::string& path) const {
-    auto copy = std::make_unique<database>();
-    if (copy->open(path) && copy->check() && copy->compare_sum(transactions_) &&
-        copy->sum.value() == database_->sum.value())
-        return copy;
-    return fail("its contents are lost");
-}
-
 // The former database stays in use unless all of this works.
 result<void> store::go_on_with_copy() {
-    if (auto written = files_.write_copy(database_->handle); !written) return written;
-    if (auto tried = open_copy(files_.path_of_copy()); !tried) {
-        (void)::unlink(files_.path_of_copy().c_str());
-        return tl::make_unexpected(tried.error());
+    const auto name = files_.begin_copy();
+    if (!name) return tl::make_unexpected(name.error());
+    if (auto written = database().fill(*name, database_->rows, transactions_); !written) {
+        for (const char* ending : {"", "-wal"}) (void)::unlink((*name + ending).c_str());
+        return written;
     }
-    (void)database_->run("PRAGMA wal_checkpoint");  // its journal is removed before the copy has its name
     if (auto placed = files_.put_copy_in_place(); !placed) return placed;
-    auto copy = open_copy(files_.path());
-    if (!copy) return tl::make_unexpected(copy.error());
-    auto mark = mark_file::open(files_.path() + "-mark");
+    const auto path = files_.path();
+    auto copy = std::make_unique<database>();
+    auto mark = mark_file::open(path + "-mark");
     if (!mark) return tl::make_unexpected(mark.error());
-    database_ = std::move(*copy);
+    if (auto opened = copy->open(path); !opened) return opened;
+    store_files files(path);
+    if (!copy->compare_sum(transactions_) || copy->rows.sum() != database_->rows.sum())
+        return fail("somebody has changed the new files at once");
+    database_ = std::move(copy);
     mark_ = std::move(*mark);
-    (void)take_room(database_->handle, files_.path());
+    files_ = std::move(files);
+    (void)take_room(database_->handle, path);
     return {};
 }
 
-// Writes removed or replaced files again from the open database. If that fails, the store goes on without its files,
-// and tries again when it is asked to. An error means that it can't go on.
+// Writes lost files again. If that fails, the store goes on without them, and tries again when it is asked to. An error
+// means that it can't go on.
 result<void> store::keep_files(bool is_asked) {
-    const bool were_lost = !look().lost.empty();
-    if (were_lost && !is_asked) return {};
-    // A backup that is copied over the files keeps their inodes, but it brings an older mark.
-    const auto mark = mark_.read();
-    if (!were_lost && mark && mark->transactions == transactions_ && !files_.are_lost()) return {};
-    const auto copied = go_on_with_copy();
-    if (copied) {
-        if (auto first = commit({}); !first) return first;  // it fills the journal and the mark
-        files_ = store_files(files_.path());
-    }
+    const bool are_lost = files_.are_lost();
+    if (are_lost && !is_asked && !look().lost.empty()) return {};
+    const auto copied = are_lost ? go_on_with_copy() : result<void>();
+    if (are_lost && copied)
+        if (auto first = commit({}); !first) return first;  // it fills the mark
     std::lock_guard lock(mutex_);
     lost_ = copied ? "" : copied.error().message;
-    if (copied) ++rewrites_;
+    if (are_lost && copied) ++rewrites_;
     return {};
 }
 
@@ -426,18 +429,18 @@ result<void> store::commit(const std::vector<node::store>& batch) {
         newest = &*item.log;
         statement cut(db.handle, "DELETE FROM log WHERE number > ?", &db.wrong);
         ok = ok && cut.bind(1, newest->keep.value).done();
-        db.sum.drop_entries_after(newest->keep.value);
+        db.rows.drop_entries_after(newest->keep.value);
         statement add(db.handle, "INSERT INTO log VALUES (?, ?)", &db.wrong);
         auto number = newest->keep.value;
         if (newest->snapshot) {
             statement drop(db.handle, "DELETE FROM log WHERE number <= ?", &db.wrong);
-            db.sum.drop_entries_up_to(newest->before.value);
+            db.rows.drop_entries_up_to(newest->before.value);
             ok = ok && drop.bind(1, newest->before.value).done() && db.set("snapshot", encode(*newest->snapshot)) &&
                  db.set("before", encode(newest->before)) && db.set("before_term", encode(newest->before_term));
         }
         for (const auto& entry : newest->append) {
             auto data = encode(entry);
-            db.sum.entry(++number, data);
+            db.rows.set_entry(++number, data);
             ok = ok && add.bind(1, number).bind(2, data).done();
         }
     }
@@ -446,6 +449,7 @@ result<void> store::commit(const std::vector<node::store>& batch) {
     if (!ok) return fail("write failed: " + db.wrong);
     auto done = db.run("COMMIT");
     if (done && !leave_mark()) return fail(std::string("its mark can't be written: ") + std::strerror(errno));
+    files_.note_own_write();
     return done;
 }
 

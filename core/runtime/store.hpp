@@ -58,7 +58,7 @@ public:
     struct progress {
         std::uint64_t done = 0;
         bool waits = false;
-        std::uint64_t rewrites = 0;  // so often its files were removed or replaced, and it has written them again
+        std::uint64_t rewrites = 0;  // so often somebody has destroyed its files, and it has written them again
         std::string lost;            // why that has failed the last time; empty = the files are in place
     };
     [[nodiscard]] progress look() const;
@@ -73,7 +73,6 @@ private:
     void run();
     [[nodiscard]] result<void> keep_files(bool is_asked);
     [[nodiscard]] result<void> go_on_with_copy();
-    [[nodiscard]] result<std::unique_ptr<database>> open_copy(const std::string& path) const;
     [[nodiscard]] result<void> commit(const std::vector<node::store>& batch);
     [[nodiscard]] result<void> read_identity(const std::string& kernel_boot);
     [[nodiscard]] result<void> read_log();

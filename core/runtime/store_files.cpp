@@ -1,88 +1,89 @@
 #include "runtime/store_files.hpp"
 
 #include <fcntl.h>
-#include <sqlite3.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
 #include <utility>
 
-#include "guard/unique_fd.hpp"
-
 namespace mainstay::runtime {
 
 namespace {
 
-constexpr std::array endings{"", "-wal", "-mark"};
-
-// Empty if there is no such file, or nothing in it. The file is not opened, because closing it would end our lock.
-std::string identity_of(const std::string& file) {
-    struct stat info {};
-    if (::stat(file.c_str(), &info) != 0 || info.st_size == 0) return {};
-    return std::to_string(info.st_dev) + ':' + std::to_string(info.st_ino);
-}
+constexpr const char* copy_ending = ".next";
 
 std::string directory_of(const std::string& file) { return file.substr(0, file.rfind('/')); }
 
 auto failure_of(const std::string& file) { return fail(file + ": " + std::strerror(errno)); }
 
+std::int64_t written_ns_of(const struct stat& info) {
+    return info.st_mtim.tv_sec * 1'000'000'000 + info.st_mtim.tv_nsec;
+}
+
+// SQLite is not asked: it would mix our journal into that file.
+bool is_locked_by_another(const std::string& file) {
+    const guard::unique_fd opened(::open(file.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+    struct flock whole {};
+    whole.l_type = F_WRLCK;
+    return opened && ::fcntl(opened.get(), F_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
+}
+
 }  // namespace
 
+// A directory with a wrong owner hides its files. That has a remedy of its own.
+bool store_files::file::has_its_name() const {
+    struct stat named {};
+    struct stat own {};
+    if (::stat(name.c_str(), &named) != 0) return errno == EACCES;
+    return ::fstat(held.get(), &own) == 0 && own.st_dev == named.st_dev && own.st_ino == named.st_ino;
+}
+
 store_files::store_files(std::string path) : path_(std::move(path)) {
-    for (const char* ending : endings) identities_.push_back(identity_of(path_ + ending));
+    for (const char* ending : {"", "-wal", "-mark"})
+        files_.push_back({path_ + ending, guard::unique_fd(::open((path_ + ending).c_str(), O_PATH | O_CLOEXEC))});
+    note_own_write();
 }
 
-bool store_files::are_lost() const {
-    // A directory with a wrong owner hides its files. That has a remedy of its own.
-    if (::access(path_.c_str(), F_OK) != 0 && errno == EACCES) return false;
-    for (std::size_t i = 0; i < identities_.size(); ++i)
-        if (!identities_[i].empty() && identity_of(path_ + endings.at(i)) != identities_[i]) return true;
-    return identities_.front().empty();
+void store_files::note_own_write() {
+    for (auto& item : files_)
+        if (struct stat info{}; ::fstat(item.held.get(), &info) == 0) {
+            item.size = info.st_size;
+            item.written_ns = written_ns_of(info);
+        }
 }
 
-result<void> store_files::write_copy(sqlite3* from) const {
-    const auto there = identity_of(path_);
-    if (!there.empty() && there != identities_.front() && is_store_locked(path_))
-        return fail("another process uses " + path_);
+bool store_files::are_lost() {
+    bool any = false;
+    for (auto& item : files_) {
+        if (struct stat info{}; ::fstat(item.held.get(), &info) == 0)
+            if (info.st_size != item.size || written_ns_of(info) != item.written_ns) item.was_overwritten = true;
+        any = any || item.was_overwritten || !item.has_its_name();
+    }
+    return any;
+}
+
+result<std::string> store_files::begin_copy() const {
+    if (!files_.front().has_its_name() && is_locked_by_another(path_)) return fail("another process uses " + path_);
     (void)::mkdir(directory_of(path_).c_str(), 0700);
-    const auto copy = path_of_copy();
+    auto copy = path_ + copy_ending;
     for (const char* ending : {"", "-wal", "-journal"}) (void)::unlink((copy + ending).c_str());
     if (!guard::unique_fd(::open(copy.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600))) return failure_of(copy);
-    sqlite3* to = nullptr;
-    int code = sqlite3_open(copy.c_str(), &to);
-    if (auto* backup = code == SQLITE_OK ? sqlite3_backup_init(to, "main", from, "main") : nullptr) {
-        code = sqlite3_backup_step(backup, -1);
-        sqlite3_backup_finish(backup);
-    }
-    sqlite3_close(to);
-    if (code == SQLITE_DONE) return {};
-    (void)::unlink(copy.c_str());
-    return fail(sqlite3_errstr(code == SQLITE_OK ? SQLITE_ERROR : code));
+    return copy;
 }
 
+// The database goes first. Without its journal it would pass for an older store, if the power fails in between.
 result<void> store_files::put_copy_in_place() const {
-    for (std::size_t i = 0; i < endings.size(); ++i) {
-        const auto file = path_ + endings.at(i);
-        const auto there = identity_of(file);
-        const bool is_foreign = !there.empty() && there != identities_[i];
-        if (is_foreign && std::rename(file.c_str(), (file + ".set-aside").c_str()) != 0) return failure_of(file);
+    for (const auto& item : files_) {
+        const bool is_ours = item.has_its_name() && !item.was_overwritten;
+        const int code =
+            is_ours ? ::unlink(item.name.c_str()) : std::rename(item.name.c_str(), (item.name + ".set-aside").c_str());
+        if (code != 0 && errno != ENOENT) return failure_of(item.name);
     }
-    // SQLite would replay a former journal into the copy.
-    if (::unlink((path_ + "-wal").c_str()) != 0 && errno != ENOENT) return failure_of(path_ + "-wal");
-    if (std::rename(path_of_copy().c_str(), path_.c_str()) != 0) return failure_of(path_);
+    if (std::rename((path_ + copy_ending).c_str(), path_.c_str()) != 0) return failure_of(path_);
     return sync_directory(directory_of(path_));
-}
-
-bool is_store_locked(const std::string& path) {
-    sqlite3* handle = nullptr;
-    int code = sqlite3_open_v2(path.c_str(), &handle, SQLITE_OPEN_READWRITE, nullptr);
-    if (code == SQLITE_OK) code = sqlite3_exec(handle, "BEGIN EXCLUSIVE; ROLLBACK", nullptr, nullptr, nullptr);
-    sqlite3_close(handle);
-    return code == SQLITE_BUSY || code == SQLITE_LOCKED;
 }
 
 result<void> sync_directory(const std::string& directory) {

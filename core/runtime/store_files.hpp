@@ -1,38 +1,45 @@
-// The files of an open store. Somebody may remove or replace them while the daemon runs. The daemon would go on writing
-// to files without a name, and the next daemon would find nothing.
+// The files of an open store. Somebody may remove, replace or overwrite them while the daemon runs. The daemon would go
+// on writing without an error, and the next daemon would find nothing, or garbage.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
 #include "base/result.hpp"
-
-struct sqlite3;
+#include "guard/unique_fd.hpp"
 
 namespace mainstay::runtime {
 
 class store_files {
 public:
     store_files() = default;
-    // Remembers the files that have these names now. `path` is the database.
+    // Holds on to the files that have these names now. `path` is the database.
     explicit store_files(std::string path);
 
     [[nodiscard]] const std::string& path() const { return path_; }
-    [[nodiscard]] std::string path_of_copy() const { return path_ + ".next"; }
+    // Call it after each write. Any later change is somebody else's.
+    void note_own_write();
     // A new daemon would not find what is written now.
-    [[nodiscard]] bool are_lost() const;
-    // Writes the open database to path_of_copy(), and syncs it.
-    [[nodiscard]] result<void> write_copy(sqlite3* from) const;
-    // Gives the copy the name of the database. Somebody else's files are kept as NAME.set-aside.
+    [[nodiscard]] bool are_lost();
+    // Makes an empty file for a new database, and returns its name.
+    [[nodiscard]] result<std::string> begin_copy() const;
+    // Gives that file the name of the database. What somebody else has put there is kept as NAME.set-aside.
     [[nodiscard]] result<void> put_copy_in_place() const;
 
 private:
-    std::string path_;
-    std::vector<std::string> identities_;
-};
+    struct file {
+        std::string name;
+        guard::unique_fd held;  // O_PATH, because closing any other descriptor would end the database's lock
+        std::int64_t size = 0;
+        std::int64_t written_ns = 0;
+        bool was_overwritten = false;
+        [[nodiscard]] bool has_its_name() const;
+    };
 
-// A daemon keeps its database locked as long as it lives. A damaged database counts as not locked.
-[[nodiscard]] bool is_store_locked(const std::string& path);
+    std::string path_;
+    std::vector<file> files_;
+};
 
 // The name of a new file has to survive a power cut as well.
 [[nodiscard]] result<void> sync_directory(const std::string& directory);

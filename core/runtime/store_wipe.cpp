@@ -1,6 +1,7 @@
 #include "runtime/store_wipe.hpp"
 
 #include <fcntl.h>
+#include <sqlite3.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -28,6 +29,16 @@ result<guard::unique_fd> lock_out_guard(const std::string& run_dir) {
     return lock;
 }
 
+// A daemon keeps its database locked as long as it lives. What is damaged can't be asked, and may be removed all the
+// same: that is what a reset is for.
+bool is_locked(const std::string& path) {
+    sqlite3* handle = nullptr;
+    int code = sqlite3_open_v2(path.c_str(), &handle, SQLITE_OPEN_READWRITE, nullptr);
+    if (code == SQLITE_OK) code = sqlite3_exec(handle, "BEGIN EXCLUSIVE; ROLLBACK", nullptr, nullptr, nullptr);
+    sqlite3_close(handle);
+    return code == SQLITE_BUSY || code == SQLITE_LOCKED;
+}
+
 }  // namespace
 
 result<void> wipe_store(const std::string& state_dir, const std::string& run_dir) {
@@ -38,7 +49,7 @@ result<void> wipe_store(const std::string& state_dir, const std::string& run_dir
                                     : path + ": " + std::strerror(errno));
     auto lock = lock_out_guard(run_dir);
     if (!lock) return tl::make_unexpected(lock.error());
-    if (is_store_locked(path)) return fail(in_use);
+    if (is_locked(path)) return fail(in_use);
     // The database first: without it SQLite passes over a log of changes that is left, so that a power cut in between
     // leaves the store whole or empty. The other way round would bring an older state, with forgotten votes, back.
     for (const char* ending : {"", "-wal", "-shm", "-mark", "-files", "-files.next"}) {

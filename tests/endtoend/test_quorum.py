@@ -261,8 +261,7 @@ class PowerLoss(QuorumCase):
 
     def test_a_lost_store_comes_back_as_a_learner_and_votes_again(self):
         folder = self.lab.path("node3", "/var/lib/mainstay")
-        for file in os.listdir(folder):
-            os.unlink(os.path.join(folder, file))
+        os.unlink(f"{folder}/mainstay.db")
         self.lab.wait("its daemon writes it again", lambda: "store_rewritten" in self.kinds("node1"))
         self.lab.power_off("node3")
         folder = f"{self.lab.disk('node3')}/var/lib/mainstay"

@@ -43,7 +43,7 @@ class Forming(MachinesCase):
         self.assertIn("comes in after a reboot", said)
         self.assertIn("nginx.service starts at boot on node2", said)
         self.assertNotIn("is in use by", said)  # by the package itself, on node1
-        self.assertIn("no fault if the package runs there", self.on("node2", "hactl cluster check --offline"))
+        self.assertIn("no fault if the package runs there", self.refused("node2", "hactl cluster check --offline"))
 
     def test_each_mistake_is_named_and_leaves_what_was_there(self):
         self.boot(3)

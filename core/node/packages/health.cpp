@@ -300,7 +300,9 @@ bool health::restart(situation& now, held_part& held, const std::string& why, bo
     if (counts) {
         now.tell("resource_restarted", why + "; restart " + std::to_string(++seen.restarts), held.what.name);
     } else {
-        now.log_frame(why + "; it is started again, which does not count: what the package needs has restarted", out);
+        now.log_frame(why + "; it is started again, which does not count: what the package needs " +
+                          (is_unexplained ? "may have restarted while nobody watched" : "has restarted"),
+                      out);
     }
     held.restarting = true;
     return true;

@@ -7,6 +7,8 @@
 #include <filesystem>
 #include <fstream>
 #include <mutex>
+#include <optional>
+#include <sstream>
 
 #include "base/limits.hpp"
 #include "node/packages/record.hpp"
@@ -76,6 +78,12 @@ std::vector<std::string> texts(const consensus::durable_state& log) {
     std::vector<std::string> list;
     for (const auto& entry : log.log) list.push_back(std::get<consensus::payload>(entry.body).data);
     return list;
+}
+
+std::string contents_of(const std::string& file) {
+    std::ostringstream all;
+    all << std::ifstream(file).rdbuf();
+    return all.str();
 }
 
 void sql(const temp_dir& dir, const std::string& text) {
@@ -382,7 +390,7 @@ TEST_CASE("a directory that is not there and can't be made") {
     CHECK(made.error().message.find("/proc/nowhere") != std::string::npos);
 }
 
-TEST_CASE("files that are removed or replaced under an open store are written again before the next write") {
+TEST_CASE("files that are removed or overwritten under an open store are written again before the next write") {
     namespace fs = std::filesystem;
     temp_dir dir;
     temp_dir backup;
@@ -397,22 +405,40 @@ TEST_CASE("files that are removed or replaced under an open store are written ag
         item->write(log_write(1, 1, 0, {"a", "b"}));
         REQUIRE(done.wait(1));
         CHECK(item->look().rewrites == 0);
+        const auto saved = contents_of(backup.path + "/mainstay.db");
+        std::optional<std::string> put_there;
         SECTION("the whole directory") { fs::remove_all(dir.path); }
         SECTION("the database") { fs::remove(file); }
         SECTION("the journal") { fs::remove(file + "-wal"); }
         SECTION("the mark") { fs::remove(file + "-mark"); }
+        SECTION("the database is emptied") {
+            fs::resize_file(file, 0);
+            put_there = "";
+        }
         SECTION("a backup takes their place") {
             fs::remove_all(dir.path);
             fs::copy(backup.path, dir.path);
+            put_there = saved;
         }
-        const bool has_backup = fs::exists(file) && fs::exists(file + "-wal") && fs::exists(file + "-mark");
+        SECTION("a backup takes the place of the database alone") {
+            fs::rename(backup.path + "/mainstay.db", file);
+            put_there = saved;
+        }
+        SECTION("a backup is copied over the database") {
+            const auto then = fs::last_write_time(file) - std::chrono::hours(1);
+            std::ofstream(file) << saved;
+            fs::last_write_time(file, then);  // as by cp -a
+            put_there = saved;
+        }
         item->write(log_write(1, 2, 2, {"c"}));
         REQUIRE(done.wait(2));
         item->write(log_write(1, 3, 3, {"d"}));
         REQUIRE(done.wait(3));
         CHECK(item->look().rewrites == 1);
         CHECK(item->look().lost.empty());
-        CHECK(fs::exists(file + ".set-aside") == has_backup);
+        const bool is_kept =
+            put_there ? contents_of(file + ".set-aside") == *put_there : !fs::exists(file + ".set-aside");
+        CHECK(is_kept);
         CHECK(fs::status(file).permissions() == (fs::perms::owner_read | fs::perms::owner_write));
         CHECK_THAT(refusal(dir), Catch::Contains("locked"));
     }
@@ -440,4 +466,24 @@ TEST_CASE("a store that can't write its files again goes on, says why, and tries
     CHECK(item->look().lost.empty());
     item.reset();
     CHECK(texts(open(dir)->identity().log) == std::vector<std::string>{"a", "b"});
+}
+
+TEST_CASE("a store whose files are put back needs no copy") {
+    namespace fs = std::filesystem;
+    temp_dir dir;
+    temp_dir away;
+    confirmed done;
+    auto item = open(dir);
+    done.watch(*item);
+    fs::rename(dir.path, away.path + "/moved");
+    std::ofstream(dir.path) << "no directory";
+    item->write(log_write(1, 1, 0, {"a"}));
+    REQUIRE(done.wait(1));
+    CHECK_FALSE(item->look().lost.empty());
+    fs::remove(dir.path);
+    fs::rename(away.path + "/moved", dir.path);
+    item->write(log_write(1, 2, 1, {"b"}));
+    REQUIRE(done.wait(2));
+    CHECK(item->look().lost.empty());
+    CHECK(item->look().rewrites == 0);
 }
