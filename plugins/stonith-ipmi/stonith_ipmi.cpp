@@ -112,22 +112,29 @@ private:
         const auto deadline = begin + device.timeout();
         auto problem = device.obstacle(std::min(deadline, clock::now() + (looks ? status_patience : switch_patience)));
         auto& network = outages_.at(found->first);
+        if (problem.empty())
+            if (const auto wait = network.note_answer(clock::now() - begin); wait.count() > 0 && action == "off")
+                problem = let_node_be_heard(found->first, std::min(wait, (deadline - clock::now()) / 2));
         if (!problem.empty()) {
             network.note_silence();
             return {looks ? sdk::outcome::unknown : sdk::outcome::failed, problem};
         }
-        if (const auto wait = network.note_answer(clock::now() - begin); wait.count() > 0 && action == "off")
-            let_node_be_heard(found->first, std::min(wait, (deadline - clock::now()) / 2));
         device.find_address();
         return looks ? probe(device, deadline) : switch_to(device, action, deadline);
     }
 
     // The network may have been away, and not the node. Mainstay ends this call if it hears the node meanwhile.
-    void let_node_be_heard(const std::string& node, clock::duration time) {
+    // Returns a problem if the network goes away again: then the node has not had its time.
+    std::string let_node_be_heard(const std::string& node, clock::duration time) {
         host_.log(
             sdk::severity::info,
             "the BMC of " + node + " was out of reach a moment ago, so the fence waits for " + node + " to be heard");
-        std::this_thread::sleep_for(time);
+        for (const auto end = clock::now() + time; clock::now() < end;) {
+            std::this_thread::sleep_until(std::min(end, clock::now() + 500ms));
+            if (auto problem = bmcs_.at(node).obstacle(clock::now() + status_patience); !problem.empty())
+                return problem;
+        }
+        return {};
     }
 
     sdk::answer probe(bmc& device, clock::time_point deadline) {

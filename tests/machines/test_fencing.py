@@ -44,6 +44,22 @@ class Fencing(MachinesCase):
         self.on("node1", "tc qdisc del dev eth0 root")
         self.until("node2", "hactl status", "2/2 nodes")
         self.on("node1", "test -e /run/same-boot")
+        self.the_network_is_back_within_a_long_timeout()
+
+    def the_network_is_back_within_a_long_timeout(self):
+        self.until("node1", "hactl status", "any one of 2 nodes")
+        edit = "sed -i -e /^member_timeout/d -e '/^cluster_name/a member_timeout 8s'"
+        self.on("node1", f'EDITOR="{edit}" hactl edit --yes')
+        self.on("node2", "touch /run/same-boot; tc qdisc add dev eth0 root pfifo limit 0")
+        self.on("node1", "rm -f /run/mainstay/bmc-outage*; : >/var/log/mainstay/mainstayd.log; "
+                         "tc qdisc add dev eth0 root pfifo limit 0")
+        self.until("node1", "ls /run/mainstay", "bmc-outage")
+        self.on("node1", "tc qdisc del dev eth0 root")
+        self.assertNotIn("fences node2", self.on("node1", "cat /var/log/mainstay/mainstayd.log"))
+        self.until("node1", "grep BMC /var/log/mainstay/mainstayd.log", "the fence waits for node2 to be heard")
+        self.on("node2", "tc qdisc del dev eth0 root")
+        self.until("node1", "hactl status", "2/2 nodes")
+        self.on("node2", "test -e /run/same-boot")
 
     def test_a_fence_test_with_swapped_bmcs(self):
         self.form_as_the_readme_says()

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <utility>
 
 #include "base/mutation.hpp"
 #include "cluster/staying.hpp"
@@ -121,14 +122,13 @@ void tell_of_tie(turn& now, const consensus::tie_wanted& wanted) {
                                "), the others are silent: " + others);
 }
 
-// The network may come back just before our turn, and the other half's port a moment later. A device that was missed
+// The network may come back just before our fence, and the target's port a moment later. A device that was missed
 // meanwhile can allow for that (stonith-ipmi does). So it is asked now; its answer is of no use here.
-void let_devices_notice_outage(turn& now, const consensus::tie_wanted& wanted) {
-    for (auto target : wanted.silent)
-        for (const auto& device : now.state.config.cluster.stonith)
-            if (const auto name = now.state.node_name(target);
-                device.covers(name) && device.probe_interval.count() > 0 && is_missed(now, target))
-                (void)now.out.call(asker::tie, device.name, "status", {{"node", name}}, device.timeout);
+void let_devices_notice_outage(turn& now, node_id target) {
+    const auto name = now.state.node_name(target);
+    for (const auto& device : now.state.config.cluster.stonith)
+        if (device.covers(name) && device.probe_interval.count() > 0)
+            (void)now.out.call(asker::tie, device.name, "status", {{"node", name}}, device.timeout);
 }
 
 void ask_arbitrators(turn& now, tie_attempt& attempt) {
@@ -217,6 +217,20 @@ void ties::links_are_back(time_point now) {
     links_back_ = now;
 }
 
+// With a long member_timeout the network may be back before the tie begins. With a short one the fence would only have
+// to break this question off.
+void ties::look_ahead(turn& now) {
+    constexpr duration long_timeout{3'000'000};
+    const auto limit = now.times.member_timeout;
+    if (limit < long_timeout || !now.settled() || now.self.leaves || now.raft.active().empty()) return;
+    const auto& set = now.raft.active().back().set;
+    if (set.kind != consensus::tie_break::proof || set.voters.size() != 2 || !set.contains(now.self.id)) return;
+    const auto other = set.voters[set.voters.front().node == now.self.id ? 1 : 0].node;
+    const auto* known = now.heard.find(other);
+    if (known == nullptr || !now.heard.silent(other, {}, now.at, limit / 4) || now.is_silent(other)) return;
+    if (std::exchange(silence_asked_about_, known->heard) != known->heard) let_devices_notice_outage(now, other);
+}
+
 time_point ties::deadline(const view& now) const {
     auto due = never;
     for (const auto& attempt : ties_)
@@ -238,6 +252,7 @@ duration tie_delay(const view& now, const device_probes& devices, consensus::tie
 
 std::vector<cluster::fence_request> ties::pursue(turn& now, const device_probes& devices, const conditions& seen) {
     std::vector<cluster::fence_request> fences;
+    look_ahead(now);
     if (now.raft.leads() || now.raft.leader()) ties_.clear();
     // A node breaks no tie before it is settled (R5), or before it may declare others lost.
     if (!now.settled() && !mutated(mutation::unsettled_half)) return fences;
@@ -260,7 +275,8 @@ std::vector<cluster::fence_request> ties::pursue(turn& now, const device_probes&
         const auto from = std::max(found->since, network_settles_at(now, wanted, links_back_));
         found->again = std::max({found->again, from + wait, half_stands_at(now, wanted)});
         if (is_new && wanted.kind == consensus::tie_break::proof && wait.count() > 0)
-            let_devices_notice_outage(now, wanted);
+            for (auto target : wanted.silent)
+                if (is_missed(now, target)) let_devices_notice_outage(now, target);
         if (!found->open.empty() || found->fencing || leaves_alone(now, *found) || now.at < found->again) continue;
         if (wanted.kind == consensus::tie_break::arbitrator) {
             ask_arbitrators(now, *found);

@@ -36,13 +36,15 @@ public:
     // The fence that was begun to break a tie is still wanted.
     [[nodiscard]] bool still_wants(const view& now, node_id target) const;
 
-    MAINSTAY_FIELDS(ties_, links_back_)
+    MAINSTAY_FIELDS(ties_, links_back_, silence_asked_about_)
 
 private:
+    void look_ahead(turn& now);
     void tell_failed_tie(turn& now, const fence_news& news);
 
     std::vector<tie_attempt> ties_;
     time_point links_back_ = time_point::min();
+    time_point silence_asked_about_ = time_point::min();  // its beginning
 };
 
 // How long the half without the preferred node waits before it breaks a tie.

@@ -79,9 +79,10 @@ bool is_spared(const view& now, node_id other, const hearing& heard) {
     return heard.by_majority && !is_deaf(now, other, over);
 }
 
-// Since when a majority of the voters has heard each other without a gap. After an outage of the network some nodes are
-// heard a moment before the others, so silence before this time says nothing about any node.
-time_point together_since(const view& now) {
+namespace {
+
+// The end of the last gap in which this node has heard no majority of the voters.
+time_point majority_since(const view& now, time_point peer::*gap_ended) {
     const auto& voters = now.raft.active().back().set.voters;
     std::vector<time_point> since;
     for (const auto& item : voters) {
@@ -89,7 +90,7 @@ time_point together_since(const view& now) {
         if (item.node == now.self.id) {
             since.push_back(now.clock.started_at);
         } else if (known != nullptr && !now.is_silent(item.node)) {
-            since.push_back(known->steady);
+            since.push_back(known->*gap_ended);
         }
     }
     auto majority = voters.size() / 2 + 1;
@@ -98,13 +99,19 @@ time_point together_since(const view& now) {
     return since[majority - 1];
 }
 
+}  // namespace
+
+// Since when a majority of the voters has heard each other without a gap. After an outage of the network some nodes are
+// heard a moment before the others, so silence before this time says nothing about any node.
+time_point together_since(const view& now) { return majority_since(now, &peer::steady); }
+
 time_point port_is_awaited_until(const view& now, node_id other) {
     const auto* late = now.heard.find(other);
-    const auto together = together_since(now);
+    const auto together = majority_since(now, &peer::resumed);
     if (late == nullptr || late->heard == time_point::min() || late->heard >= together) return time_point::min();
     // A voter that has only booted or restarted shows no outage of the network.
     const bool was_outage = std::any_of(now.heard.all().begin(), now.heard.all().end(), [together](const auto& item) {
-        return item.second.steady == together && item.second.since < together;
+        return item.second.resumed == together && item.second.since < together;
     });
     // A majority that loses each other again and again must not put the fence off for ever.
     const auto& logged = now.state.nodes.at(other);

@@ -16,6 +16,9 @@ bool peers::heard(node_id from, boot_id boot, const std::string& link, time_poin
     }
     known.boot = boot;
     if (known.heard == time_point::min() || now - known.heard > gap) known.steady = now;
+    // A switch may restart in less than a long member_timeout. A busy machine may miss a few beats of a short one.
+    constexpr duration outage_min{2'000'000};
+    if (known.steady == now || now - known.heard > std::max(gap * 3 / 8, outage_min)) known.resumed = now;
     known.heard = now;
     known.links[link] = now;
     if (link != relay_link) known.heard_direct = now;

@@ -20,6 +20,7 @@ struct peer {
     time_point since = time_point::min();          // our clock, its first datagram of that life
     time_point heard = time_point::min();          // our clock, any datagram of that life
     time_point steady = time_point::min();         // our clock, heard without a gap since then
+    time_point resumed = time_point::min();        // like `steady`, but a gap of some beats counts too
     time_point parted = time_point::min();         // since when its history is another one
     time_point outdated = time_point::min();       // our clock, the last datagram of an older life
     time_point heard_direct = time_point::min();   // like `heard`, but not through another node
@@ -33,8 +34,8 @@ struct peer {
     [[nodiscard]] bool has_told(time_point now, duration limit) const {
         return last_received != time_point::min() && now - last_received <= limit;
     }
-    MAINSTAY_FIELDS(boot, store, kernel, feature_level, watchdog, since, heard, steady, parted, outdated, heard_direct,
-                    links, echo, echo_received, last, last_received, clock)
+    MAINSTAY_FIELDS(boot, store, kernel, feature_level, watchdog, since, heard, steady, resumed, parted, outdated,
+                    heard_direct, links, echo, echo_received, last, last_received, clock)
 };
 
 struct foreign_node {

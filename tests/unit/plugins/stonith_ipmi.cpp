@@ -99,6 +99,19 @@ TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a fence waits for the node if a probe h
     CHECK_THAT(said, Contains("the fence waits for b to be heard"));
 }
 
+TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a second outage ends the wait of a fence, and no command is left on its way") {
+    test::host_process host(config({{"timeout", "20s"}}), &net);
+    net.shell("tc qdisc add dev lo root pfifo limit 0");
+    CHECK(host.call(verb::status, "b").outcome == outcome::unknown);
+    net.shell("tc qdisc del dev lo root");
+    host.on_log([this](const std::string& line) {
+        if (line.find("the fence waits") != std::string::npos) net.shell("tc qdisc add dev lo root pfifo limit 0");
+    });
+    const auto answer = host.call(verb::off, "b");
+    CHECK(answer.outcome == outcome::failed);
+    CHECK_THAT(answer.text, Contains("Check its address"));  // the words of the knock, and not of ipmitool
+}
+
 TEST_CASE_METHOD(bmc_lab, "stonith-ipmi: a fence does not need the name server, if the name was known before") {
     test::write_file(dir / "hosts", "127.0.0.1 bmc.lab\n");
     // With the first line the lookup fails, with the second the name is unknown.
