@@ -2,6 +2,7 @@
 #include "policy/explain.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "cluster/service_warnings.hpp"
 #include "cluster/unfit_node.hpp"
@@ -102,6 +103,26 @@ std::string refusal_of(const plan& made, const std::string& package, node_id nod
     if (item == nullptr) return {};
     for (const auto& one : made.refused(*item))
         if (one.node == node) return made.text_of(one);
+    return {};
+}
+
+// A package that must run beside this one, directly or through others, may not run on that node.
+std::string against_its_needs(const cluster::state& state, const package_config& config, node_id node) {
+    std::set<std::string> seen{config.name};
+    for (std::vector<const package_config*> open{&config}; !open.empty();) {
+        const auto* client = open.back();
+        open.pop_back();
+        for (const auto& item : client->dependencies) {
+            const auto* needed = state.find_package(item.package);
+            if (!item.up || item.location != dependency_config::place::same_node || needed == nullptr ||
+                needed->everywhere() || !seen.insert(item.package).second)
+                continue;
+            if (const auto& now = state.packages.at(item.package); now.active() && now.owner == node) continue;
+            if (const auto found = judge(state, item.package, node); !found.eligible)
+                return "needs " + item.package + " on the same node, which can't run there: " + found.reason;
+            open.push_back(needed);
+        }
+    }
     return {};
 }
 
@@ -258,6 +279,7 @@ explanation explain(const cluster::state& state, const std::string& package, std
         bool untried = found.eligible && others.empty() && node != next && node != now.owner && !now.maintained;
         if (auto wrong = untried ? state.against_start(package, node) : std::string(); !wrong.empty())
             found.reason += "; not as things are: " + wrong;
+        if (untried) others = against_its_needs(state, *config, node);
         if (found.eligible && !others.empty()) found = {false, others, obstacle::others};
         if (found.eligible && now.phase == package_phase::halt_failed)
             found = {false, "something of it may be left on " + state.node_name(now.owner), obstacle::none};

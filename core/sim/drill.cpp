@@ -24,12 +24,14 @@ std::uint64_t power_losses(const world& where) {
 
 std::string or_nowhere(const std::string& node) { return node.empty() ? "nowhere" : "on " + node; }
 
-// min_package_node counts the packages that have started already. A forecast can't know which halt ends first.
+// min_package_node counts the packages that run. A forecast can't know which halt ends first, or whether one outlasts
+// a successor_halt_timeout.
 bool depends_on_order_of_halts(const policy::forecast& seen) {
     auto is_halt = [](const auto& entry) { return entry.text.starts_with("halt "); };
     auto is_by_count = [](const auto& entry) { return entry.text.find("(min_package_node)") != std::string::npos; };
+    const bool may_not_wait = seen.after.configuration_text.find("successor_halt_timeout") != std::string::npos;
     return std::count_if(seen.entries.begin(), seen.entries.end(), is_halt) > 1 &&
-           std::count_if(seen.entries.begin(), seen.entries.end(), is_by_count) > 1;
+           std::count_if(seen.entries.begin(), seen.entries.end(), is_by_count) > (may_not_wait ? 0 : 1);
 }
 
 }  // namespace
