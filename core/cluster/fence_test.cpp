@@ -380,7 +380,7 @@ std::vector<cluster_event> alarms_after_reset(const state& now, node_id self, wa
 
 cluster_event active_twice(const state& now, node_id self, const std::string& package) {
     auto text = fmt::format(
-        "it still ran on {} when {} had taken it over: compare what both have written. Then hactl "
+        "it still ran on {} when {} was told to start it: if both have written data, compare it. Then hactl "
         "package enable {} ends this alarm",
         now.node_name(self), now.node_name(now.packages.at(package).owner), package_of(package));
     return {self, package, "active_twice", "alarm", {{"said", std::move(text)}}};

@@ -3,9 +3,11 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <set>
 
 #include "hactl/fields.hpp"
 #include "hactl/render.hpp"
+#include "runtime/admin/hint_words.hpp"
 
 namespace mainstay::hactl {
 
@@ -17,12 +19,18 @@ namespace {
 std::vector<std::string> silent_links(const json& status) {
     std::vector<std::string> found;
     const auto& alarms = member(status, "alarms");
+    // A link that has failed on this node is down for all peers, although their datagrams may still come.
+    std::set<std::string> failed_here;
+    for (const auto& node : member(status, "nodes"))
+        for (const auto& link : member(node, "links"))
+            if (!text_of(link, "text").empty()) failed_here.insert(text_of(link, "name"));
     for (const auto& node : member(status, "nodes"))
         for (const auto& link : member(node, "links")) {
             auto name = "heartbeat link " + text_of(link, "name");
             auto tells = [&name](const json& alarm) { return text_of(alarm, "text").starts_with(name + ' '); };
             bool is_peer = text_of(node, "state") == "running" && text_of(node, "name") != text_of(status, "node");
-            if (is_peer && !is_set(link, "up") && std::none_of(alarms.begin(), alarms.end(), tells))
+            if (is_peer && !is_set(link, "up") && !failed_here.contains(text_of(link, "name")) &&
+                std::none_of(alarms.begin(), alarms.end(), tells))
                 found.push_back("nothing comes from " + text_of(node, "name") + " over " + name);
             // Only the node itself knows such a cause.
             if (auto cause = text_of(link, "text"); !cause.empty()) found.push_back(name.append(": ").append(cause));
@@ -62,6 +70,18 @@ std::string lack_of_protection(const json& status) {
             return fmt::format("no failover if node {} dies: {}", text_of(fault, "name"), text_of(fault, "why"));
     }
     return {};
+}
+
+// Without a quorum any hint may know the cause. With one, most hints only repeat the other lines.
+std::vector<std::string> causes_in(const json& status) {
+    const bool has_quorum = is_set(member(status, "quorum"), "have");
+    std::vector<std::string> found;
+    for (const auto& hint : member(status, "hints"))
+        if (hint.is_string() && (!has_quorum || hint.get<std::string>().starts_with(runtime::wrong_key_hint)))
+            found.push_back(hint.get<std::string>());
+    if (auto troubles = joined(member(status, "machine_troubles"), "; "); has_quorum && !troubles.empty())
+        found.push_back(std::move(troubles));
+    return found;
 }
 
 }  // namespace
@@ -117,9 +137,7 @@ health health_of(const json& status) {
     }
     if (auto devices = joined(member(member(status, "fencing"), "changed"), ", "); !devices.empty())
         warnings.push_back("fencing device " + devices + " was changed, and has not answered yet");
-    // Without a quorum the hints may know the cause, such as a wrong key.
-    const char* causes = is_set(member(status, "quorum"), "have") ? "machine_troubles" : "hints";
-    if (auto troubles = joined(member(status, causes), "; "); !troubles.empty()) warnings.push_back(troubles);
+    for (auto& text : causes_in(status)) warnings.push_back(std::move(text));
     // Any other line tells the cause better.
     if (auto lack = lack_of_protection(status); !lack.empty() && critical.empty() && warnings.size() == chosen_risks)
         warnings.push_back(std::move(lack));

@@ -238,6 +238,16 @@ std::string headline(const json& status, const console& to) {
                        leader_text, fencing, protection_text(status, to));
 }
 
+// The first line does not count a halted node either.
+json without_halted_nodes(const json& status, json faults) {
+    for (const auto& node : member(status, "nodes"))
+        if (text_of(node, "state") == "halted")
+            for (auto& item : faults)
+                if (text_of(item, "kind") == "node" && text_of(item, "name") == text_of(node, "name"))
+                    item = json::object();
+    return faults;
+}
+
 // "3 nodes, 2 heartbeat links": of each kind how many are survived.
 std::string survived_text(const json& faults) {
     struct kind_words {
@@ -341,7 +351,7 @@ std::string protection_note(const json& status, const console& to) {
                                text_of(item, "name"), text_of(item, "why", "-"));
     }
     if (open > shown) without += fmt::format(", and {} more (hactl status --json)", open - shown);
-    auto survived = survived_text(faults);
+    auto survived = survived_text(without_halted_nodes(status, faults));
     // The text is like "node node3", "2 nodes", or "node node3, 2 heartbeat links".
     bool counts_first = survived.find_first_of("0123456789") == 0;
     const char* any = counts_first                              ? "any one of "

@@ -111,7 +111,7 @@ constexpr std::array kinds{
     event_kind{"package_unpinned", severity::info, "a package may be started on any node of its list again"},
     event_kind{"failover_limit", severity::alarm, "a package has failed too often and stays down"},
     event_kind{"active_twice", severity::alarm,
-               "a package ran on a node while another one had taken it over: compare the data that both have written"},
+               "a package ran on a node when another one was told to start it: if both have written data, compare it"},
     event_kind{"program_missing", severity::alarm,
                "a node lacks a script, a program or a free port for a package, and could not run it; or has it again"},
     event_kind{"unit_unlocked", severity::alarm,

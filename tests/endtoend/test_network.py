@@ -196,6 +196,7 @@ class PoorLinks(NetworkCase):
         tells = lambda node: f"{owner} is heard, but its reports" in str(self.lab.status(node)["alarms"])
         self.lab.wait("all say so", lambda: all(map(tells, self.lab.names)), 60)
         self.assertNotIn("running", [self.lab.package("web", n)["state"] for n in self.lab.names])
+        self.assertIsNone(self.lab.package("web", owner)["since"])  # the log has only the time of its start
         self.lab.run(leader, "nft", "delete table ip t")
         self.lab.wait_running("web", "node1")
         self.lab.wait("it ends", lambda: not any(map(tells, self.lab.names)))
@@ -209,6 +210,12 @@ class PoorLinks(NetworkCase):
         self.lab.wait("an alarm tells the others", all_know, 60)
         self.lab.mend("node3", "eth1")
         self.lab.wait("it ends", lambda: not tells() and not all_know())
+        mute = next(n for n in ("node2", "node3") if n != self.leader())
+        self.lab.fault(mute, "fail")  # or a fence would end it
+        self.lab.cut(mute, "all", direction="from")
+        self.lab.wait("it knows that nobody hears it", lambda: "but the leader does not hear it" in str(
+            self.lab.status(mute)["alarms"]))
+        self.assertNotIn("is heard", self.lab.hactl(mute, "status", "--check", check=False).stdout)
 
     def add_package(self, node, name, kilobytes):
         text = f"package_name {name}\nauto_run no\nservice_name {name}_s\n  service_cmd /bin/sleep 1000\n"

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "runtime/admin/hint_words.hpp"
+
 namespace mainstay::runtime {
 
 std::string heartbeat_port_text(const std::vector<link_status>& links) {
@@ -36,7 +38,7 @@ std::vector<std::string> link_hints(const std::vector<link_status>& links, const
         // A node that is heard on any link has the right key.
         if (unreadable != time_point::min() && now - unreadable < lately && heard < unreadable - lately) {
             out.push_back(
-                "datagrams come from " + name +
+                wrong_key_hint + name +
                 " that the key of this node does not fit: copy /etc/mainstay/key from a node where the cluster "
                 "runs to the node that is left out, and restart the service of that one. If hactl cluster key new has "
                 "failed, run it again after that");

@@ -406,7 +406,9 @@ private:
         }
         out["type"] = std::string(to_string(config.type));
         out["node"] = item.active() ? json(state_.node_name(item.owner)) : json(nullptr);
-        out["since"] = since_of(item, out["state"] == "lost").us;
+        // Only the log has times, and it may not know of that end yet.
+        const bool is_logged = end.empty() || end == to_string(item.phase) || item.phase == package_phase::halt_failed;
+        out["since"] = is_logged ? json(since_of(item, out["state"] == "lost").us) : json(nullptr);
         out["switching"] = item.switching;
         out["disabled_on"] = json::array();
         out["switching_by"] = item.switching_by.actor.empty() ? json(nullptr) : who(item.switching_by);

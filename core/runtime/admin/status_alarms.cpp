@@ -13,6 +13,7 @@
 #include "cluster/unfit_node.hpp"
 #include "cluster/wrong_settings.hpp"
 #include "model/relocatable_addresses.hpp"
+#include "node/peers/hearing.hpp"
 #include "policy/subnet_outage.hpp"
 #include "runtime/admin/standing.hpp"
 #include "runtime/admin/status_hints.hpp"
@@ -193,14 +194,18 @@ private:
     }
 
     void add_waiting_reports(json& alarms) const {
-        for (const auto& [id, item] : state_.nodes)
-            if (core_.reports_wait(id, now_))
-                alarms.push_back({{"severity", "critical"},
-                                  {"since", nullptr},
-                                  {"text", item.name +
-                                               " is heard, but its reports to the leader are not confirmed. A package "
-                                               "that fails there may not fail over until they are. " +
-                                               node::causes_of_a_stall}});
+        const auto seen = core_.look(now_);
+        const bool is_unheard = seen.raft.leader() && !seen.raft.leads() && !node::hears_us(seen, seen.raft.leader());
+        for (const auto& [id, item] : state_.nodes) {
+            if (!core_.reports_wait(id, now_)) continue;
+            auto text = item.name +
+                        " is heard, but its reports to the leader are not confirmed. A package that fails there may "
+                        "not fail over until they are. " +
+                        node::causes_of_a_stall;
+            if (id == core_.self() && is_unheard)
+                text = item.name + " hears the leader, but the leader does not hear it. Look at the firewalls of both";
+            alarms.push_back({{"severity", "critical"}, {"since", nullptr}, {"text", std::move(text)}});
+        }
     }
 
     void add_changing_links(json& alarms) const {

@@ -115,6 +115,8 @@ TEST_CASE("what one more fault may be stands in the first lines, as short as it 
     CHECK(render_status(status, plain)
               .find("   survives any one fault\nProtection: survives the loss of any one of 2 "
                     "nodes, heartbeat link ring0\n\n") != std::string::npos);
+    status["nodes"][1]["state"] = "halted";
+    CHECK_THAT(render_status(status, plain), Catch::Contains("any one of these: node node1, heartbeat link ring0\n"));
     status["protection"] = {{"survived", 0}, {"faults", json::array()}};
     for (const auto* name : {"node1", "node2", "node3", "node4"})
         status["protection"]["faults"].push_back(fault("node", name, "no node would be left"));
@@ -214,6 +216,16 @@ TEST_CASE("the line for monitoring has the cause of a fault in one of the node's
     auto status = portal();
     status["nodes"][0]["links"][0].update({{"up", false}, {"text", "interface eth0 is set down"}});
     CHECK_THAT(health_of(status).text, Catch::Contains("heartbeat link ring0: interface eth0 is set down"));
+    status["nodes"][1]["links"][0]["up"] = false;
+    CHECK_THAT(health_of(status).text, !Catch::Contains("nothing comes"));  // this node can't know that
+}
+
+TEST_CASE("the check names a wrong key also while the others have a quorum") {
+    auto status = portal();
+    status["nodes"][2]["state"] = "left";
+    status["hints"] = {"datagrams come from node3 that the key of this node does not fit", "anything else"};
+    CHECK(health_of(status).text ==
+          "node node3: left; datagrams come from node3 that the key of this node does not fit");
 }
 
 TEST_CASE("status says who has switched a package off, when and why") {
