@@ -149,6 +149,9 @@ public:
             all.emplace_back(
                 "this node is a virtual machine, and only its watchdog proves its death. If the machine is paused, the "
                 "watchdog stops too, and packages may run twice: add a fencing device");
+        if (store_->look().has_lost_room)
+            all.push_back("the store was written again, and could not reserve its space: free some space in " +
+                          options_.state_dir + ", then run systemctl reload mainstay");
         if (!files_.trouble().empty())
             all.push_back("the files of this node are not what is in force: " + files_.trouble());
         if (!units_.trouble().empty())

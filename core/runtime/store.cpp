@@ -334,7 +334,7 @@ void store::write(node::store item) {
 
 store::progress store::look() const {
     std::lock_guard lock(mutex_);
-    return {count_, busy_ || !waiting_.empty(), rewrites_, lost_};
+    return {count_, busy_ || !waiting_.empty(), rewrites_, lost_, has_lost_room_};
 }
 
 void store::look_at_files() {
@@ -345,27 +345,40 @@ void store::look_at_files() {
     wake_.notify_one();
 }
 
-// The former database stays in use unless all of this works.
-result<void> store::go_on_with_copy() {
+result<void> store::put_copy_in_place() {
     const auto name = files_.begin_copy();
     if (!name) return tl::make_unexpected(name.error());
     if (auto written = database().fill(*name, database_->rows, transactions_); !written) {
         for (const char* ending : {"", "-wal"}) (void)::unlink((*name + ending).c_str());
         return written;
     }
-    if (auto placed = files_.put_copy_in_place(); !placed) return placed;
+    // Its journal goes before the copy has its name, and the power may fail in between.
+    if (files_.has_database()) (void)database_->run("PRAGMA wal_checkpoint");
+    return files_.put_copy_in_place();
+}
+
+// Only one of the two stores gets the next writes. The other one must never pass for the whole store.
+result<void> store::go_on_with_copy() {
+    if (auto placed = put_copy_in_place(); !placed) return placed;
     const auto path = files_.path();
     auto copy = std::make_unique<database>();
     auto mark = mark_file::open(path + "-mark");
-    if (!mark) return tl::make_unexpected(mark.error());
-    if (auto opened = copy->open(path); !opened) return opened;
+    auto opened = mark ? copy->open(path) : tl::make_unexpected(mark.error());
     store_files files(path);
-    if (!copy->compare_sum(transactions_) || copy->rows.sum() != database_->rows.sum())
-        return fail("somebody has changed the new files at once");
+    if (opened && (!copy->compare_sum(transactions_) || copy->rows.sum() != database_->rows.sum()))
+        opened = fail("somebody has changed the new files at once");
+    if (!opened) {
+        (void)::unlink(path.c_str());
+        return opened;
+    }
+    // The former directory may come back, for example from under a mount.
+    (void)(mark_.write({identity_.store, marked_boot_, transactions_ + 1, packages_}) && mark_.sync());
     database_ = std::move(copy);
     mark_ = std::move(*mark);
     files_ = std::move(files);
-    (void)take_room(database_->handle, path);
+    const bool has_room = take_room(database_->handle, path).has_value();
+    std::lock_guard lock(mutex_);
+    has_lost_room_ = !has_room;
     return {};
 }
 

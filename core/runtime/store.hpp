@@ -60,6 +60,7 @@ public:
         bool waits = false;
         std::uint64_t rewrites = 0;  // so often somebody has destroyed its files, and it has written them again
         std::string lost;            // why that has failed the last time; empty = the files are in place
+        bool has_lost_room = false;  // the new files have no reserved space
     };
     [[nodiscard]] progress look() const;
     // The writer thread looks at the files before each write. Call this now and then, for the times without writes.
@@ -72,6 +73,7 @@ private:
     struct database;
     void run();
     [[nodiscard]] result<void> keep_files(bool is_asked);
+    [[nodiscard]] result<void> put_copy_in_place();
     [[nodiscard]] result<void> go_on_with_copy();
     [[nodiscard]] result<void> commit(const std::vector<node::store>& batch);
     [[nodiscard]] result<void> read_identity(const std::string& kernel_boot);
@@ -99,6 +101,7 @@ private:
     std::uint64_t count_ = 0;
     std::uint64_t rewrites_ = 0;
     std::string lost_;
+    bool has_lost_room_ = false;
     std::thread thread_;
 };
 

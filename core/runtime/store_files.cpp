@@ -60,7 +60,7 @@ bool store_files::are_lost() {
     for (auto& item : files_) {
         if (struct stat info{}; ::fstat(item.held.get(), &info) == 0)
             if (info.st_size != item.size || written_ns_of(info) != item.written_ns) item.was_overwritten = true;
-        any = any || item.was_overwritten || !item.has_its_name();
+        any = any || !item.is_ours();
     }
     return any;
 }
@@ -74,12 +74,12 @@ result<std::string> store_files::begin_copy() const {
     return copy;
 }
 
-// The database goes first. Without its journal it would pass for an older store, if the power fails in between.
+// Our own database stays until the copy replaces it.
 result<void> store_files::put_copy_in_place() const {
     for (const auto& item : files_) {
-        const bool is_ours = item.has_its_name() && !item.was_overwritten;
-        const int code =
-            is_ours ? ::unlink(item.name.c_str()) : std::rename(item.name.c_str(), (item.name + ".set-aside").c_str());
+        if (item.is_ours() && item.name == path_) continue;
+        const int code = item.is_ours() ? ::unlink(item.name.c_str())
+                                        : std::rename(item.name.c_str(), (item.name + ".set-aside").c_str());
         if (code != 0 && errno != ENOENT) return failure_of(item.name);
     }
     if (std::rename((path_ + copy_ending).c_str(), path_.c_str()) != 0) return failure_of(path_);

@@ -22,6 +22,8 @@ public:
     void note_own_write();
     // A new daemon would not find what is written now.
     [[nodiscard]] bool are_lost();
+    // The database itself is still ours, as of the last are_lost().
+    [[nodiscard]] bool has_database() const { return files_.front().is_ours(); }
     // Makes an empty file for a new database, and returns its name.
     [[nodiscard]] result<std::string> begin_copy() const;
     // Gives that file the name of the database. What somebody else has put there is kept as NAME.set-aside.
@@ -35,6 +37,7 @@ private:
         std::int64_t written_ns = 0;
         bool was_overwritten = false;
         [[nodiscard]] bool has_its_name() const;
+        [[nodiscard]] bool is_ours() const { return !was_overwritten && has_its_name(); }
     };
 
     std::string path_;

@@ -131,7 +131,7 @@ private:
             "the BMC of " + node + " was out of reach a moment ago, so the fence waits for " + node + " to be heard");
         for (const auto end = clock::now() + time; clock::now() < end;) {
             std::this_thread::sleep_until(std::min(end, clock::now() + 500ms));
-            if (auto problem = bmcs_.at(node).obstacle(clock::now() + status_patience); !problem.empty())
+            if (auto problem = bmcs_.at(node).obstacle(clock::now() + switch_patience); !problem.empty())
                 return problem;
         }
         return {};

@@ -152,7 +152,7 @@ static mainstay_plugin table;
 static mainstay_heartbeat_functions calls, usual;
 static int64_t slow_tick(void* instance, int64_t now) {
     static int count;
-    if (++count <= 3) usleep(30000);
+    if (++count <= 3) usleep(30000); /* pace: of the fault */
     return count < 3 ? now : usual.tick(instance, now);
 }
 __attribute__((visibility("default"))) const mainstay_plugin* mainstay_plugin_entry(void) {

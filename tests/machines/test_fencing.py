@@ -48,7 +48,7 @@ class Fencing(MachinesCase):
 
     def the_network_is_back_within_a_long_timeout(self):
         self.until("node1", "hactl status", "any one of 2 nodes")
-        edit = "sed -i -e /^member_timeout/d -e '/^cluster_name/a member_timeout 8s'"
+        edit = "sed -i -e /^member_timeout/d -e '/^cluster_name/a member_timeout 12s'"
         self.on("node1", f'EDITOR="{edit}" hactl edit --yes')
         self.on("node2", "touch /run/same-boot; tc qdisc add dev eth0 root pfifo limit 0")
         self.on("node1", "rm -f /run/mainstay/bmc-outage*; : >/var/log/mainstay/mainstayd.log; "

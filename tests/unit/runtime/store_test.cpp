@@ -487,3 +487,20 @@ TEST_CASE("a store whose files are put back needs no copy") {
     CHECK(item->look().lost.empty());
     CHECK(item->look().rewrites == 0);
 }
+
+TEST_CASE("a directory that comes back after the store was written again is known to be out of date") {
+    namespace fs = std::filesystem;
+    temp_dir dir;
+    temp_dir away;
+    {
+        confirmed done;
+        auto item = open(dir);
+        done.watch(*item);
+        fs::rename(dir.path, away.path + "/moved");
+        item->write(log_write(1, 1, 0, {"a"}));
+        REQUIRE(done.wait(1));
+    }
+    fs::remove_all(dir.path);
+    fs::rename(away.path + "/moved", dir.path);
+    CHECK(open(dir)->identity().went_back);
+}
