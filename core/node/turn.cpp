@@ -7,7 +7,8 @@ namespace mainstay::node {
 
 bool view::settled() const {
     auto found = state.nodes.find(self.id);
-    return found != state.nodes.end() && found->second.boot == self.boot;
+    return found != state.nodes.end() && found->second.boot == self.boot &&
+           !are_two_kernels(found->second.kernel, self.kernel);
 }
 
 bool view::may_start() const { return lease.dates().may_start(at, times.member_timeout, state.applied); }

@@ -272,6 +272,27 @@ class PowerLoss(QuorumCase):
         self.all_back()
         self.check_safety()
 
+    def test_a_store_from_an_earlier_boot_does_not_pass_for_the_last_life(self):
+        folder, copy = f"{self.lab.disk('node2')}/var/lib/mainstay", f"{self.lab.directory}/copy"
+        self.lab.fault("node2", "fail")  # or a fence would switch it on
+        self.lab.power_off("node2")
+        shutil.copytree(folder, copy)
+        self.lab.power_on("node2")
+        self.lab.wait("node2 has booted", lambda: self.kinds("node1", node="node2").count("node_joined") == 2)
+        self.all_back()
+        self.lab.hactl("node1", "package", "move", "web", "node2")
+        self.lab.power_off("node2")
+        shutil.rmtree(folder)
+        shutil.copytree(copy, folder)
+        self.lab.power_on("node2")
+        self.lab.wait("the others name the store", lambda: "store of an earlier" in str(self.lab.status("node1")))
+        self.lab.wait("so does node2", lambda: "its store is an old copy" in str(self.lab.status("node2")))
+        self.lab.fault("node2")
+        self.lab.wait_running("web", ["node1", "node3"])
+        self.all_back()
+        self.assertNotIn("lived_on", str(self.kinds("node1")))
+        self.check_safety()
+
     def test_a_store_that_lost_its_end_comes_back_as_a_learner_and_votes_again(self):
         former = self.store_of("node2")
         before = self.prober.answered_by()

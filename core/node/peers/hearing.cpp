@@ -148,7 +148,8 @@ bool is_ignored(const view& now) {
         if (id == now.self.id || now.is_silent(id)) continue;
         if (known.last.commit <= now.raft.commit()) continue;  // may have been taken out as well
         auto answered = now.heard.echoed(id, now.self.id, now.self.boot);
-        if (answered != time_point::min() && now.at - answered <= patience) return false;
+        // An answer from the future is for a former life that had the same number.
+        if (answered != time_point::min() && answered <= now.at && now.at - answered <= patience) return false;
         ahead = true;
     }
     return ahead;

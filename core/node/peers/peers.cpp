@@ -25,6 +25,20 @@ bool peers::heard(node_id from, boot_id boot, const std::string& link, time_poin
     return true;
 }
 
+void peers::note_kernel(node_id from, boot_id boot, bool is_another) {
+    if (is_another)
+        peers_[from].repeated = boot;
+    else if (auto found = peers_.find(from); found != peers_.end() && found->second.repeated == boot)
+        found->second.repeated = {};
+}
+
+bool peers::repeats_a_life(node_id from, boot_id boot, time_point now) {
+    auto found = peers_.find(from);
+    if (found == peers_.end() || !boot || found->second.repeated != boot) return false;
+    found->second.outdated = now;
+    return true;
+}
+
 sender_clock* peers::clock_of(node_id from, boot_id boot) {
     auto found = peers_.find(from);
     return found == peers_.end() || found->second.boot != boot ? nullptr : &found->second.clock;

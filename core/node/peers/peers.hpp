@@ -11,6 +11,11 @@
 
 namespace mainstay::node {
 
+// 0 = not known.
+[[nodiscard]] inline bool are_two_kernels(std::uint64_t one, std::uint64_t other) {
+    return one != 0 && other != 0 && one != other;
+}
+
 struct peer {
     boot_id boot;  // newest life heard
     store_id store;
@@ -23,6 +28,7 @@ struct peer {
     time_point resumed = time_point::min();        // like `steady`, but a gap of some beats counts too
     time_point parted = time_point::min();         // since when its history is another one
     time_point outdated = time_point::min();       // our clock, the last datagram of an older life
+    boot_id repeated;                              // a later life with an old store uses this number again
     time_point heard_direct = time_point::min();   // like `heard`, but not through another node
     std::map<std::string, time_point> links;       // the same per link
     time_point echo = time_point::min();           // send time of its newest beat, its clock
@@ -35,7 +41,7 @@ struct peer {
         return last_received != time_point::min() && now - last_received <= limit;
     }
     MAINSTAY_FIELDS(boot, store, kernel, feature_level, watchdog, since, heard, steady, resumed, parted, outdated,
-                    heard_direct, links, echo, echo_received, last, last_received, clock)
+                    repeated, heard_direct, links, echo, echo_received, last, last_received, clock)
 };
 
 struct foreign_node {
@@ -57,6 +63,10 @@ struct hearing {
 
 class peers {
 public:
+    // A beat of `boot` has come from another kernel than the log has for that number, or from the same.
+    void note_kernel(node_id from, boot_id boot, bool is_another);
+    // True if a datagram of `boot` is to be ignored for that reason.
+    [[nodiscard]] bool repeats_a_life(node_id from, boot_id boot, time_point now);
     // Returns false for a datagram of an older life than one already heard; it counts for nothing. A silence longer
     // than `gap` counts as a gap.
     bool heard(node_id from, boot_id boot, const std::string& link, time_point now, duration gap);

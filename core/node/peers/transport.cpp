@@ -198,6 +198,16 @@ std::optional<topic> topic_of(const wire_body& body) {
     return std::nullopt;
 }
 
+// Boots are counted in the store. So a machine that boots with an old copy of its store may take the number of a life
+// that is over. It would pass for that life, which never ended then. Only its kernel tells them apart.
+bool repeats_a_life(const view& now, peers& heard, const envelope& message) {
+    const auto* told = std::get_if<beat>(&message.body);
+    const auto logged = told != nullptr && told->life ? now.state.nodes.find(message.from) : now.state.nodes.end();
+    if (logged != now.state.nodes.end() && logged->second.boot.machine == message.boot.machine)
+        heard.note_kernel(message.from, message.boot, are_two_kernels(logged->second.kernel, told->life->kernel));
+    return heard.repeats_a_life(message.from, message.boot, now.at);
+}
+
 // Sends one datagram, by another node if its receiver is out of reach.
 void send_by(turn& now, node_id hop, const std::string& to, bytes data) {
     auto target = now.state.find_node(to);
@@ -229,7 +239,7 @@ std::optional<received> transport::admit(turn& now, peers& heard, opened item, c
     bool fed = unknown && came_later(now, message.from) && brings_log(message.body);
     bool stranger = !ours || message.cluster != ours || message.from == now.self.id || !message.from ||
                     (unknown && !fed) || speaks_for_another(now.state, message);
-    if (stranger) return now.out.drop(), std::nullopt;
+    if (stranger || repeats_a_life(now, heard, message)) return now.out.drop(), std::nullopt;
     // We take no beats of a node that we do not know, so they say nothing about the age of the log that it brings.
     bool late = !fed && came_late(now, heard, item, came.link, came.at);
     if (late && delays_election(message.body)) return now.out.drop(), std::nullopt;
