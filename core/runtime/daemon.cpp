@@ -368,6 +368,7 @@ private:
             " was removed or overwritten, and the daemon has written it again. To empty a store, stop the "
             "service and run hactl node reset";
         log_line("warning", "this node: " + said);
+        files_.configuration_changed();  // its record of the files in force may be gone too
         if (!node_->state().formed()) return;
         feed(node::plugin_event{.event = "store_rewritten", .severity = "warning", .details = {{"said", said}}});
     }

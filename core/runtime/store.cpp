@@ -315,7 +315,7 @@ void store::start(std::function<void(std::uint64_t)> done, std::function<void(st
 store::~store() {
     {
         std::lock_guard lock(mutex_);
-        stop_ = true;
+        stop_ = looks_at_files_ = true;
     }
     wake_.notify_one();
     if (thread_.joinable()) thread_.join();
@@ -376,7 +376,11 @@ result<void> store::go_on_with_copy() {
     database_ = std::move(copy);
     mark_ = std::move(*mark);
     files_ = std::move(files);
-    const bool has_room = take_room(database_->handle, path).has_value();
+    bool has_room = take_room(database_->handle, path).has_value();
+    if (!has_room) {
+        files_.drop_those_set_aside();
+        has_room = take_room(database_->handle, path).has_value();
+    }
     std::lock_guard lock(mutex_);
     has_lost_room_ = !has_room;
     return {};

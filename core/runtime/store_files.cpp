@@ -14,6 +14,7 @@ namespace mainstay::runtime {
 namespace {
 
 constexpr const char* copy_ending = ".next";
+constexpr const char* aside_ending = ".set-aside";
 
 std::string directory_of(const std::string& file) { return file.substr(0, file.rfind('/')); }
 
@@ -79,11 +80,15 @@ result<void> store_files::put_copy_in_place() const {
     for (const auto& item : files_) {
         if (item.is_ours() && item.name == path_) continue;
         const int code = item.is_ours() ? ::unlink(item.name.c_str())
-                                        : std::rename(item.name.c_str(), (item.name + ".set-aside").c_str());
+                                        : std::rename(item.name.c_str(), (item.name + aside_ending).c_str());
         if (code != 0 && errno != ENOENT) return failure_of(item.name);
     }
     if (std::rename((path_ + copy_ending).c_str(), path_.c_str()) != 0) return failure_of(path_);
     return sync_directory(directory_of(path_));
+}
+
+void store_files::drop_those_set_aside() const {
+    for (const auto& item : files_) (void)::unlink((item.name + aside_ending).c_str());
 }
 
 result<void> sync_directory(const std::string& directory) {

@@ -28,6 +28,7 @@ public:
     [[nodiscard]] result<std::string> begin_copy() const;
     // Gives that file the name of the database. What somebody else has put there is kept as NAME.set-aside.
     [[nodiscard]] result<void> put_copy_in_place() const;
+    void drop_those_set_aside() const;
 
 private:
     struct file {

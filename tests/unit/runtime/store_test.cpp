@@ -504,3 +504,16 @@ TEST_CASE("a directory that comes back after the store was written again is know
     fs::rename(away.path + "/moved", dir.path);
     CHECK(open(dir)->identity().went_back);
 }
+
+TEST_CASE("a store that is closed writes removed files again") {
+    temp_dir dir;
+    store_id name;
+    {
+        confirmed done;
+        auto item = open(dir);
+        name = item->identity().store;
+        done.watch(*item);
+        std::filesystem::remove_all(dir.path);
+    }
+    CHECK(open(dir)->identity().store == name);
+}
