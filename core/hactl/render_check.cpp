@@ -72,6 +72,13 @@ std::string lack_of_protection(const json& status) {
     return {};
 }
 
+// A monitoring system takes all after a bar for figures.
+std::string one_line(std::string text) {
+    std::replace_if(
+        text.begin(), text.end(), [](char c) { return c == '\n' || c == '|'; }, ' ');
+    return text;
+}
+
 // Without a quorum any hint may know the cause. With one, most hints only repeat the other lines.
 std::vector<std::string> causes_in(const json& status) {
     const bool has_quorum = is_set(member(status, "quorum"), "have");
@@ -87,7 +94,8 @@ std::vector<std::string> causes_in(const json& status) {
 }  // namespace
 
 health health_of(const json& status) {
-    if (!is_set(status, "formed", true)) return {health::critical, "this node is in no cluster"};
+    if (const auto why = text_of(status, "waiting"); !is_set(status, "formed", true))
+        return {health::critical, "this node is in no cluster" + (why.empty() ? "" : ": " + one_line(why))};
     std::vector<std::string> critical;
     auto warnings = silent_links(status);
     if (const auto waiting = text_of(status, "waiting"); !is_set(member(status, "quorum"), "have"))
@@ -145,10 +153,7 @@ health health_of(const json& status) {
     if (level == health::ok)
         return {level, fmt::format("nodes up: {}, packages running: {}", member(status, "nodes").size(), running)};
     critical.insert(critical.end(), warnings.begin(), warnings.end());
-    auto text = fmt::format("{}", fmt::join(critical, "; "));
-    std::replace_if(
-        text.begin(), text.end(), [](char c) { return c == '\n' || c == '|'; }, ' ');
-    return {level, text};
+    return {level, one_line(fmt::format("{}", fmt::join(critical, "; ")))};
 }
 
 std::vector<std::string> things_under_way(const json& status) {

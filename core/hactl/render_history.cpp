@@ -67,9 +67,7 @@ std::string render_history(const json& history, const console& to) {
     std::string out;
     if (is_set(history, "more")) out += to.paint("... earlier entries: --limit\n", tone::dim);
     for (const auto& entry : member(history, "entries")) out += render_entry(entry, to);
-    return out.empty()
-               ? "The history has no such entry. It keeps only the newest ones; mainstayd.log may have older ones.\n"
-               : out;
+    return out.empty() ? "The history has no such entry. For entries before its oldest one, see mainstayd.log.\n" : out;
 }
 
 std::string render_plugins(const json& plugins, const console& to) {

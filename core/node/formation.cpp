@@ -154,7 +154,7 @@ std::vector<std::string> formation::kept_out(const view& now) const {
         // A node that has just come in with this store may have packages already.
         const auto* peer = now.heard.find(id);
         if (peer != nullptr && peer->since >= when) continue;
-        if (!packages_on(now.state, id).empty()) names.push_back(known->second.name);
+        if (!packages_on(now.state, id).empty() || known->second.boot) names.push_back(known->second.name);
     }
     return names;
 }

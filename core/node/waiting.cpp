@@ -23,14 +23,15 @@ std::optional<std::string> waits_for_admin(const view& now, const std::string& j
     if (!now.state.formed() && !store_trouble.empty())
         return store_trouble + ": it waits for its cluster, which gives it everything anew";
     constexpr const char* reset_it =
-        "It was taken out of the configuration and put in again, and comes as a new one: systemctl stop mainstay, "
-        "hactl node reset, systemctl start mainstay";
+        "It was taken out of the configuration and put in again, or its store is an old copy. It has to come as a new "
+        "node: systemctl stop mainstay, hactl node reset, systemctl start mainstay";
     if (is_ignored(now) && now.settled())
         return std::string(
                    "an answer: the others are heard and go on without this node. Either they do not hear it: "
                    "look at HEARTBEAT there. Or: ") +
                reset_it;
-    if (is_ignored(now)) return std::string("nothing: the others have gone on and do not know this node. ") + reset_it;
+    if (is_ignored(now))
+        return std::string("nothing: the others have gone on and do not answer this node. ") + reset_it;
     if (!now.state.formed()) return now.self.joined ? "the cluster's state from its leader" : "";
     if (!now.self.id)
         return "nothing: the configuration has no node " + now.self.name +
@@ -116,8 +117,12 @@ std::string waits_for_voters(const view& now, time_point since) {
                " has seen more of the cluster than this node: hactl status there says what it waits for";
     }
     if (missing.empty()) return text;
+    if (set.voters.size() == 1)
+        return text +
+               ". It has the only vote, so nothing goes on without it. If it is gone for good, see \"The machine that "
+               "was stopped last does not come back\" in the manual";
     // The others do not answer a node that is not in their configuration, so nobody can tell it that it was taken out.
-    bool alone = here == 1 && set.voters.size() > 1 && now.at - since > 10 * now.times.member_timeout;
+    bool alone = here == 1 && now.at - since > 10 * now.times.member_timeout;
     if (alone)
         text +=
             ". Nothing comes from them: are they off, is a cable out, does a firewall here close the heartbeat port "

@@ -101,9 +101,15 @@ void machine_watch::look_between() {
     if (++early_looks_ <= early_port_looks) ports_.look(around_.core().state(), packages_begun());
     servers_.hurry();
     ask_about_servers(packages_begun());
+}
+
+// A server is reported at once. At the next look it may have ended.
+bool machine_watch::answered(const node::plugin_answer& item) {
+    if (!servers_.answered(item)) return false;
     auto parts = told_.parts;
     parts.merge(servers_.found());
     if (parts != told_.parts) tell({std::move(parts)});
+    return true;
 }
 
 // The server of a package that is added now is often still running, and its start deals with that.
@@ -263,7 +269,7 @@ void machine_watch::look_for_missing_programs() {
 }
 
 void machine_watch::tell(node::strays_seen now) {
-    // A server has to be seen twice, and each answer counts at the next look.
+    // A server has to be seen twice.
     now.complete = looks_ > 2;
     now.not_seen_down = servers_.not_seen_down();
     now.missing = missing_;

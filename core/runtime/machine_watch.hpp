@@ -44,7 +44,7 @@ public:
     // A package may come and go between two looks. Its halt has ended what the first one saw.
     void halted(const std::string& package);
     // True when it is the answer to one of this class's calls.
-    bool answered(const node::plugin_answer& item) { return servers_.answered(item); }
+    bool answered(const node::plugin_answer& item);
     [[nodiscard]] std::string key_trouble() const;
     [[nodiscard]] const std::string& plugin_or_store_trouble() const { return files_.plugin_or_store_trouble; }
     [[nodiscard]] const std::vector<std::string>& boot_troubles() const { return at_boot_; }

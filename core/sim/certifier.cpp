@@ -34,6 +34,11 @@ void certifier::look() {
 void certifier::let_empty_stores_in() {
     const auto* leader = world_.leader();
     auto names = leader->forming().kept_out(leader->look());
+    std::erase_if(names, [&state = leader->state()](const auto& name) {
+        return std::none_of(state.packages.begin(), state.packages.end(), [&](const auto& item) {
+            return item.second.active() && item.second.owner == state.find_node(name);
+        });
+    });
     with_somebody_kept_out_ = names.empty() ? 0 : with_somebody_kept_out_ + 1;
     if (with_somebody_kept_out_ < rounds_for_a_fence) return;
     for (const auto& name : names)

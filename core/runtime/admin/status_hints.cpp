@@ -77,7 +77,7 @@ private:
             for (const auto& peer : link.peers) {
                 auto found = state_.nodes.find(state_.find_node(peer.name));
                 if (found == state_.nodes.end()) continue;
-                bool older = found->second.status == node_status::lost && speaks_as_older(found->first, found->second);
+                bool older = found->second.status != node_status::up && speaks_as_older(found->first, found->second);
                 bool outside = found->second.status == node_status::unseen || older;
                 if (outside && peer.heard != time_point::min() && now_ - peer.heard < lately) names.insert(peer.name);
             }
@@ -131,6 +131,12 @@ private:
         if (!sets.empty() && sets.back().set.voters.size() == 1 && sets.back().set.contains(state_.find_node(name)))
             return "a machine with an empty store wants to join as " + name + ", which had the only vote. If it is " +
                    name + " itself, see \"The machine that was stopped last does not come back\" in the manual";
+        auto is_there = [id = state_.find_node(name)](const auto& each) {
+            return each.second.active() && each.second.owner == id;
+        };
+        if (std::none_of(state_.packages.begin(), state_.packages.end(), is_there))
+            return "a machine with an empty store wants to join as " + name +
+                   ". If that stays so, hactl status there says why; after hactl node reset it needs a reboot";
         return "a machine with an empty store wants to join as " + name + ". It is kept out, because the packages of " +
                name + " may still run. If it is a second machine, switch it off. If it is " + name +
                " itself: " + (has_device ? "hactl node fence " : "hactl cluster run --certify-down ") + name;
