@@ -88,6 +88,10 @@ void failed_or_halted(fold& at, package_state& item, const package_report& body,
             bool assumed = body.what == report::lease_ended && !at.entry.origin;
             // SG 7.2: its node was lost, or lost the cluster.
             if (body.what == report::lease_ended) end_maintenance(at.state, body.package, item);
+            // The fixed limit of a multi-node package is against resets in a row. This node has not reset itself.
+            const auto* config = at.state.find_package(body.package);
+            if (body.what == report::lease_ended && !assumed && config != nullptr && config->everywhere())
+                item.failed = false;
             auto owner = at.state.nodes.find(item.owner);
             bool watched = owner != at.state.nodes.end() && owner->second.watchdog.count() > 0;
             at.over(item,

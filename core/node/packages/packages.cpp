@@ -76,6 +76,15 @@ local_record::active record_of(const view& now, const runner& item, runner_phase
     return {item.generation(), now.self.boot.machine, phase, item.recorded(), item.taken_only(), item.kept_variables()};
 }
 
+// The quorum is back while a package still halts because the lease has ended. The others would call it running.
+void tell_of_own_halt(turn& now, const std::string& name, const cluster::package_state& logged, const runner& here) {
+    if (logged.phase != cluster::package_phase::running || here.phase() != runner_phase::halting || !now.settled() ||
+        !is_led(now) || now.ask.is_open(report_on(name)))
+        return;
+    now.ask.submit_about(now, report_on(name),
+                         cluster::package_halt{name, logged.generation, "the lease of its node has ended"});
+}
+
 }  // namespace
 
 // ---- what comes in -------------------------------------------------------------------------------
@@ -292,6 +301,7 @@ bool packages::reconcile(turn& now) {
         }
         bool over = found == now.state.packages.end() || found->second.generation != runner.generation() ||
                     !found->second.active() || found->second.owner != now.self.id;
+        if (!over && is_over(name, runner.generation())) tell_of_own_halt(now, name, found->second, runner);
         bool behind = found != now.state.packages.end() && found->second.generation < runner.generation();
         if (!over || behind || runner.phase() == runner_phase::over || unbegun_.contains(name)) continue;
         if (found != now.state.packages.end() && found->second.generation > runner.generation() &&
