@@ -429,7 +429,12 @@ private:
     }
 
     void start_store() {
-        store_->start([this](std::uint64_t count) { asio::post(loop_, [this, count] { feed(node::stored{count}); }); },
+        // The next look may come too late for the history, if the service is being stopped.
+        auto stored = [this](std::uint64_t count) {
+            feed(node::stored{count});
+            tell_of_rewritten_store(store_->look().rewrites);
+        };
+        store_->start([this, stored](std::uint64_t count) { asio::post(loop_, [stored, count] { stored(count); }); },
                       [this](const std::string& why) {
                           asio::post(loop_, [this, why] {
                               // A failed sync is never tried again: what the page cache holds may not be on the disk.
