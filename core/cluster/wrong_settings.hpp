@@ -2,6 +2,7 @@
 // An old file may bring them back. The records stand among the alarms, because snapshots have no other room for them.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "cluster/state.hpp"
@@ -16,6 +17,12 @@ void remember_wrong_settings(state& now, const stonith_device& device, const std
 void forget_wrong_settings(state& now, const stonith_device& device, const std::string& node);
 // The device was wrong with these settings, and the configuration in force does not have them.
 [[nodiscard]] bool brings_wrong_settings_back(const state& now, const stonith_device& wanted, const std::string& node);
+
+// The device did not switch that node off in its test, and is now changed or removed.
+void remember_failed_test(state& now, const stonith_device& device, const std::string& node, wall_time when);
+// The time of such a test with the same settings, under any name of the device. The record is removed.
+[[nodiscard]] std::optional<wall_time> take_failed_test(state& now, const stonith_device& device,
+                                                        const std::string& node);
 
 // This entry of state::alarms is such a record. It is not shown as an alarm.
 [[nodiscard]] bool is_record_of_settings(const std::string& subject);

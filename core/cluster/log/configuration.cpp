@@ -58,25 +58,28 @@ bool has_other_fence_levels(const state& now, const cluster_config& former) {
     });
 }
 
-void forget_failed_test(state& state, const std::string& device, const std::string& node) {
-    state.alarms.erase(failed_test_alarm(device, node));
+void set_failed_test_aside(state& state, const stonith_device& device, const std::string& node) {
     const auto known = state.nodes.find(state.find_node(node));
+    if (known != state.nodes.end() && has_failed_its_test(state, device.name, known->first)) {
+        const auto last = state.fences.find(known->first);
+        remember_failed_test(state, device, node, last == state.fences.end() ? wall_time{} : last->second.confirmed);
+    }
+    state.alarms.erase(failed_test_alarm(device.name, node));
     // The packages of a node that is not up still wait for its fence.
     if (known != state.nodes.end() && known->second.status == node_status::up &&
-        has_failed_its_test(state, device, known->first))
+        has_failed_its_test(state, device.name, known->first))
         state.alarms.erase(subject_of(alarm_kind::fence_failed, node));
 }
 
-// A new name repairs no device.
-void carry_failed_test_to_new_name(state& state, const stonith_device& former, const std::string& node) {
-    const auto id = state.find_node(node);
-    if (!id || !has_failed_its_test(state, former.name, id)) return;
-    const auto last = state.fences.find(id);
-    const auto since = last == state.fences.end() ? wall_time{} : last->second.confirmed;
-    for (auto device : state.config.cluster.stonith) {
-        const auto name = std::exchange(device.name, former.name);
-        if (name != former.name && switches_as_before({device}, former, node))
-            state.alarms.try_emplace(failed_test_alarm(name, node), alarm{failed_test_text(name, node), since});
+// A device is not repaired by a new name, or by being removed and added again.
+void bring_failed_tests_back(state& state, const cluster_config& former) {
+    for (const auto& device : state.config.cluster.stonith) {
+        auto has_its_name = [&device](const auto& item) { return item.name == device.name; };
+        if (std::any_of(former.stonith.begin(), former.stonith.end(), has_its_name)) continue;
+        for (const auto& node : state.config.cluster.nodes)
+            if (const auto since = device.covers(node.name) ? take_failed_test(state, device, node.name) : std::nullopt)
+                state.alarms.try_emplace(failed_test_alarm(device.name, node.name),
+                                         alarm{failed_test_text(device.name, node.name), *since});
     }
 }
 
@@ -95,8 +98,7 @@ void forget_what_it_did(state& state, const configuration& former) {
         for (const auto& node : former.cluster.nodes) {
             auto known = state.nodes.find(state.find_node(node.name));
             if (known == state.nodes.end() || !switches_as_before(devices, device, node.name)) {
-                carry_failed_test_to_new_name(state, device, node.name);
-                forget_failed_test(state, device.name, node.name);
+                set_failed_test_aside(state, device, node.name);
                 if (state.alarms.contains(wrong_device_alarm(device.name, node.name)))
                     remember_wrong_settings(state, device, node.name);
             }
@@ -121,6 +123,7 @@ void forget_what_it_did(state& state, const configuration& former) {
                 (was_wrong || !switches_as_before(devices, device, state.node_name(target))))
                 fence.result.device.clear();
     }
+    bring_failed_tests_back(state, former.cluster);
 }
 
 // A package that is added to a running cluster does not start by itself (SG 4.1). If a multi-node package gets a new

@@ -576,6 +576,11 @@ TEST_CASE("a device that has failed its test is no protection, although its node
     renamed.replace(renamed.find(name), name.size(), "stonith_name pdu");
     REQUIRE(s.lab.say(cluster::configure{renamed, {}}).accepted);
     CHECK(cluster::has_failed_its_test(s.lab.state, "pdu", n1) == (outcome == cluster::fence_outcome::unknown));
+    // Nor does it help to remove the device and add it again. Another device starts without that history.
+    REQUIRE(s.lab.say(cluster::configure{text("stonith_name other\nstonith_plugin stonith-ipmi\n"), {}}).accepted);
+    CHECK_FALSE(cluster::has_failed_its_test(s.lab.state, "other", n1));
+    REQUIRE(s.lab.say(cluster::configure{renamed, {}}).accepted);
+    CHECK(cluster::has_failed_its_test(s.lab.state, "pdu", n1) == (outcome == cluster::fence_outcome::unknown));
 }
 
 TEST_CASE("what a check prints is not taken for the words of Mainstay") {
