@@ -190,6 +190,20 @@ void check_instance(const instance_view& view, std::span<const plugin_schema> sc
     check_required(view, *plugin, found);
 }
 
+// Mainstay ends a call after stonith_timeout, whatever time the plugin has been given.
+void check_time_of_device(const stonith_device& device, problems& found) {
+    auto check = [&](const std::vector<parameter>& params, const char* keyword) {
+        for (const auto& param : params)
+            if (param.name == "timeout" &&
+                parse_duration(param.value, bare_number::seconds).value_or(duration{}) >= device.timeout)
+                add_warning(found, param.where, keyword,
+                            "timeout " + param.value + " has no effect: Mainstay ends each call of " + device.name +
+                                " after " + duration_text(device.timeout) + ". Make its stonith_timeout longer");
+    };
+    check(device.params, "stonith_param");
+    for (const auto& [node, params] : device.node_params) check(params, "stonith_node_param");
+}
+
 }  // namespace
 
 void check_plugins(const configuration& config, std::span<const plugin_schema> schemas, problems& found) {
@@ -199,7 +213,10 @@ void check_plugins(const configuration& config, std::span<const plugin_schema> s
     };
     if (!cluster.name.empty()) {
         for (const auto& link : cluster.heartbeats) check(link, "heartbeat", plugin_kind::heartbeat);
-        for (const auto& device : cluster.stonith) check(device, "stonith", plugin_kind::stonith);
+        for (const auto& device : cluster.stonith) {
+            check(device, "stonith", plugin_kind::stonith);
+            check_time_of_device(device, found);
+        }
         for (const auto& item : cluster.arbitrators) check(item, "arbitrator", plugin_kind::arbitrator);
         for (const auto& source : cluster.event_sources) check(source, "event", plugin_kind::event_source);
         for (const auto& notifier : cluster.notifiers) check(notifier, "notifier", plugin_kind::notifier);

@@ -50,6 +50,13 @@ TEST_CASE("plugin parameters are held against the schema, with file and line") {
     CHECK(problems_of("stonith_param off x\nstonith_param tty ttyS0\n").find("absolute path") != std::string::npos);
 }
 
+TEST_CASE("a timeout of the plugin that stonith_timeout cuts short gets a warning") {
+    const auto warning = Catch::Contains("timeout 60s has no effect: Mainstay ends each call of s after 20s");
+    CHECK_THAT(problems_of("stonith_param timeout 60s\n"), warning);
+    CHECK_THAT(problems_of("stonith_node_param a timeout 60s\n"), warning);
+    CHECK_THAT(problems_of("stonith_param timeout 60s\nstonith_timeout 70s\n"), !Catch::Contains("no effect"));
+}
+
 TEST_CASE("parameters stand where their scope says") {
     CHECK(problems_of("stonith_param off x\nstonith_param outlet 1\n") ==
           "c:6: error: stonith_param: parameter outlet is different on each node; expected `stonith_node_param NODE "
