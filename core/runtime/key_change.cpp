@@ -95,12 +95,16 @@ std::string unfinished_key_change(const std::string& config_dir) {
 
 std::string outdated_key(const std::deque<node::happened>& history, const std::string& key, wall_time now) {
     constexpr std::int64_t under_way_us = 30'000'000;
-    for (const auto& item : history)
-        if (item.event == "key_change_begun" && item.details == node::string_pairs{{"key", key}} &&
-            now.us - item.when.us > under_way_us)
-            return "this node still uses the key " + key + ", which " + item.actor +
-                   " wanted to replace. When all nodes are up, run hactl cluster key new again";
-    return {};
+    const auto begun = std::find_if(history.begin(), history.end(), [&](const auto& item) {
+        return item.event == "key_change_begun" && item.details == node::string_pairs{{"key", key}};
+    });
+    if (begun == history.end() || now.us - begun->when.us <= under_way_us) return {};
+    if (std::any_of(begun, history.end(), [](const auto& item) { return item.event == "key_changed"; }))
+        return "this node uses the former key " + key + ", which " + begun->actor +
+               " has replaced. Copy /etc/mainstay/key from a node that has the new one, and restart the service here. "
+               "If all nodes have the former key, run hactl cluster key new";
+    return "this node still uses the key " + key + ", which " + begun->actor +
+           " wanted to replace. When all nodes are up, run hactl cluster key new again";
 }
 
 void key_change::begin(const std::vector<std::string>& nodes, handlers tell) {

@@ -93,10 +93,14 @@ TEST_CASE("a key file that could not be replaced counts neither for a daemon nor
 }
 
 TEST_CASE("a node warns if it uses a key that was to be replaced") {
-    const std::deque<node::happened> history{
+    std::deque<node::happened> history{
         {.when = wall_time{0}, .actor = "root@n1", .event = "key_change_begun", .details = {{"key", "0a0a"}}}};
     CHECK(runtime::outdated_key(history, "0a0a", wall_time{5'000'000}).empty());
     CHECK(runtime::outdated_key(history, "0b0b", wall_time{60'000'000}).empty());
     CHECK_THAT(runtime::outdated_key(history, "0a0a", wall_time{60'000'000}),
                Catch::Contains("which root@n1 wanted to replace"));
+    // The change has succeeded, and somebody has put the former file back. Another change would not reach this node.
+    history.push_back({.event = "key_changed", .details = {{"key", "0b0b"}}});
+    CHECK_THAT(runtime::outdated_key(history, "0a0a", wall_time{60'000'000}),
+               Catch::Contains("Copy /etc/mainstay/key"));
 }
