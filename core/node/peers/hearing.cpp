@@ -99,6 +99,16 @@ time_point majority_since(const view& now, time_point peer::*gap_ended) {
     return since[majority - 1];
 }
 
+// A daemon that has never heard that node asks the beats of the others. min() if nobody has heard it.
+time_point last_heard(const view& now, node_id other) {
+    if (const auto* known = now.heard.find(other); known != nullptr && known->heard != time_point::min())
+        return known->heard;
+    auto newest = time_point::min();
+    for (const auto& [witness, known] : now.heard.all())
+        newest = std::max(newest, now.heard.witnesses_until(witness, other, {}, {}));
+    return newest;
+}
+
 }  // namespace
 
 // Since when a majority of the voters has heard each other without a gap. After an outage of the network some nodes are
@@ -106,21 +116,18 @@ time_point majority_since(const view& now, time_point peer::*gap_ended) {
 time_point together_since(const view& now) { return majority_since(now, &peer::steady); }
 
 time_point port_is_awaited_until(const view& now, node_id other) {
-    const auto* late = now.heard.find(other);
+    // A voter that has booted or restarted counts too. It may have done so during an outage of the network.
     const auto together = majority_since(now, &peer::resumed);
-    if (late == nullptr || late->heard == time_point::min() || late->heard >= together) return time_point::min();
-    // A voter that has only booted or restarted shows no outage of the network.
-    const bool was_outage = std::any_of(now.heard.all().begin(), now.heard.all().end(), [together](const auto& item) {
-        return item.second.resumed == together && item.second.since < together;
-    });
+    const auto heard = last_heard(now, other);
+    if (heard == time_point::min() || heard >= together) return time_point::min();
     // A majority that loses each other again and again must not put the fence off for ever.
     const auto& logged = now.state.nodes.at(other);
     const bool has_had_its_time =
         logged.status == cluster::node_status::lost && duration{now.wall.us - logged.status_by.when.us} >= ports_differ;
-    if (!was_outage || has_had_its_time) return time_point::min();
+    if (has_had_its_time) return time_point::min();
     // A node that resets itself at the end of its lease gains nothing from a longer wait.
     const bool halts = now.state.config.cluster.on_quorum_loss == cluster_config::quorum_loss::halt;
-    return halts ? together + ports_differ : std::min(together + ports_differ, late->heard + now.times.lease);
+    return halts ? together + ports_differ : std::min(together + ports_differ, heard + now.times.lease);
 }
 
 // Such a node can neither vote in a tie nor run anything.
