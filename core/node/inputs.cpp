@@ -228,9 +228,9 @@ void node::on(turn& now, const links_seen& item) {
     // The way to a fencing device may lead over the same cable.
     if (links_.seen(now, item)) fencing_.ask_devices_again();
     if (!was_cut_off || links_.cut_off()) return;
-    // The silence until now was our own. The others are judged by what they send from now on.
+    // The silence until now was our own. The others are judged by what they send from now on. An election must not wait
+    // for that: all nodes may have been cut off, and their leases are running out.
     clock_.judge_after = std::max(clock_.judge_after, now.at + now.times.member_timeout);
-    now.log.hold_judgement(clock_.judge_after);
     fencing_.tied().links_are_back(now.at);
 }
 

@@ -139,3 +139,18 @@ TEST_CASE("the wait for a switch port grows when only an unfit node is left") {
     wait.lacks(10s, time_point{105s});
     CHECK(wait.deadline(time_point{105s}) == time_point{110s});
 }
+
+// The lease is three times member_timeout. The manual promises two of them; the last one is for the election.
+TEST_CASE("three nodes keep their packages when all lose their carrier for twice member_timeout") {
+    const auto seed = GENERATE(range(1, 41));
+    switched lab(seed, {"n1", "n2", "n3"});
+    lab.wait(lab.random.between(0s, 1s));
+    for (const auto& name : lab.world.names()) lab.world.links(name, false);
+    lab.wait(seed % 2 == 0 ? duration(4s) : lab.random.between(1s, 4s));
+    for (const auto& name : lab.world.names()) lab.world.links(name, true);
+    lab.wait(20s);
+    INFO("seed " << seed << '\n' << lab.trace);
+    REQUIRE(lab.world.violation().empty());
+    REQUIRE(lab.world.leader() != nullptr);
+    for (const auto& [name, item] : lab.world.leader()->state().packages) REQUIRE(item.generation.value == 1);
+}
