@@ -292,11 +292,13 @@ std::string unformed(const json& status) {
     out += hints_of(status);
     if (is_set(status, "waiting_for")) {
         out +=
-            "It looks for the others, and comes in by itself if they have a cluster.\nOnly if there is none yet: hactl "
+            "It looks for the others, and comes in by itself if they have a cluster with a leader.\nOnly if there is "
+            "none yet: hactl "
             "cluster apply, on one node.\n";
     } else {
         out +=
-            "If the others have a cluster, it comes in by itself when it hears them.\nOnly if there is none yet: hactl "
+            "If the others have a cluster with a leader, it comes in by itself. If it does not, hactl status on them "
+            "says why.\nOnly if there is none yet: hactl "
             "cluster apply, on one node.\nWithout files of your own: hactl cluster init NAME, or hactl cluster join.\n";
     }
     return out;

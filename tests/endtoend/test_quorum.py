@@ -211,6 +211,23 @@ class TwoNodesColdStart(QuorumCase):
         self.check_safety()
 
 
+class LatePort(QuorumCase):
+    nodes = 3
+    options = {"extra": "on_quorum_loss halt"}
+
+    def test_the_status_says_why_the_fence_waits(self):
+        for name in self.lab.names:
+            self.lab.cut(name, carrier=True)
+        self.lab.wait("web has halted", lambda: not self.lab.processes("node1", "echo_service"))
+        for name in ("node2", "node3"):
+            self.lab.mend(name)
+        self.lab.wait("the status names the port of node1", lambda: "Its switch port may be late" in " ".join(
+            self.lab.hactl("node2", "status", check=False).stdout.split()))
+        self.lab.mend("node1")
+        self.all_back()
+        self.check_safety()
+
+
 class FourNodes(QuorumCase):
     nodes = 4
 

@@ -319,9 +319,13 @@ void describe(story& told, const cluster_event& body) {
         return told.say(body.event, body.severity,
                         "the maintenance of package " + body.source + " is overdue: " + body.details.front().second);
     }
+    told.out.details = body.details;
+    if ((body.event == "store_damaged" || body.event == "store_cramped") && body.source.empty())
+        return told.say(body.event, body.severity,
+                        (body.severity == "alarm" ? "node " : "the store of node ") + told.node(body.node) + ": " +
+                            detail_of(body, "said"));
     std::string text = body.source.empty() ? body.event : body.source + ": " + body.event;
     for (const auto& [name, value] : body.details) text.append(" ").append(name).append("=").append(value);
-    told.out.details = body.details;
     told.say(body.event, body.severity, body.node ? text + " (seen by " + told.node(body.node) + ")" : text);
 }
 

@@ -37,6 +37,8 @@ public:
                 out.push_back(is_fresh() ? parted_hint(item.name) : left_hint(item.name));
         for (const auto& [id, item] : state_.nodes)
             if (is_fresh() && cluster::has_unproven_packages(state_, id)) out.push_back(unproven_hint(item.name));
+        for (const auto& [id, item] : state_.nodes)
+            if (auto hint = late_port_hint(id, item); !hint.empty()) out.push_back(std::move(hint));
         if (auto hint = vote_hint(); !hint.empty()) out.push_back(std::move(hint));
         if (auto hint = lease_hint(); !hint.empty()) out.push_back(std::move(hint));
         for (auto& trouble : backend_.machine_troubles()) out.push_back(std::move(trouble));
@@ -91,6 +93,18 @@ private:
                ": one of them is wrong, and with it the times in history and the ends of pins and maintenance. Let all "
                "nodes keep time by NTP";
     }
+    [[nodiscard]] std::string late_port_hint(node_id id, const cluster::node_state& node) const {
+        auto is_there = [id](const auto& each) { return each.second.active() && each.second.owner == id; };
+        if (!is_fresh() || node.status != node_status::lost || !node.fence_asked_by.empty() ||
+            state_.being_fenced(id) || std::none_of(state_.packages.begin(), state_.packages.end(), is_there))
+            return {};
+        const auto until = port_is_awaited_until(core_.look(now_), id);
+        if (until <= now_) return {};
+        return node.name +
+               " has not been heard since the others found each other again. Its switch port may be late, "
+               "so its fence waits for up to " +
+               duration_text(std::chrono::ceil<std::chrono::seconds>(until - now_));
+    }
     // Without a tie-break two voters survive less than one, so a node that comes back stays a learner.
     [[nodiscard]] std::string vote_hint() const {
         if (!is_fresh() || core_.log().active().back().set.voters.size() != 1) return {};
@@ -131,6 +145,11 @@ private:
         if (!sets.empty() && sets.back().set.voters.size() == 1 && sets.back().set.contains(state_.find_node(name)))
             return "a machine with an empty store wants to join as " + name + ", which had the only vote. If it is " +
                    name + " itself, see \"The machine that was stopped last does not come back\" in the manual";
+        if (!is_fresh())
+            return "a machine with an empty store wants to join as " + name + ". Only a leader can let it in. If " +
+                   name +
+                   " was the last node that ran, see \"The machine that was stopped last does not come back\" in the "
+                   "manual";
         auto is_there = [id = state_.find_node(name)](const auto& each) {
             return each.second.active() && each.second.owner == id;
         };
@@ -145,7 +164,7 @@ private:
         return name +
                " is heard and has not come in yet. If that stays so, it has the cluster.conf or the store of an "
                "earlier " +
-               "time: copy /etc/mainstay/cluster.conf there, stop its service, hactl node reset there, and start it";
+               "time: copy /etc/mainstay/cluster.conf there, stop its service, hactl node reset there, and reboot it";
     }
 
     // A node that was once in this cluster has been reset since, so its cluster is the newer one.
