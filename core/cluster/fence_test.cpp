@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 
 #include "cluster/alarms.hpp"
 #include "cluster/wrong_settings.hpp"
@@ -17,6 +16,7 @@ namespace {
 constexpr std::string_view asked_for = "asked for by ";
 constexpr std::string_view with_device = " with device ";
 constexpr std::string_view these_settings = "these settings of ";
+constexpr std::string_view changed_at_work = "the device was changed while it was at work";
 constexpr std::string_view not_heard = ", while it was silent or being stopped";
 
 // Null also if the device has been changed since, because the result does not name it any more.
@@ -41,21 +41,16 @@ bool rests_on(const state& now, const package_state& item, const fence_state& fe
 }
 
 // Empty if the node has no lines of its own.
-std::map<std::string, std::string> settings_for(const stonith_device& device, const std::string& node) {
-    std::map<std::string, std::string> out;
-    auto own = device.node_params.find(node);
-    if (own == device.node_params.end()) return out;
-    for (const auto* list : {&device.params, &own->second})
-        for (const auto& item : *list) out[item.name] = item.value;
-    return out;
+settings settings_for(const stonith_device& device, const std::string& node) {
+    return device.node_params.contains(node) ? selecting_settings(device, node) : settings();
 }
 
 // The node that a device was seen to switch off with these settings; or empty.
-std::string node_hit_with(const state& now, const std::map<std::string, std::string>& settings) {
+std::string node_hit_with(const state& now, const settings& lines) {
     for (const auto& [target, fence] : now.fences)
         for (const auto& device : now.config.cluster.stonith)
             if (has_hit(now, target) && names_device(fence.result, device.name) &&
-                settings_for(device, now.node_name(target)) == settings)
+                settings_for(device, now.node_name(target)) == lines)
                 return now.node_name(target);
     return {};
 }
@@ -78,7 +73,7 @@ std::string distrusted_as(const state& now, const stonith_device& wanted, const 
         std::any_of(devices.begin(), devices.end(), [&wanted](const auto& item) { return item.name == wanted.name; }))
         return {};
     for (const auto& former : devices)
-        if (now.alarms.contains(wrong_device_alarm(former.name, node)) && select_alike(former, wanted, node))
+        if (now.alarms.contains(wrong_device_alarm(former.name, node)) && aim_of(former, node) == aim_of(wanted, node))
             return former.name;
     return {};
 }
@@ -114,12 +109,12 @@ std::string renamed_text(const state& now, const std::string& former, const std:
 
 // The node that has the lines now which `wanted` gives to `node`, and that gets other ones; or empty.
 std::string former_holder(const state& now, const stonith_device& wanted, const std::string& node) {
-    const auto settings = settings_for(wanted, node);
+    const auto lines = settings_for(wanted, node);
     for (auto former : now.config.cluster.stonith) {
         former.params = wanted.params;
-        if (former.name != wanted.name || settings_for(former, node) == settings) continue;
+        if (former.name != wanted.name || settings_for(former, node) == lines) continue;
         for (const auto& [other, own] : wanted.node_params)
-            if (settings_for(former, other) == settings && settings_for(wanted, other) != settings) return other;
+            if (settings_for(former, other) == lines && settings_for(wanted, other) != lines) return other;
     }
     return {};
 }
@@ -170,12 +165,14 @@ std::vector<swapped_target> swapped_targets(const state& now, const cluster_conf
                     {device.name, node.name, device.where, renamed_text(now, former, device.name, node.name)});
     for (const auto& device : wanted.stonith)
         for (const auto& [node, own] : device.node_params) {
-            const auto settings = settings_for(device, node);
+            const auto lines = settings_for(device, node);
             // If the device has hit a wrong machine after its test, this change may be the correction.
-            const auto hit = own.empty() || has_hit_wrong_machine(now, device.name) ? "" : node_hit_with(now, settings);
+            const auto hit = own.empty() || lines.empty() || has_hit_wrong_machine(now, device.name)
+                                 ? ""
+                                 : node_hit_with(now, lines);
             // If that node keeps the same settings, they do not select the machine. If that node is removed, another
             // machine may get its outlet.
-            if (hit.empty() || settings_for(device, hit) == settings || node_named(wanted, hit) == nullptr) continue;
+            if (hit.empty() || settings_for(device, hit) == lines || node_named(wanted, hit) == nullptr) continue;
             found.push_back(
                 {device.name, node, own.front().where,
                  fmt::format("{0}. So fencing device {2} fences nobody by "
@@ -238,6 +235,13 @@ void doubt_fence_after_reset(state& now, node_id booted) {
         !is_blind(request))
         request.reason += not_heard;
 }
+
+// Until the result comes, its place holds this mark.
+void outdate(fence_state& fence) {
+    if (!fence.done) fence.result.detail = changed_at_work;
+}
+
+bool is_outdated(const fence_state& fence) { return !fence.done && fence.result.detail == changed_at_work; }
 
 std::string actor_with_device(const std::string& actor, const std::string& device) {
     return std::string(actor).append(with_device).append(device);

@@ -46,6 +46,10 @@ void keep_failed_tests(state& now, node_id target);
 // Call this when the last fence has switched the node off.
 void end_failed_tests(state& now, node_id target);
 
+// A device is changed while this fence is open. Its result must not count for the new settings, so it names no device.
+void outdate(fence_state& fence);
+[[nodiscard]] bool is_outdated(const fence_state& fence);
+
 // The last fence of this node was the test of the returned device, but another one has confirmed it, to break a tie.
 // Nobody knows which of them has switched the machine, so it verifies neither. Else this returns empty.
 [[nodiscard]] std::string overtaken_device(const state& now, node_id target);

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
+#include <array>
 
 #include "cluster/text_hash.hpp"
 
@@ -15,36 +15,45 @@ namespace {
 constexpr std::string_view record_mark = "(wrong settings) ";
 
 // A new account or time limit does not lead to another machine.
-bool may_select_machine(const std::string& parameter) {
-    return !parameter.starts_with("pass") && !parameter.starts_with("user") && parameter != "cipher" &&
-           parameter != "timeout";
+bool may_select_machine(std::string_view parameter) {
+    constexpr std::array others{"cipher", "privilege", "check_guid", "timeout", "reply_time"};
+    return !parameter.starts_with("pass") && !parameter.starts_with("user") &&
+           std::find(others.begin(), others.end(), parameter) == others.end();
 }
 
-std::string settings_text(const stonith_device& device, const std::string& node, bool (*counts)(const std::string&)) {
-    std::map<std::string, std::string> settings;
-    for (const auto& item : device.params) settings[item.name] = item.value;
+settings all_settings(const stonith_device& device, const std::string& node) {
+    settings out;
+    for (const auto& item : device.params) out[item.name] = item.value;
     if (const auto own = device.node_params.find(node); own != device.node_params.end())
-        for (const auto& item : own->second) settings[item.name] = item.value;
-    auto text = device.plugin;
-    for (const auto& [name, value] : settings)
-        if (counts(name)) text.append("\n").append(name).append(" ").append(value);
-    return text;
+        for (const auto& item : own->second) out[item.name] = item.value;
+    return out;
+}
+
+std::uint64_t hash_of_settings(std::string plugin, const settings& values) {
+    for (const auto& [name, value] : values) plugin.append("\n").append(name).append(" ").append(value);
+    return hash_of(plugin);
 }
 
 std::string record_of(const stonith_device& device, const std::string& node) {
-    return fmt::format("{}{} {}", record_mark, node, hash_of(settings_text(device, node, may_select_machine)));
+    return fmt::format("{}{} {}", record_mark, node, aim_of(device, node));
 }
 
 // Any other parameter or time limit may be the repair.
 std::string record_of_failed_test(const stonith_device& device, const std::string& node) {
-    const auto text = settings_text(device, node, [](const std::string&) { return true; });
-    return fmt::format("{}{} {} {} failed", record_mark, node, hash_of(text), device.timeout.count());
+    return fmt::format("{}{} {} {} failed", record_mark, node,
+                       hash_of_settings(device.plugin, all_settings(device, node)), device.timeout.count());
 }
 
 }  // namespace
 
-bool select_alike(const stonith_device& one, const stonith_device& other, const std::string& node) {
-    return record_of(one, node) == record_of(other, node);
+settings selecting_settings(const stonith_device& device, const std::string& node) {
+    auto out = all_settings(device, node);
+    std::erase_if(out, [](const auto& item) { return !may_select_machine(item.first); });
+    return out;
+}
+
+std::uint64_t aim_of(const stonith_device& device, const std::string& node) {
+    return hash_of_settings(device.plugin, selecting_settings(device, node));
 }
 
 void remember_wrong_settings(state& now, const stonith_device& device, const std::string& node) {

@@ -2,6 +2,8 @@
 // An old file may bring them back. The records stand among the alarms, because snapshots have no other room for them.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -9,8 +11,12 @@
 
 namespace mainstay::cluster {
 
-// The two differ at most by their names, accounts and time limits.
-[[nodiscard]] bool select_alike(const stonith_device& one, const stonith_device& other, const std::string& node);
+using settings = std::map<std::string, std::string>;
+
+// The parameters that may decide which machine is switched in the name of that node: no accounts, no time limits.
+[[nodiscard]] settings selecting_settings(const stonith_device& device, const std::string& node);
+// A hash of those parameters and the plugin. Two devices with the same aim switch the same machine.
+[[nodiscard]] std::uint64_t aim_of(const stonith_device& device, const std::string& node);
 
 void remember_wrong_settings(state& now, const stonith_device& device, const std::string& node);
 // The device has switched that very node off with them.

@@ -6,6 +6,7 @@
 
 #include "base/mutation.hpp"
 #include "cluster/fence_test.hpp"
+#include "cluster/wrong_settings.hpp"
 #include "model/timing.hpp"
 
 namespace mainstay::node {
@@ -104,17 +105,40 @@ void fencer::ask(const cluster::state& state, std::uint64_t number, const std::s
     auto& item = jobs_.at(number);
     item.devices[name].again = never;
     item.devices[name].broken_off = false;
+    if (item.powering_on) return ask_on(state, number, name, out);
     const auto* found = find_device(state, name);
-    if (found == nullptr && !item.powering_on) {
+    if (found == nullptr) {
         item.failure = name + ": the device is no longer configured";
         item.devices.at(name).tries_left = 1;
         return failed(state, number, name, time_point{}, out);
     }
-    item.asked = item.asked || !item.powering_on;
-    auto request =
-        out.call(asker::fencer, name, item.powering_on ? "on" : "off", {{"node", state.node_name(item.request.node)}},
-                 found == nullptr ? duration{1'000'000} : found->timeout);
-    calls_[request] = {number, name};
+    const auto node = state.node_name(item.request.node);
+    item.asked = true;
+    item.aims[name] = cluster::aim_of(*found, node);
+    calls_[out.call(asker::fencer, name, "off", {{"node", node}}, found->timeout)] = {number, name};
+}
+
+// The configuration may have changed since the `off`. Other settings would switch another machine on.
+void fencer::ask_on(const cluster::state& state, std::uint64_t number, const std::string& name, effects& out) {
+    auto& item = jobs_.at(number);
+    const auto node = state.node_name(item.request.node);
+    const auto* found = find_device(state, name);
+    if (const auto aim = item.aims.find(name); aim != item.aims.end()) {
+        auto fits = [&](const auto& one) { return one.covers(node) && cluster::aim_of(one, node) == aim->second; };
+        const auto& all = state.config.cluster.stonith;
+        const auto renamed = std::find_if(all.begin(), all.end(), fits);
+        if (found == nullptr || !fits(*found)) found = renamed == all.end() ? nullptr : &*renamed;
+    }
+    if (found != nullptr) {
+        calls_[out.call(asker::fencer, found->name, "on", {{"node", node}}, found->timeout)] = {number, name};
+        return;
+    }
+    item.devices.at(name).tries_left = 1;
+    powered(number, name,
+            {{},
+             call_outcome::failed,
+             "the device was changed or removed meanwhile. Look which machine is off, and switch it on by hand"},
+            {});
 }
 
 bool fencer::answered(const cluster::state& state, const plugin_answer& answer, const still_wanted& wanted,

@@ -66,6 +66,7 @@ private:
         std::vector<std::vector<std::string>> levels;  // still to be tried; the first is at work
         std::map<std::string, device> devices;         // of that level
         std::vector<std::string> given_up;             // of the levels before it
+        std::map<std::string, std::uint64_t> aims;     // of each device, when it was told to switch off
         std::string failure;                           // the newest failure
         std::string failed_device;                     // the device that could not switch the node on again
         bool unknown = false;
@@ -73,12 +74,13 @@ private:
         bool powering_on = false;
         bool asked = false;  // a device was told to switch it off
         bool quiet = false;  // the fence was cancelled; most often the node has never been off
-        MAINSTAY_FIELDS(request, levels, devices, given_up, failure, failed_device, unknown, assumed, powering_on,
+        MAINSTAY_FIELDS(request, levels, devices, given_up, aims, failure, failed_device, unknown, assumed, powering_on,
                         asked, quiet)
     };
     static void back_off(device& used, time_point now);
     void begin_level(const cluster::state& state, std::uint64_t number, effects& out);
     void ask(const cluster::state& state, std::uint64_t number, const std::string& name, effects& out);
+    void ask_on(const cluster::state& state, std::uint64_t number, const std::string& name, effects& out);
     void failed(const cluster::state& state, std::uint64_t number, const std::string& name, time_point now,
                 effects& out);
     void give_up(const cluster::state& state, std::uint64_t number, time_point now);

@@ -11,6 +11,20 @@
 
 namespace mainstay::node {
 
+namespace {
+
+// The log also calls a node up until it has the result of the fence, and `on` may fail before that.
+bool is_up_again(const cluster::state& state, const fence_news& news) {
+    const auto node = state.nodes.find(news.node);
+    if (node == state.nodes.end() || node->second.status != cluster::node_status::up) return false;
+    const auto fence = state.fences.find(news.node);
+    return node->second.boot.machine > news.boot.machine ||
+           (fence != state.fences.end() && fence->second.done && fence->second.request.boot == news.boot &&
+            fence->second.result.outcome == cluster::fence_outcome::off_confirmed);
+}
+
+}  // namespace
+
 std::vector<cluster::fence_request> fencing::pursue_ties(turn& now, const conditions& seen) {
     auto fences = ties_.pursue(now, devices_, seen);
     for (const auto& request : fences) fencer_.begin(now.state, request, now.out, lease_is_endless(now));
@@ -213,9 +227,7 @@ void fencing::collect_results(turn& now) {
             now.submit(std::move(news.result));
         } else {
             bool on = news.result.outcome != cluster::fence_outcome::failed;
-            auto found = now.state.nodes.find(news.node);
-            bool back = found != now.state.nodes.end() && found->second.status == cluster::node_status::up;
-            if (back && !on) continue;  // somebody else has done it
+            if (!on && is_up_again(now.state, news)) continue;  // somebody else has done it
             cluster::cluster_event event;
             event.node = now.self.id;
             event.event = on ? cluster::power_on_event : cluster::power_on_failed_event;

@@ -61,6 +61,24 @@ TEST_CASE_METHOD(device_lab,
     CHECK_FALSE(cluster::is_distrusted(state, "strip"));
 }
 
+TEST_CASE_METHOD(device_lab, "a new time limit or account does not hide swapped outlets") {
+    fail_over_from(n1);
+    boot(n1, {2, 2});
+    auto text = with_outlets("3", "1");
+    configure(text.insert(text.find("event_name"), GENERATE("stonith_param timeout 14s\n", "stonith_param user x\n")));
+    CHECK(cluster::is_distrusted(state, "strip"));
+}
+
+TEST_CASE_METHOD(device_lab, "a fence verifies no settings that were applied while it was under way") {
+    lose(n1);
+    ask_fence(n1);
+    const std::string outlet = GENERATE("1", "7");
+    configure(with_outlets(outlet.c_str(), "8"));
+    say(cluster::fence_result{state.fence_ids, cluster::fence_outcome::off_confirmed, "strip", ""});
+    boot(n1, {2, 2});
+    CHECK(cluster::has_hit(state, n1) == (outlet == "1"));
+}
+
 TEST_CASE_METHOD(device_lab, "outlets that change places get a warning, also if no fence of them is known") {
     auto warnings = [this](const char* of_n1, const char* of_n3) {
         return cluster::against_swapped_targets(state, cluster::parse_canonical(with_outlets(of_n1, of_n3))->cluster);

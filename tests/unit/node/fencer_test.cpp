@@ -143,6 +143,14 @@ TEST_CASE("fence_action cycle powers the node on again, by the device that took 
     CHECK(off.answer(call_outcome::off).empty());
 }
 
+TEST_CASE("a device that is renamed during a fence switches the node on under its new name") {
+    fence_lab lab("cycle");
+    lab.begin(n2);
+    REQUIRE(lab.asked() == "off first");
+    lab.state.config.cluster.stonith.front().name = "second";
+    CHECK(lab.answer(call_outcome::off) == "on second");
+}
+
 TEST_CASE("a device that was asked in vain may have taken the power all the same: it switches on as well") {
     fence_lab lab("cycle");
     lab.begin(n2);
