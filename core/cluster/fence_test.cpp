@@ -16,7 +16,7 @@ namespace {
 constexpr std::string_view asked_for = "asked for by ";
 constexpr std::string_view with_device = " with device ";
 constexpr std::string_view these_settings = "these settings of ";
-constexpr std::string_view changed_at_work = "the device was changed while it was at work";
+constexpr std::string_view changed_at_work = "Changed during the fence: ";
 constexpr std::string_view not_heard = ", while it was silent or being stopped";
 
 // Null also if the device has been changed since, because the result does not name it any more.
@@ -73,7 +73,7 @@ std::string distrusted_as(const state& now, const stonith_device& wanted, const 
         std::any_of(devices.begin(), devices.end(), [&wanted](const auto& item) { return item.name == wanted.name; }))
         return {};
     for (const auto& former : devices)
-        if (now.alarms.contains(wrong_device_alarm(former.name, node)) && aim_of(former, node) == aim_of(wanted, node))
+        if (now.alarms.contains(wrong_device_alarm(former.name, node)) && select_alike(former, wanted, node))
             return former.name;
     return {};
 }
@@ -236,12 +236,20 @@ void doubt_fence_after_reset(state& now, node_id booted) {
         request.reason += not_heard;
 }
 
-// Until the result comes, its place holds this mark.
-void outdate(fence_state& fence) {
-    if (!fence.done) fence.result.detail = changed_at_work;
+// Until the result comes, its detail lists the changed devices.
+void outdate(fence_state& fence, const std::string& device) {
+    if (!fence.done) fence.result.detail.append(changed_at_work).append(device).append(". ");
 }
 
-bool is_outdated(const fence_state& fence) { return !fence.done && fence.result.detail == changed_at_work; }
+fence_result without_changed_devices(const fence_state& fence, fence_result result) {
+    if (fence.done) return result;
+    const auto& marks = fence.result.detail;
+    for (auto at = marks.find(changed_at_work); at != std::string::npos; at = marks.find(changed_at_work, at)) {
+        at += changed_at_work.size();
+        if (names_device(result, marks.substr(at, marks.find(". ", at) - at))) result.device.clear();
+    }
+    return result;
+}
 
 std::string actor_with_device(const std::string& actor, const std::string& device) {
     return std::string(actor).append(with_device).append(device);
@@ -309,9 +317,11 @@ void keep_failed_tests(state& now, node_id target) {
 }
 
 void end_failed_tests(state& now, node_id target) {
-    for (const auto& device : now.config.cluster.stonith)
-        if (names_device(now.fences.at(target).result, device.name))
-            now.alarms.erase(failed_test_alarm(device.name, now.node_name(target)));
+    for (const auto& device : now.config.cluster.stonith) {
+        if (!names_device(now.fences.at(target).result, device.name)) continue;
+        now.alarms.erase(failed_test_alarm(device.name, now.node_name(target)));
+        (void)take_failed_test(now, device, now.node_name(target));
+    }
 }
 
 bool has_failed_its_test(const state& now, const std::string& device, node_id target) {

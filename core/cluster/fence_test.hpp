@@ -46,9 +46,10 @@ void keep_failed_tests(state& now, node_id target);
 // Call this when the last fence has switched the node off.
 void end_failed_tests(state& now, node_id target);
 
-// A device is changed while this fence is open. Its result must not count for the new settings, so it names no device.
-void outdate(fence_state& fence);
-[[nodiscard]] bool is_outdated(const fence_state& fence);
+// That device is changed, maybe while this fence is open.
+void outdate(fence_state& fence, const std::string& device);
+// The result of an open fence must not count for new settings. So it names no device if one of its devices was changed.
+[[nodiscard]] fence_result without_changed_devices(const fence_state& fence, fence_result result);
 
 // The last fence of this node was the test of the returned device, but another one has confirmed it, to break a tie.
 // Nobody knows which of them has switched the machine, so it verifies neither. Else this returns empty.

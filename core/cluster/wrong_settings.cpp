@@ -14,10 +14,16 @@ namespace {
 // No name begins like this.
 constexpr std::string_view record_mark = "(wrong settings) ";
 
-// A new account or time limit does not lead to another machine.
+// A new account or time limit does not correct a device that was wrong about a node.
+bool may_correct(std::string_view parameter) {
+    return !parameter.starts_with("pass") && !parameter.starts_with("user") && parameter != "cipher" &&
+           parameter != "timeout";
+}
+
+// The way to read the state back may be a correction, but it does not lead `off` to another machine.
 bool may_select_machine(std::string_view parameter) {
-    constexpr std::array others{"cipher", "privilege", "check_guid", "timeout", "reply_time"};
-    return !parameter.starts_with("pass") && !parameter.starts_with("user") &&
+    constexpr std::array others{"privilege", "check_guid", "reply_time", "expect", "baud", "assume_off_after"};
+    return may_correct(parameter) && !parameter.starts_with("on_") && !parameter.starts_with("status_") &&
            std::find(others.begin(), others.end(), parameter) == others.end();
 }
 
@@ -35,7 +41,9 @@ std::uint64_t hash_of_settings(std::string plugin, const settings& values) {
 }
 
 std::string record_of(const stonith_device& device, const std::string& node) {
-    return fmt::format("{}{} {}", record_mark, node, aim_of(device, node));
+    auto values = all_settings(device, node);
+    std::erase_if(values, [](const auto& item) { return !may_correct(item.first); });
+    return fmt::format("{}{} {}", record_mark, node, hash_of_settings(device.plugin, values));
 }
 
 // Any other parameter or time limit may be the repair.
@@ -45,6 +53,10 @@ std::string record_of_failed_test(const stonith_device& device, const std::strin
 }
 
 }  // namespace
+
+bool select_alike(const stonith_device& one, const stonith_device& other, const std::string& node) {
+    return record_of(one, node) == record_of(other, node);
+}
 
 settings selecting_settings(const stonith_device& device, const std::string& node) {
     auto out = all_settings(device, node);

@@ -13,7 +13,9 @@ namespace mainstay::cluster {
 
 using settings = std::map<std::string, std::string>;
 
-// The parameters that may decide which machine is switched in the name of that node: no accounts, no time limits.
+// The two differ at most by their names, accounts and time limits.
+[[nodiscard]] bool select_alike(const stonith_device& one, const stonith_device& other, const std::string& node);
+// The parameters that may decide which machine is switched off in the name of that node.
 [[nodiscard]] settings selecting_settings(const stonith_device& device, const std::string& node);
 // A hash of those parameters and the plugin. Two devices with the same aim switch the same machine.
 [[nodiscard]] std::uint64_t aim_of(const stonith_device& device, const std::string& node);

@@ -127,10 +127,8 @@ void apply(fold& at, const fence_result& body) {
         if (fence.request.id != body.id) continue;
         if (fence.done && !fence.request.executor) return;  // it has broken a tie meanwhile
         if (fence.done) return at.refuse("that fence request has its result already");
-        const bool names_no_device = is_outdated(fence);
+        fence.result = without_changed_devices(fence, body);
         fence.done = true;
-        fence.result = body;
-        if (names_no_device) fence.result.device.clear();
         fence.confirmed = at.entry.when;
         at.state.nodes[target].fence_asked_by.clear();
         if (body.outcome != fence_outcome::off_confirmed) {

@@ -29,7 +29,7 @@ void note_tie_fence(state& current, const consensus::voter_set& body) {
     auto& asked = current.fences[proof.node];
     if (asked.request.id != 0 && !asked.done && asked.request.boot == proof.boot) {
         off.request.id = asked.request.id;
-        if (is_outdated(asked)) off.result.device.clear();
+        off.result = without_changed_devices(asked, off.result);
         current.alarms.erase(subject_of(alarm_kind::lived_on, current.node_name(proof.node)));
         auto took = between(asked.requested, body.when);
         if (took && current.off_times.request == asked.request.id)

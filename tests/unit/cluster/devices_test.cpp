@@ -79,6 +79,31 @@ TEST_CASE_METHOD(device_lab, "a fence verifies no settings that were applied whi
     CHECK(cluster::has_hit(state, n1) == (outlet == "1"));
 }
 
+TEST_CASE_METHOD(device_lab, "a fence still counts if another device is changed meanwhile") {
+    auto with_spare = [](const std::string& command) {
+        auto text = with_outlets("1", "3");
+        return text.insert(text.find("event_name"),
+                           "stonith_name spare\nstonith_plugin stonith-exec\nstonith_param command " + command + '\n');
+    };
+    configure(with_spare("a"));
+    lose(n1);
+    ask_fence(n1);
+    configure(with_spare("b"));
+    say(cluster::fence_result{state.fence_ids, cluster::fence_outcome::off_confirmed, "strip", ""});
+    CHECK(state.fences.at(n1).result.device == "strip");
+}
+
+TEST_CASE_METHOD(device_lab, "a failed test is forgotten when the same settings have passed one") {
+    ask_fence(n3);
+    state.fences.at(n3).request.reason = cluster::reason_of_asked_fence("root@n1", true);
+    say(cluster::fence_result{state.fence_ids, cluster::fence_outcome::unknown, "strip", "still on"});
+    for (const char* outlet : {"4", "3"}) configure(with_outlets("1", outlet));
+    fail_over_from(n3);
+    auto text = with_outlets("1", "3");
+    configure(text.replace(text.find("stonith_name strip"), 18, "stonith_name pdu"));
+    CHECK_FALSE(cluster::has_failed_its_test(state, "pdu", n3));
+}
+
 TEST_CASE_METHOD(device_lab, "outlets that change places get a warning, also if no fence of them is known") {
     auto warnings = [this](const char* of_n1, const char* of_n3) {
         return cluster::against_swapped_targets(state, cluster::parse_canonical(with_outlets(of_n1, of_n3))->cluster);

@@ -147,7 +147,9 @@ TEST_CASE("a device that is renamed during a fence switches the node on under it
     fence_lab lab("cycle");
     lab.begin(n2);
     REQUIRE(lab.asked() == "off first");
-    lab.state.config.cluster.stonith.front().name = "second";
+    auto& device = lab.state.config.cluster.stonith.front();
+    device.name = "second";
+    device.params.push_back({"on_command", "/bin/corrected", {}});
     CHECK(lab.answer(call_outcome::off) == "on second");
 }
 
