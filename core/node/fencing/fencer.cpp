@@ -104,7 +104,7 @@ void fencer::begin_level(const cluster::state& state, std::uint64_t number, effe
 void fencer::ask(const cluster::state& state, std::uint64_t number, const std::string& name, effects& out) {
     auto& item = jobs_.at(number);
     item.devices[name].again = never;
-    item.devices[name].broken_off = false;
+    item.devices[name].broken_off = item.devices[name].reads = false;
     if (item.powering_on) return ask_on(state, number, name, out);
     const auto* found = find_device(state, name);
     if (found == nullptr) {
@@ -141,6 +141,36 @@ void fencer::ask_on(const cluster::state& state, std::uint64_t number, const std
             {});
 }
 
+// `name` has said "off". Somebody may have switched another device of the level on since that one has confirmed: then
+// the machine has never been without power. So the others are read once more.
+bool fencer::is_level_off(const cluster::state& state, std::uint64_t number, const std::string& name, bool assumed,
+                          effects& out) {
+    auto& item = jobs_.at(number);
+    auto& used = item.devices.at(name);
+    if (!std::exchange(used.reads, false)) {
+        std::erase_if(calls_, [&](const auto& call) {
+            const auto other = item.devices.find(call.second.second);
+            return call.second.first == number && other != item.devices.end() && other->second.reads;
+        });
+        for (auto& [other, each] : item.devices) each.is_current = each.reads = false;
+    }
+    used.confirmed = used.is_current = true;
+    item.assumed = item.assumed || assumed;
+    if (!std::all_of(item.devices.begin(), item.devices.end(), [](const auto& one) { return one.second.confirmed; }))
+        return false;
+    if (item.assumed) return true;  // that is no proof, and such a device can't be read
+    bool all = true;
+    for (auto& [other, each] : item.devices) {
+        if (each.is_current) continue;
+        all = false;
+        const auto* found = find_device(state, other);
+        if (!std::exchange(each.reads, true))
+            calls_[out.call(asker::fencer, other, "status", {{"node", state.node_name(item.request.node)}},
+                            found == nullptr ? duration{1'000'000} : found->timeout)] = {number, other};
+    }
+    return all;
+}
+
 bool fencer::answered(const cluster::state& state, const plugin_answer& answer, const still_wanted& wanted,
                       time_point now, effects& out) {
     auto call = calls_.find(answer.request);
@@ -161,12 +191,8 @@ bool fencer::answered(const cluster::state& state, const plugin_answer& answer, 
                (mutated(mutation::failed_fence_is_off) && answer.outcome == call_outcome::failed);
     // "Assumed off" counts only at the last level, when no other device is left that could read the state back.
     bool assumed = answer.outcome == call_outcome::off_assumed && item.levels.size() == 1;
-    item.assumed = item.assumed || assumed;
     if (off || assumed) {
-        used->second.confirmed = true;
-        bool all =
-            std::all_of(item.devices.begin(), item.devices.end(), [](const auto& one) { return one.second.confirmed; });
-        if (!all) return true;
+        if (!is_level_off(state, number, name, assumed, out)) return true;
         auto devices = names_of(item.levels.front());
         auto said = answer.text;
         if (!item.given_up.empty()) said += (said.empty() ? "before, " : "; before, ") + item.failure;
@@ -176,6 +202,7 @@ bool fencer::answered(const cluster::state& state, const plugin_answer& answer, 
         power_on(state, number, now, out);
         return true;
     }
+    used->second.confirmed = used->second.reads = false;
     item.unknown = item.unknown || answer.outcome != call_outcome::failed;
     item.failure = name + ": " + (answer.text.empty() ? to_string(answer.outcome) : answer.text);
     if (answer.outcome == call_outcome::ok) item.failure += " (its plugin has answered ok, but only off is a proof)";
@@ -288,6 +315,12 @@ bool fencer::switches_on(node_id target) const {
     });
 }
 
+bool fencer::switches_off(node_id target) const {
+    return std::any_of(jobs_.begin(), jobs_.end(), [target](const auto& entry) {
+        return !entry.second.powering_on && entry.second.request.node == target;
+    });
+}
+
 void fencer::tick(const cluster::state& state, const still_wanted& wanted, time_point now, effects& out) {
     std::vector<std::pair<std::uint64_t, std::string>> due;
     for (const auto& [number, item] : jobs_)
@@ -299,7 +332,9 @@ void fencer::tick(const cluster::state& state, const still_wanted& wanted, time_
         // The device before this one may have ended the level.
         auto used = found->second.devices.find(name);
         if (used == found->second.devices.end() || used->second.again > now) continue;
-        if (found->second.powering_on || wanted(found->second.request)) {
+        if (found->second.powering_on && switches_off(found->second.request.node)) {
+            used->second.again = now + duration{1'000'000};  // the `on` of an earlier fence must not undo a later one
+        } else if (found->second.powering_on || wanted(found->second.request)) {
             ask(state, number, name, out);
         } else {
             give_up(state, number, now);

@@ -1,5 +1,6 @@
 // Executes fence requests (D5). The levels of a node are tried in order. All devices of a level switch off at once, and
-// their state is read back. A level has confirmed when each of its devices has. "Unknown" never counts as off.
+// their state is read back. A level has confirmed when all its devices are off at the same time.
+// "Unknown" never counts as off.
 #pragma once
 
 #include <algorithm>
@@ -57,9 +58,11 @@ private:
         std::uint32_t tries_left = 0;
         std::uint32_t failed = 0;
         bool confirmed = false;
+        bool is_current = false;  // it has said "off" since the last other device of its level has switched
+        bool reads = false;       // the open call asks for its status
         bool broken_off = false;
         time_point again = never;  // asked once more then
-        MAINSTAY_FIELDS(tries_left, failed, confirmed, broken_off, again)
+        MAINSTAY_FIELDS(tries_left, failed, confirmed, is_current, reads, broken_off, again)
     };
     struct job {
         cluster::fence_request request;
@@ -81,6 +84,9 @@ private:
     void begin_level(const cluster::state& state, std::uint64_t number, effects& out);
     void ask(const cluster::state& state, std::uint64_t number, const std::string& name, effects& out);
     void ask_on(const cluster::state& state, std::uint64_t number, const std::string& name, effects& out);
+    [[nodiscard]] bool is_level_off(const cluster::state& state, std::uint64_t number, const std::string& name,
+                                    bool assumed, effects& out);
+    [[nodiscard]] bool switches_off(node_id target) const;
     void failed(const cluster::state& state, std::uint64_t number, const std::string& name, time_point now,
                 effects& out);
     void give_up(const cluster::state& state, std::uint64_t number, time_point now);

@@ -237,10 +237,19 @@ TEST_CASE("devices of one level act together: all must confirm, else the next le
     CHECK(lab.item.take_news().empty());
     SECTION("both confirm") {
         answer("right", call_outcome::off);
+        REQUIRE(lab.asked() == "status left");
+        CHECK(lab.item.take_news().empty());
+        CHECK(lab.answer(call_outcome::off).empty());
         auto news = lab.item.take_news();
         REQUIRE(news.size() == 1);
         CHECK(news[0].result.outcome == fence_outcome::off_confirmed);
         CHECK(news[0].result.device == "left, right");
+    }
+    SECTION("the first was switched on again before the second was off") {
+        answer("right", call_outcome::off);
+        REQUIRE(lab.asked() == "status left");
+        CHECK(lab.answer(call_outcome::on) == "off strip");
+        CHECK(lab.item.take_news().empty());
     }
     SECTION("one does not: the node may live on its other supply") {
         answer("right", call_outcome::failed);
@@ -248,6 +257,21 @@ TEST_CASE("devices of one level act together: all must confirm, else the next le
         CHECK(lab.answer(call_outcome::off).empty());
         CHECK(lab.item.take_news().at(0).result.device == "strip");
     }
+}
+
+TEST_CASE("the late `on` of a cancelled fence waits until the next fence of that node has ended") {
+    fence_lab lab("cycle");
+    lab.begin(n2);
+    lab.asked();
+    lab.heard = true;
+    REQUIRE(lab.item.answered(lab.state, {lab.open, call_outcome::unknown, ""}, lab.wanted, lab.now, lab.out));
+    lab.heard = false;
+    lab.begin(n2);
+    REQUIRE(lab.asked() == "off first");
+    lab.now = lab.item.deadline();
+    lab.item.tick(lab.state, lab.wanted, lab.now, lab.out);
+    CHECK(lab.asked().empty());
+    CHECK(lab.answer(call_outcome::off) == "on first");
 }
 
 TEST_CASE("a node that is heard again is not tried a second time") {
