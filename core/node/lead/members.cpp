@@ -6,6 +6,7 @@
 #include "cluster/configuration.hpp"
 #include "cluster/staying.hpp"
 #include "consensus/voters.hpp"
+#include "node/peers/hearing.hpp"
 #include "node/peers/transport.hpp"
 #include "node/replica.hpp"
 
@@ -202,6 +203,19 @@ bool has_led_long_enough(const view& now, time_point acknowledges_since) {
     });
 }
 
+// A switch may be back only for a moment. Without that vote three nodes would be a pair then, and break ties by fences.
+bool only_drops_late_ports(const view& now, const consensus::voter_set& next) {
+    const auto& base = now.raft.active().back().set;
+    auto stays_or_is_late = [&](const auto& item) {
+        const auto logged = now.state.nodes.find(item.node);
+        return next.contains(item.node) ||
+               (logged != now.state.nodes.end() && logged->second.status == cluster::node_status::lost &&
+                port_is_awaited_until(now, item.node) > now.at);
+    };
+    return next.voters.size() < base.voters.size() &&
+           std::all_of(base.voters.begin(), base.voters.end(), stays_or_is_late);
+}
+
 }  // namespace
 
 // The cluster was founded just now, and some nodes are not in the log yet. They have just said that they are there.
@@ -266,7 +280,7 @@ void tend_members(turn& now, arbitrators& arbiters, time_point acknowledges_sinc
         founders_come(now))
         return;
     auto next = consensus::next_voters(now.raft.active().back().set, voter_wish(now, arbiters.all()));
-    if (!next) return;
+    if (!next || only_drops_late_ports(now, *next)) return;
     // "Two voters": an owner whose lease had no end must have been acknowledged before the set grows.
     bool growing = next->voters.size() > 2 && now.raft.active().back().set.voters.size() <= 2;
     if (growing && (!has_led_long_enough(now, acknowledges_since) || !voters_acknowledged(now))) return;
