@@ -141,11 +141,11 @@ exit_code stonith_add(context& c) {
     }
     change->wanted.cluster.stonith.push_back(*device);
     bool unused = change->before.cluster.fencing == cluster_config::fencing_mode::none;
-    return finish_change(c, *change,
-                         "fencing device " + device->name + " is added. " +
-                             (unused ? "It is not used while the cluster has `fencing none`: hactl edit"
-                                     : "It has not switched anything yet: hactl node fence NODE --device " +
-                                           device->name + " tries it"));
+    return finish_change(
+        c, *change,
+        "fencing device " + device->name + " is added. " +
+            (unused ? "It is not used while the cluster has `fencing none`: hactl edit"
+                    : "It has not been tested since: hactl node fence NODE --device " + device->name + " tries it"));
 }
 
 exit_code stonith_remove(context& c) {

@@ -91,6 +91,8 @@ policy::standing standing_of(const node& core, time_point now, wall_time wall) {
         auto seen = core.devices().all().find(device.name);
         bool works = seen != core.devices().all().end() && seen->second.works.value_or(false);
         if (works) out.devices_seen[device.name] = seen->second.when;
+        if (seen != core.devices().all().end() && seen->second.awaits_answer_after_change())
+            out.devices_changed.insert(device.name);
         // What it can't do for some nodes only is on record as an alarm.
         works = works || (seen != core.devices().all().end() && seen->second.works && !seen->second.fails_for_all());
         if (!works && !has_fenced(state, device.name)) out.devices_unseen.insert(device.name);

@@ -29,6 +29,8 @@ struct standing {
     // The fencing devices that this node has never seen working, and the times when it saw the others working.
     std::set<std::string> devices_unseen;
     std::map<std::string, wall_time> devices_seen;
+    // These were changed, and have not answered this node since. So the silence of the other nodes is no good news.
+    std::set<std::string> devices_changed;
     // For each link of this node: the nodes that it hears there, and itself unless its own end is faulty.
     std::map<std::string, std::set<node_id>> heard_on;
     // Pairs of present nodes, the lower id first. One of them says that no link brings it the other's datagrams.

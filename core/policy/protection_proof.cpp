@@ -115,7 +115,9 @@ bool examiner::is_doubted_for_another(const std::string& node) const {
 
 // As far as we know, one of `askers` can use the device. A node that can't use it has reported that.
 bool examiner::works_against(const stonith_device& device, node_id target, const std::set<node_id>& askers) const {
-    if (has_failed(device) || cluster::needs_another_test(state_, device.name, target)) return false;
+    if (now_.devices_changed.contains(device.name) || has_failed(device) ||
+        cluster::needs_another_test(state_, device.name, target))
+        return false;
     return std::any_of(askers.begin(), askers.end(), [&](node_id id) {
         if (id == target || (id == now_.self && now_.devices_unseen.contains(device.name))) return false;
         return !cluster::device_fails(state_, device.name, state_.node_name(id), state_.node_name(target));

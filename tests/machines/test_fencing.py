@@ -97,6 +97,7 @@ class Fencing(MachinesCase):
         self.on("node1", "hactl node fence node2 --device bmc --yes")
         self.until("node1", "hactl status --json | tr -d ' \\n'", '"verified_with":["bmc"]')
         self.assertIn("pdu did not switch node2 off", self.on("node1", "hactl status --json"))
+        self.until("node1", "hactl status", "fencing FAILS with pdu")
         self.until("node1", "hactl history", "the wait for a late fence is over")
         self.assertIn("settings of node1 were seen to switch node2 off", self.on("node1", SWAP + " 2>&1"))
         self.assertIn("fences nobody by itself", self.refused("node1", "hactl status --check"))

@@ -43,7 +43,9 @@ public:
             const auto& nodes = state_.config.cluster.nodes;
             bool fails = (known && !*seen->second.works) || cluster::fences_in_vain(state_, device) ||
                          std::any_of(nodes.begin(), nodes.end(), [&](const auto& item) {
-                             return device.covers(item.name) && fails_about(device, item.name);
+                             return device.covers(item.name) &&
+                                    (fails_about(device, item.name) ||
+                                     cluster::has_failed_its_test(state_, device.name, state_.find_node(item.name)));
                          });
             if (fails) failing.insert(device.name);
         }

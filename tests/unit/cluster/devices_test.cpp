@@ -1,4 +1,5 @@
 // What the cluster knows about its fencing devices, and when it forgets that.
+#include "cluster/change_refusals.hpp"
 #include "cluster/configuration.hpp"
 #include "cluster/fence_test.hpp"
 #include "support/small_cluster.hpp"
@@ -77,6 +78,17 @@ TEST_CASE_METHOD(device_lab, "a fence verifies no settings that were applied whi
     say(cluster::fence_result{state.fence_ids, cluster::fence_outcome::off_confirmed, "strip", ""});
     boot(n1, {2, 2});
     CHECK(cluster::has_hit(state, n1) == (outlet == "1"));
+}
+
+TEST_CASE_METHOD(device_lab, "a device can't be changed during its test, but it can while it fences a lost node") {
+    const auto wanted = cluster::parse_canonical(with_outlets("1", "8")).value();
+    lose(n1);
+    REQUIRE(say(cluster::fence_request{1, n1, {1, 1}, n2, {1, 1}, "lost"}).accepted);
+    CHECK(cluster::against_now(state, wanted).empty());
+    REQUIRE(say(cluster::fence_node{"n3"}, "root@n2").accepted);
+    REQUIRE(say(cluster::fence_request{2, n3, {1, 1}, n2, {1, 1}, "asked"}).accepted);
+    CHECK_THAT(cluster::against_now(state, wanted).at(0).message, Catch::Contains("node fence n3 is under way"));
+    CHECK(cluster::against_now(state, state.config).empty());
 }
 
 TEST_CASE_METHOD(device_lab, "a fence still counts if another device is changed meanwhile") {

@@ -583,6 +583,13 @@ TEST_CASE("a device that has failed its test is no protection, although its node
     CHECK(cluster::has_failed_its_test(s.lab.state, "pdu", n1) == (outcome == cluster::fence_outcome::unknown));
 }
 
+TEST_CASE("a device that was changed is no protection until it has answered") {
+    situation s(text(strip));
+    REQUIRE(s.told().starts_with("n1 ok\n"));
+    s.now.devices_changed = {"strip"};
+    CHECK(s.told().starts_with("n1: "));
+}
+
 TEST_CASE("what a check prints is not taken for the words of Mainstay") {
     situation s(text(two_strips));
     auto before = s.told();
