@@ -1,10 +1,10 @@
 #include "cluster/change_refusals.hpp"
-#include "cluster/fence_test.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
+#include "cluster/fence_test.hpp"
 #include "cluster/leaving_parts.hpp"
 #include "cluster/newer_keywords.hpp"
 #include "cluster/staying.hpp"
@@ -222,22 +222,6 @@ std::string whereabouts(const state& now, const package_config& package) {
     return text.empty() ? "down" : text;
 }
 
-// What a test shows must be about the settings that are in force when it ends. A fence of a lost node holds nothing
-// back, because the change may be the repair of its device.
-void say_of_tested_devices(const state& now, const cluster_config& wanted, problems& found) {
-    for (const auto& [id, node] : now.nodes) {
-        if (node.fence_asked_by.empty() || !now.being_fenced(id)) continue;
-        for (const auto& level : levels_to_use(now, id))
-            for (const auto* device : level)
-                if (std::none_of(wanted.stonith.begin(), wanted.stonith.end(),
-                                 [device](const auto& item) { return same_values(item, *device); }))
-                    return found.push_back(told(wanted.where, "stonith_name",
-                                                "fencing device " + device->name +
-                                                    " can't be changed while hactl node fence " + node.name +
-                                                    " is under way: try again when that has ended"));
-    }
-}
-
 }  // namespace
 
 // Packages and nodes are removed only by name. An old file that is applied again must not remove what it does not
@@ -339,8 +323,9 @@ std::string against_change(const state& now, const std::string& instance, const 
 
 problems against_now(const state& now, const configuration& wanted) {
     problems found;
-    say_of_tested_devices(now, wanted.cluster, found);
     const auto& cluster = wanted.cluster;
+    if (auto wrong = against_change_in_test(now, cluster); !wrong.empty())
+        found.push_back(told(cluster.where, "stonith_name", wrong));
     if (auto wrong = against_newer_keywords(now, wanted); !wrong.empty())
         found.push_back(told(cluster.where, {}, wrong));
     // A detached node may be silent without being lost, so nothing more is said about the nodes.

@@ -217,6 +217,21 @@ std::string against_swapped_test(const state& now, const std::string& node) {
     return {};
 }
 
+// The fence of a lost node holds no change back, because that may be the repair of its device.
+std::string against_change_in_test(const state& now, const cluster_config& wanted) {
+    for (const auto& [id, node] : now.nodes) {
+        if (node.fence_asked_by.empty() || !now.being_fenced(id)) continue;
+        for (const auto& level : levels_to_use(now, id))
+            for (const auto* device : level)
+                if (!keeps_its_aim(wanted, *device, node.name))
+                    return fmt::format(
+                        "fencing device {} can't be changed while hactl node fence {} is under way: try again when "
+                        "that has ended",
+                        device->name, node.name);
+    }
+    return {};
+}
+
 void doubt_fences_side_by_side(state& now, node_id booting) {
     auto is_off = [&now](node_id id) {
         return confirmed_fence(now, id) != nullptr && now.nodes.at(id).status == node_status::fenced;

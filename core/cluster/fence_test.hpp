@@ -46,7 +46,10 @@ void keep_failed_tests(state& now, node_id target);
 // Call this when the last fence has switched the node off.
 void end_failed_tests(state& now, node_id target);
 
-// That device is changed, maybe while this fence is open.
+// What a test shows must be about the settings that are in force when it ends. Empty = no such device is changed.
+// The node that takes the request asks this. The log does not, because earlier builds would accept the entry.
+[[nodiscard]] std::string against_change_in_test(const state& now, const cluster_config& wanted);
+// If the fence is still open, this notes that the device has been changed.
 void outdate(fence_state& fence, const std::string& device);
 // The result of an open fence must not count for new settings. So it names no device if one of its devices was changed.
 [[nodiscard]] fence_result without_changed_devices(const fence_state& fence, fence_result result);

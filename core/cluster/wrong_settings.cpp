@@ -68,6 +68,12 @@ std::uint64_t aim_of(const stonith_device& device, const std::string& node) {
     return hash_of_settings(device.plugin, selecting_settings(device, node));
 }
 
+bool keeps_its_aim(const cluster_config& wanted, const stonith_device& device, const std::string& node) {
+    return std::any_of(wanted.stonith.begin(), wanted.stonith.end(), [&](const auto& item) {
+        return item.name == device.name && item.covers(node) && aim_of(item, node) == aim_of(device, node);
+    });
+}
+
 void remember_wrong_settings(state& now, const stonith_device& device, const std::string& node) {
     now.alarms[record_of(device, node)].text =
         "former settings of fencing device " + device.name + " were wrong about " + node;

@@ -19,6 +19,8 @@ using settings = std::map<std::string, std::string>;
 [[nodiscard]] settings selecting_settings(const stonith_device& device, const std::string& node);
 // A hash of those parameters and the plugin. Two devices with the same aim switch the same machine.
 [[nodiscard]] std::uint64_t aim_of(const stonith_device& device, const std::string& node);
+// `wanted` has a device of that name with the same aim.
+[[nodiscard]] bool keeps_its_aim(const cluster_config& wanted, const stonith_device& device, const std::string& node);
 
 void remember_wrong_settings(state& now, const stonith_device& device, const std::string& node);
 // The device has switched that very node off with them.

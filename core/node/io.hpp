@@ -354,6 +354,9 @@ struct write_log {
     MAINSTAY_FIELDS(package, log_file, text)
 };
 
+// Asks a fencing device for its status as a step of a fence. Unlike a probe, it waits in line with `off` and `on`.
+inline constexpr const char* read_back_verb = "read_back";
+
 struct call_plugin {
     static constexpr const char* name_ = "call_plugin";
     request_id request;

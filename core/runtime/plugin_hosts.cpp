@@ -196,7 +196,7 @@ void plugin_hosts::call(const node::call_plugin& item) {
     break_off(item.instance + apart);
     take_script_address(item);
     auto wanted = instances_.find(item.instance);
-    auto verb = verb_of(item.verb);
+    auto verb = verb_of(item.verb == node::read_back_verb ? "status" : item.verb);
     if (wanted == instances_.end() || !verb)
         return answered_({item.request, node::call_outcome::failed,
                           !verb ? item.verb + " is no verb of a plugin" : "there is no instance " + item.instance});

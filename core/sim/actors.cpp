@@ -304,7 +304,8 @@ void world::act(machine& where, const node::configuration_changed&) {
 void world::act(machine& where, const node::call_plugin& item) {
     if (item.verb == "off" || item.verb == "on") return stonith(where, item);
     if (item.verb == "grant" || item.verb == "told") return arbitrate(where, item);
-    if (item.verb == "status" && item.instance.find('/') == std::string::npos) return probe_device(where, item);
+    const bool is_probe = item.verb == "status" && item.instance.find('/') == std::string::npos;
+    if (is_probe || item.verb == node::read_back_verb) return probe_device(where, item);
     if (item.verb == "notify") {
         auto life = where.daemon_life;
         count("mark_notified");

@@ -18,6 +18,33 @@ class TwoFencesAtOnce(MainstayCase):
         self.assertEqual(self.kinds("node1").count("node_fenced"), 1)
 
 
+# Somebody switches this strip on again once, just after it has said that it is off.
+OTHER_STRIP = """#!/bin/sh
+cd /var/lib/misc
+case $1 in
+off) echo off >>offs; touch is-off ;;
+on) rm -f is-off ;;
+status) [ -e is-off ] || exit 0; [ -e undone ] || mv is-off undone; exit 2 ;;
+esac
+"""
+
+
+class TwoSupplies(MainstayCase):
+    def make(self):
+        def package(lab):
+            for node in lab.names:
+                lab.write(node, "/etc/mainstay/strip", OTHER_STRIP, 0o755)
+            return echo_package(shared=lab.shared)
+        other = "stonith_name other\nstonith_plugin stonith-exec\nstonith_param command /etc/mainstay/strip %a\n"
+        return Cluster(packages={"web": package}, stonith_extra=f"stonith_level 1\n{other}stonith_level 1")
+
+    def test_both_have_to_be_off_at_the_same_time(self):
+        self.lab.fault("node3", delay_s=2)
+        self.lab.hactl("node1", "node", "fence", "node3")
+        offs = [self.lab.run(node, "cat", "/var/lib/misc/offs", check=False).stdout for node in ("node1", "node2")]
+        self.assertEqual("".join(offs).split(), ["off", "off"])
+
+
 class SerialCable(MainstayCase):
     """One network, and a cable between node1 and node2."""
 

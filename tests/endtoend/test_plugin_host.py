@@ -157,13 +157,16 @@ class ChangedDuringACall(MainstayCase):
         self.let_go("node1")
         self.lab.wait_running("slow", "node1")
         self.assertEqual((len(self.lines("node1", "starts")), self.lines("node1", "stops")), (1, []))
-        # The fencing device gets another command while it is at the old one.
+        # The fencing device gets another time limit while it is at work. Another command is refused.
         asking = threading.Thread(target=lambda: self.lab.hactl("node1", "node", "fence", "node3", check=False))
         asking.start()
         self.addCleanup(asking.join)
         asked = lambda: [n for n in ("node1", "node2") if self.lines(n, "offs")]  # noqa: E731
         fencer = self.lab.wait("its power is switched off", asked)[0]
-        self.change("/etc/mainstay/switch %n %a", "/etc/mainstay/switch %n %a new")
+        self.lab.write("node1", "/etc/mainstay/cluster.conf", self.text.replace("%n %a", "%n %a new"))
+        refused = self.lab.apply("node1", check=False)
+        self.assertIn("node fence node3 is under way", " ".join((refused.stdout + refused.stderr).split()))
+        self.change("stonith_timeout 60s", "stonith_param timeout 50s\nstonith_timeout 60s")
         self.let_go(fencer)
         self.lab.wait("node3 is fenced", lambda: "node_fenced" in self.kinds("node1", node="node3"))
         self.assertEqual(self.lines(fencer, "offs"), ["node3 off"])

@@ -99,7 +99,8 @@ void forget_what_it_did(state& state, const configuration& former) {
             auto known = state.nodes.find(state.find_node(node.name));
             if (known == state.nodes.end() || !switches_as_before(devices, device, node.name)) {
                 set_failed_test_aside(state, device, node.name);
-                if (const auto fence = state.fences.find(state.find_node(node.name)); fence != state.fences.end())
+                if (const auto fence = state.fences.find(state.find_node(node.name));
+                    fence != state.fences.end() && !keeps_its_aim(state.config.cluster, device, node.name))
                     outdate(fence->second, device.name);
                 if (state.alarms.contains(wrong_device_alarm(device.name, node.name)))
                     remember_wrong_settings(state, device, node.name);

@@ -142,9 +142,9 @@ void fencer::ask_on(const cluster::state& state, std::uint64_t number, const std
 }
 
 // `name` has said "off". Somebody may have switched another device of the level on since that one has confirmed: then
-// the machine has never been without power. So the others are read once more.
-bool fencer::is_level_off(const cluster::state& state, std::uint64_t number, const std::string& name, bool assumed,
-                          effects& out) {
+// the machine has never been without power. So the others are read once more. Returns true when the whole level is off.
+bool fencer::advance_level(const cluster::state& state, std::uint64_t number, const std::string& name, bool assumed,
+                           effects& out) {
     auto& item = jobs_.at(number);
     auto& used = item.devices.at(name);
     if (!std::exchange(used.reads, false)) {
@@ -165,7 +165,7 @@ bool fencer::is_level_off(const cluster::state& state, std::uint64_t number, con
         all = false;
         const auto* found = find_device(state, other);
         if (!std::exchange(each.reads, true))
-            calls_[out.call(asker::fencer, other, "status", {{"node", state.node_name(item.request.node)}},
+            calls_[out.call(asker::fencer, other, read_back_verb, {{"node", state.node_name(item.request.node)}},
                             found == nullptr ? duration{1'000'000} : found->timeout)] = {number, other};
     }
     return all;
@@ -192,7 +192,7 @@ bool fencer::answered(const cluster::state& state, const plugin_answer& answer, 
     // "Assumed off" counts only at the last level, when no other device is left that could read the state back.
     bool assumed = answer.outcome == call_outcome::off_assumed && item.levels.size() == 1;
     if (off || assumed) {
-        if (!is_level_off(state, number, name, assumed, out)) return true;
+        if (!advance_level(state, number, name, assumed, out)) return true;
         auto devices = names_of(item.levels.front());
         auto said = answer.text;
         if (!item.given_up.empty()) said += (said.empty() ? "before, " : "; before, ") + item.failure;

@@ -84,8 +84,8 @@ private:
     void begin_level(const cluster::state& state, std::uint64_t number, effects& out);
     void ask(const cluster::state& state, std::uint64_t number, const std::string& name, effects& out);
     void ask_on(const cluster::state& state, std::uint64_t number, const std::string& name, effects& out);
-    [[nodiscard]] bool is_level_off(const cluster::state& state, std::uint64_t number, const std::string& name,
-                                    bool assumed, effects& out);
+    [[nodiscard]] bool advance_level(const cluster::state& state, std::uint64_t number, const std::string& name,
+                                     bool assumed, effects& out);
     [[nodiscard]] bool switches_off(node_id target) const;
     void failed(const cluster::state& state, std::uint64_t number, const std::string& name, time_point now,
                 effects& out);

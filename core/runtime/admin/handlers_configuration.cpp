@@ -205,6 +205,8 @@ void answer_apply(admin_request& r, const candidate& c, comparison compared) {
                        {{"problems", json::parse(problems_json(compared.gone))}});
     if (auto wrong = cluster::against_newer_keywords(r.state(), c.checked.config); !wrong.empty())
         return r.error(refused, wrong);
+    if (auto wrong = cluster::against_change_in_test(r.state(), c.checked.config.cluster); !wrong.empty())
+        return r.error(refused, wrong);
     json changes(std::move(compared.changes));
     if (auto old = taken_from_older(r, c.files); !old.empty() && !changes.empty())
         return r.error(refused,

@@ -237,7 +237,7 @@ TEST_CASE("devices of one level act together: all must confirm, else the next le
     CHECK(lab.item.take_news().empty());
     SECTION("both confirm") {
         answer("right", call_outcome::off);
-        REQUIRE(lab.asked() == "status left");
+        REQUIRE(lab.asked() == "read_back left");
         CHECK(lab.item.take_news().empty());
         CHECK(lab.answer(call_outcome::off).empty());
         auto news = lab.item.take_news();
@@ -247,7 +247,7 @@ TEST_CASE("devices of one level act together: all must confirm, else the next le
     }
     SECTION("the first was switched on again before the second was off") {
         answer("right", call_outcome::off);
-        REQUIRE(lab.asked() == "status left");
+        REQUIRE(lab.asked() == "read_back left");
         CHECK(lab.answer(call_outcome::on) == "off strip");
         CHECK(lab.item.take_news().empty());
     }
