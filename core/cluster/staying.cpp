@@ -56,6 +56,12 @@ stay stay_of(const state& now, node_id node) {
     return is_shutting_down(now, node) ? stay::stopping : stay::halted;
 }
 
+bool may_be_needed_as_relay(const state& now, node_id node) {
+    const auto own = stay_of(now, node);
+    return own == stay::in_cluster ||
+           (own == stay::halted && !now.halted && longest_stay(now, [](node_id) { return true; }) <= stay::halting);
+}
+
 stay longest_stay(const state& now, const std::function<bool(node_id)>& could) {
     auto longest = stay::stopping;
     for (const auto& [id, item] : now.nodes)

@@ -35,6 +35,9 @@ void note_that_it_stops(state& now, node_id node, boot_id life);
 // The node is up, but a fence of it is asked for or under way, or may still arrive.
 [[nodiscard]] bool awaits_its_fence(const state& now, node_id node);
 [[nodiscard]] stay stay_of(const state& now, node_id node);
+// The node's daemon is meant to run on, and so is that of a node that the others may fence. A halted node counts too,
+// because it still passes beats on.
+[[nodiscard]] bool may_be_needed_as_relay(const state& now, node_id node);
 // The longest stay among the nodes that are up and `could` have a vote now; `stopping` if there is no such node.
 [[nodiscard]] stay longest_stay(const state& now, const std::function<bool(node_id)>& could);
 // The halt of the package has failed. It may be under way a second time.

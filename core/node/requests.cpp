@@ -57,6 +57,15 @@ bool awaits_links(const view& now, const admin_call& item) {
     return move != nullptr && move->node.empty() && !now.links.untried(now).empty();
 }
 
+// The daemon of a detached node may end at any time. The status names nodes that hear each other only through it, but
+// not in the first seconds of a daemon. So a detach needs to see another way between them. Returns why not; or empty.
+std::string against_ending_relay(const view& now, const admin_call& item) {
+    const auto asked = cluster::asked_of(std::get<cluster::command_body>(item.body));
+    const auto* detach = std::get_if<cluster::node_detach>(&asked);
+    const auto id = detach == nullptr ? node_id{} : now.state.find_node(detach->node);
+    return id ? against_ending_daemon(now, id) : "";
+}
+
 // A voter that has just failed still counts as there. The fence of one more could end the quorum. So a majority of
 // the voters, or all that are there, have to be heard after `since`. Else this returns one that was not.
 node_id unheard_before_fence(const view& now, const admin_call& item, time_point since) {
@@ -221,7 +230,7 @@ void requests::write_events(turn& now) {
 
 // A move just after a change would take a part along whose trial nobody has heard of yet.
 bool requests::is_too_early(const view& now, const admin_call& item) const {
-    return awaits_nodes(now, item) || awaits_links(now, item) ||
+    return awaits_nodes(now, item) || awaits_links(now, item) || !against_ending_relay(now, item).empty() ||
            (now.at < trial_told_by_ && std::holds_alternative<cluster::package_move>(
                                            cluster::asked_of(std::get<cluster::command_body>(item.body))));
 }
@@ -232,6 +241,12 @@ void requests::take(turn& now, const admin_call& item, const std::string& waits_
     if (unheard_before_fence(now, item, now.at)) {
         held_.push_back({item, "", now.at, now.at + now.times.member_timeout});
         return;
+    }
+    if (!against_ending_relay(now, item).empty()) {
+        now.out.add(admin_progress{item.id, "waits until the other nodes are seen to hear each other"});
+        // By then a node that has died is silent, and one that has started is heard.
+        const auto to_meet = std::max(2 * now.times.member_timeout, report_time);
+        return held_.push_back({item, "", now.at, now.at + std::min(to_meet, item.patience * 3 / 4)});
     }
     if (!is_too_early(now, item)) return hand_in(now, item, waits_for);
     if (awaits_links(now, item)) {
@@ -250,6 +265,7 @@ void requests::hand_in(turn& now, const admin_call& item, const std::string& wai
     auto asked = cluster::asked_of(body);
     if (wrong.empty()) wrong = cluster::against_newer_command(now.state, asked);
     if (wrong.empty()) wrong = policy::against_sending(now.state, asked);
+    if (wrong.empty()) wrong = against_ending_relay(now, item);
     if (const auto* change = std::get_if<cluster::configure>(&asked);
         change != nullptr && wrong.empty() && held_for_leaving(now, item, *change))
         return;

@@ -66,7 +66,12 @@ class BadNetwork(MachinesCase):
         self.on("node3", "ip route add blackhole 10.77.0.1")
         for command in ("detach", "fence"):
             self.until("node1", f"hactl node {command} node2 --plan", "only through node2")
+        self.on("node3", "systemctl reload mainstay")
+        self.assertIn("only through node2", self.refused("node2", "hactl node detach node2"))
+        self.on("node2", "hactl node halt node2 --yes")
+        self.refused("node2", "systemctl reload mainstay")
         self.on("node3", "ip route del blackhole 10.77.0.1")
+        self.until("node2", "systemctl reload mainstay && hactl node run node2 && echo reloaded", "reloaded")
         self.until("node1", "hactl node detach node2 && echo accepted", "accepted")
 
     def test_a_floating_address_outlasts_the_switch_of_its_clients(self):

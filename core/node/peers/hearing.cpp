@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "base/limits.hpp"
 #include "base/mutation.hpp"
+#include "cluster/staying.hpp"
 #include "node/peers/audience.hpp"
 #include "node/replica.hpp"
 
@@ -208,6 +210,34 @@ std::set<std::string> heard_nodes(const view& now) {
     for (const auto& [id, item] : now.state.nodes)
         if (id != now.self.id && hears(now, item.name)) names.insert(item.name);
     return names;
+}
+
+std::string against_ending_daemon(const view& now, node_id middle) {
+    if (now.state.nodes.size() > limits::all_hear_all || !cluster::may_be_needed_as_relay(now.state, middle)) return {};
+    const auto limit = now.times.member_timeout / 2;
+    auto is_there = [&](node_id id) {
+        return id == now.self.id ||
+               (!now.heard.silent(id, {}, now.at, limit) && !is_deaf(now, id) && !has_other_history(now, id));
+    };
+    std::vector<node_id> others;
+    for (const auto& [id, item] : now.state.nodes)
+        if (item.status == cluster::node_status::up && is_there(id)) others.push_back(id);
+    if (std::erase(others, middle) == 0) return {};
+    auto hears_directly = [&](node_id one, node_id other) {
+        return one == now.self.id ? now.heard.direct(other, now.at, limit) : now.heard.direct_to(one, other, limit);
+    };
+    auto meet = [&](node_id one, node_id other) {
+        return one == other || (hears_directly(one, other) && hears_directly(other, one));
+    };
+    for (node_id one : others)
+        for (node_id other : others)
+            if (std::none_of(others.begin(), others.end(),
+                             [&](node_id by) { return meet(one, by) && meet(by, other); }))
+                return now.state.node_name(one) + " and " + now.state.node_name(other) +
+                       " may hear each other only through " + now.state.node_name(middle) +
+                       ". Without its daemon, one of them may be fenced. Try again, repair the network, or detach all "
+                       "nodes: hactl cluster detach";
+    return {};
 }
 
 store_id store_of(const view& now, node_id id) {

@@ -43,6 +43,9 @@ inline constexpr duration ports_differ{10'000'000};
 // This node has heard that node within member_timeout, directly or not. Always true before there is a cluster.
 [[nodiscard]] bool hears(const view& now, const std::string& name);
 [[nodiscard]] std::set<std::string> heard_nodes(const view& now);
+// Names two nodes that may hear each other only through `middle`, because their beats have not shown another way. That
+// is also so for a moment after one of them has started. Empty if there are none.
+[[nodiscard]] std::string against_ending_daemon(const view& now, node_id middle);
 // The store of the node, as heard or logged; 0 = unknown.
 [[nodiscard]] store_id store_of(const view& now, node_id id);
 // How long after `acknowledged` the lease of a node with this watchdog is surely over.

@@ -5,6 +5,7 @@
 #include "cluster/fence_test.hpp"
 #include "cluster/staying.hpp"
 #include "model/problem.hpp"
+#include "node/peers/hearing.hpp"
 #include "runtime/admin/handlers.hpp"
 #include "runtime/admin/json_text.hpp"
 #include "runtime/admin/quorum.hpp"
@@ -138,11 +139,13 @@ void node_halt(admin_request& r) {
 void node_detach(admin_request& r) {
     auto name = r.text("node");
     const auto id = r.state().find_node(name);
-    const bool is_in_cluster = cluster::stay_of(r.state(), id) == cluster::stay::in_cluster;
-    if (auto why = is_in_cluster ? relay_text(r, id) : ""; !why.empty())
+    if (auto why = cluster::may_be_needed_as_relay(r.state(), id) ? relay_text(r, id) : ""; !why.empty())
         return r.error(refused, why +
                                     ". Without its daemon, one of them may be fenced. Repair the network first, or "
                                     "detach all nodes: hactl cluster detach");
+    // The command itself waits a moment for the answer. An upgrade of a halted node goes by the plan.
+    if (auto why = r.is_true("plan") ? node::against_ending_daemon(r.core().look(boot_now()), id) : ""; !why.empty())
+        return r.error(refused, why);
     submit(r, cluster::node_detach{name, r.text("reason")});
 }
 
