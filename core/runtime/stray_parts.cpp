@@ -88,10 +88,12 @@ bool is_another_mount(const filesystem_config& item, const std::string& source, 
     return !own.empty() && own != device;
 }
 
-bool is_full(const char* directory) {
+// The start of a unit writes a file there, and may need a reload of systemd. systemd refuses that below 16 MiB.
+bool is_run_too_full() {
+    constexpr std::uint64_t for_a_reload = 16U << 20U;
     struct statvfs room {};
-    return ::statvfs(directory, &room) == 0 &&
-           ((room.f_blocks > 0 && room.f_bfree == 0) || (room.f_files > 0 && room.f_ffree == 0));
+    return ::statvfs("/run", &room) == 0 && ((room.f_blocks > 0 && room.f_bfree * room.f_bsize < for_a_reload) ||
+                                             (room.f_files > 0 && room.f_ffree == 0));
 }
 
 }  // namespace
@@ -174,8 +176,8 @@ std::map<std::string, std::string> missing_programs(const configuration& config,
         bool runs = item.required || item.keyword.starts_with("service_") || item.keyword.starts_with("fs_");
         if (!here || !runs) continue;
         if (item.path.starts_with(unit_prefix)) {
-            if (is_full("/run"))
-                found[item.package] = "/run is full on " + node + ", and the start of a unit writes there";
+            if (is_run_too_full())
+                found[item.package] = "/run is too full on " + node + ": systemd needs 16 MiB there to load a unit";
             if (!has_scripts(config, item.package) && look_at_program(item.path).what != program_seen::kind::good)
                 found[item.package] =
                     item.path.substr(unit_prefix.size()) + " is missing or masked on " + node + ", or its program is";

@@ -236,6 +236,9 @@ class SystemdUnit(MachinesCase):
         for fault, words in (("touch /etc/a.off", "there"), ("rm /etc/a.off; : >/etc/a.key", "empty")):
             self.on("node2", fault)
             self.until("node1", "hactl cluster check 2>&1 | tr -s ' \\n' ' '", f"which is {words} on node2")
+        # A new daemon looks at once.
+        self.on("node2", "echo key >/etc/a.key; mount -o remount,size=12M /run; systemctl reload mainstay")
+        self.until("node1", "hactl status", "/run is too full on node2")
 
     def test_two_sockets_of_one_template(self):
         self.form_as_the_readme_says()
