@@ -15,10 +15,12 @@
 #include "hactl/render.hpp"
 #include "hactl/setting_up.hpp"
 #include "model/node_changes.hpp"
+#include "model/rules/service_copies.hpp"
 #include "runtime/configuration_files.hpp"
 #include "runtime/instance_configs.hpp"
 #include "runtime/node_reports.hpp"
 #include "runtime/own_files.hpp"
+#include "runtime/program_files.hpp"
 
 namespace mainstay::hactl {
 
@@ -75,6 +77,21 @@ result<void> take_files(const context& c, const json& files) {
     (void)::mkdir((c.around.config_dir + "/packages").c_str(), 0755);
     made.keep();
     return {};
+}
+
+// A check of the cluster looks for running servers only where a package is new. When this node can be asked, it is in
+// the configuration already.
+void warn_of_running_servers(const context& c) {
+    const auto config = runtime::parse_here(read_files(c, {})).config;
+    auto programs = programs_of(config);
+    spare_unchanged(programs, {}, config);
+    for (auto& item : questions_for_copies({}, config)) programs.push_back(std::move(item));
+    const auto paths = where_to_look(programs)[c.around.node];
+    const auto seen = runtime::look_at_programs(paths);
+    program_looks looks;
+    for (std::size_t i = 0; i < seen.size(); ++i) looks[c.around.node].seen[paths[i]] = seen[i];
+    for (const auto& item : judge_programs(config, programs, looks))
+        if (item.message.find(" runs already on ") != std::string::npos) c.to.err("warning: " + item.message + '\n');
 }
 
 // Until the others have taken this node in. After some seconds it shows what the node waits for.
@@ -155,6 +172,7 @@ exit_code cluster_join(context& c) {
     if (!answer) return report(c, answer.error());
     if (auto taken = take_files(c, member(*answer, "files")); !taken) return refuse(c, taken.error().message);
     c.to.err(text_of(*answer, "notes"));
+    warn_of_running_servers(c);
     if (auto in = come_in(c); !in) {
         // The administrator may reboot next, and has to know first that a package's server would start by itself.
         // The addresses are in use, of course: their packages run on the other nodes.

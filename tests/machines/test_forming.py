@@ -153,7 +153,9 @@ class Forming(MachinesCase):
         line = self.join_line()
         # The address in the cluster's network is not the first one of its interface.
         self.on("node3", "ip address flush dev eth0; for n in 9 0; do ip address add 10.77.$n.3/24 dev eth0; done")
-        self.on("node3", f"{INSTALL}; {line} --bmc 10.77.0.13")
+        self.on("node3", "cp /bin/sleep /opt/serve; systemd-run -p Type=exec -u copy /opt/serve 999; rm /opt/serve")
+        self.assertIn("runs already on node3", self.on("node3", f"{INSTALL}; {line} --bmc 10.77.0.13"))
+        self.on("node3", "systemctl stop copy")
         self.until("node1", "hactl status", "node3 could not run package app")
         for command, question in (("node halt node1", "This leaves app down"),
                                   ("cluster key new --without node3", "node3 is running")):
