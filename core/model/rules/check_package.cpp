@@ -304,6 +304,24 @@ void check_toolkits(const package_config& package, problems& found) {
     }
 }
 
+void check_timeouts(const package_config& package, problems& found) {
+    auto warn = [&](const char* keyword, std::string text) {
+        add_warning(found, position(package.lines, keyword, package.where), keyword, std::move(text));
+    };
+    constexpr duration least{1'000'000};
+    constexpr const char* too_short = "is shorter than 1s: on a busy machine a healthy step takes longer, and fails";
+    if (package.run_script_timeout && *package.run_script_timeout < least) warn("run_script_timeout", too_short);
+    if (!package.halt_script_timeout) return;
+    duration halting{0};
+    for (const auto& service : package.services)
+        if (service.lines.contains("service_halt_timeout")) halting += service.halt_timeout;
+    if (*package.halt_script_timeout <= halting)
+        warn("halt_script_timeout",
+             "is not longer than the service_halt_timeout of the services together, " + duration_text(halting));
+    else if (*package.halt_script_timeout < least)
+        warn("halt_script_timeout", too_short);
+}
+
 void check_contents(const package_config& package, problems& found) {
     auto parts = parts_of(package);
     auto runs = [&package](const part& item) {
@@ -323,13 +341,7 @@ void check_contents(const package_config& package, problems& found) {
     check_script(package, package.run_script, "run_script", found);
     check_script(package, package.halt_script, "halt_script", found);
     check_log_file(package, found);
-    duration halting{0};
-    for (const auto& service : package.services)
-        if (service.lines.contains("service_halt_timeout")) halting += service.halt_timeout;
-    if (package.halt_script_timeout && *package.halt_script_timeout <= halting) {
-        add_warning(found, position(package.lines, "halt_script_timeout", package.where), "halt_script_timeout",
-                    "is not longer than the service_halt_timeout of the services together, " + duration_text(halting));
-    }
+    check_timeouts(package, found);
     auto limit = [&](std::size_t count, std::size_t max, const char* keyword) {
         if (count <= max) return;
         add_error(found, package.where, keyword,

@@ -206,7 +206,7 @@ void judge_writers_of_data(const named_program& item, const program_looks& looks
 void judge_log(const named_program& item, const program_looks& looks, problems& found) {
     auto path = plain_path(item.path);
     for (const char* folder : {"/etc", "/boot", "/bin", "/sbin", "/lib", "/usr/bin", "/usr/sbin", "/usr/lib",
-                               "/run/mainstay", "/var/run/mainstay"})
+                               "/root/.ssh", "/run/mainstay", "/var/run/mainstay"})
         if (!item.in_force && lies_below(path, folder) && !lies_below(path, std::string(serviceguard::conf_directory)))
             return checking::add_error(found, item.where, item.keyword,
                                        std::string(folder) + " has this node's own files",

@@ -381,6 +381,7 @@ TEST_CASE("a new log may not be a file of the system") {
     system.programs.back().in_force = true;
     CHECK(system.judged().empty());
     CHECK(lab("package_name web\nscript_log_file /etc/cmcluster/web/log\n").judged().empty());
+    CHECK(lab("package_name web\nscript_log_file /root/.ssh/authorized_keys\n").judged().size() == 1);
 }
 
 TEST_CASE("no other name leads a package's output into the daemon's log") {
