@@ -240,6 +240,10 @@ void forecaster::fence_ends(const pending& item) {
     std::string devices;
     for (const auto* device : level) devices += (devices.empty() ? "" : ", ") + device->name;
     bool was_alive = alive(item.node);
+    // The machine loses its power at some time during the fence, and not at its end.
+    for (const auto& [name, package] : state_.packages)
+        if (package.owner == item.node && gaps_[name].serving)
+            gaps_[name].total.unknown.push_back("fence " + state_.node_name(item.node));
     dead_.insert(item.node);
     cut_off_.erase(item.node);
     say(cluster::fence_result{item.fence, cluster::fence_outcome::off_confirmed, devices, ""},

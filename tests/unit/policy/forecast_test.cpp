@@ -210,6 +210,7 @@ TEST_CASE("exactly half of the voters: the tie-break of the cluster decides") {
     auto fenced = lab.see({command(cluster::fence_node{"n1"})});
     REQUIRE(package(fenced, "web").after == n2);
     CHECK(package(fenced, "web").outage->known < *lab.from.tie_wait);
+    CHECK_THAT(to_text(*package(fenced, "web").outage), Catch::Contains("fence n1"));
 }
 
 TEST_CASE("one of two voters that can't fence keeps its packages, and loses a tie") {
