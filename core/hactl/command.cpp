@@ -93,7 +93,7 @@ reply<json> perform(const context& c, const std::string& method, json params) {
     std::set<std::string> told;
     connected->when_silent([&] {
         for (const auto& line : things_under_way(ask_daemon(c, "status", json::object()).value_or(json::object())))
-            if (told.insert(line).second) progress({{"text", line}});
+            if (told.insert(without_figures(line)).second) progress({{"text", line}});
     });
     return connected->call(method, params, progress);
 }

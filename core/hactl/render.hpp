@@ -21,6 +21,8 @@ struct health {
 [[nodiscard]] health health_of(const nlohmann::json& status);
 // Shown while a command takes long: what the cluster is busy with, and how long that took last time.
 [[nodiscard]] std::vector<std::string> things_under_way(const nlohmann::json& status);
+// Lines that differ only in a time that counts up or down have the same result. The digits of names stay.
+[[nodiscard]] std::string without_figures(const std::string& line);
 
 [[nodiscard]] std::string render_explain(const nlohmann::json& explained, std::int64_t now_us);
 [[nodiscard]] std::string render_history(const nlohmann::json& history, const console& to);

@@ -156,6 +156,13 @@ health health_of(const json& status) {
     return {level, one_line(fmt::format("{}", fmt::join(critical, "; ")))};
 }
 
+std::string without_figures(const std::string& line) {
+    std::string out;
+    for (const char c : line)
+        if (!out.ends_with(' ') || (c != '.' && (c < '0' || c > '9'))) out += c;
+    return out;
+}
+
 std::vector<std::string> things_under_way(const json& status) {
     std::vector<std::string> out;
     if (auto waiting = text_of(status, "waiting"); !waiting.empty()) out.push_back("waits for: " + waiting);

@@ -105,8 +105,8 @@ void certifier::believe_certificate(turn& now) {
     for (const auto& name : asked.nodes)
         if (!seen_off.contains(name)) promised += (promised.empty() ? "" : ", ") + name;
     if (!promised.empty())
-        now.out.add(
-            admin_progress{call.id, "no device can say whether " + promised + " is off: your word stands for it"});
+        now.out.add(admin_progress{
+            call.id, "no device has told this node whether " + promised + " is off: your word stands for it"});
     if (certifies_for_packages(now)) return submit_certificates(now);
     consensus::certificate paper;
     paper.by = call.actor;

@@ -23,6 +23,8 @@ std::vector<std::string> link_hints(const std::vector<link_status>& links, const
     for (const auto& link : links)
         if (link.local_fault && !link.text.empty() && said.find(link.text) == std::string_view::npos)
             out.push_back("heartbeat link " + link.name + " does not work on this node: " + link.text);
+    const auto faults = std::ssize(out);
+    std::string other_key;
     for (const auto& name : expected) {
         bool known = false;
         auto heard = time_point::min();
@@ -37,17 +39,19 @@ std::vector<std::string> link_hints(const std::vector<link_status>& links, const
         }
         // A node that is heard on any link has the right key.
         if (unreadable != time_point::min() && now - unreadable < lately && heard < unreadable - lately) {
-            out.push_back(
-                wrong_key_hint + name +
-                " that the key of this node does not fit: copy /etc/mainstay/key from a node where the cluster "
-                "runs to the node that is left out, and restart the service of that one. If hactl cluster key new has "
-                "failed, run it again after that");
+            other_key += (other_key.empty() ? "" : ", ") + name;
         } else if (known && heard == time_point::min()) {
             out.push_back("nothing has come from " + name +
                           " over the heartbeat links as they are now: does mainstay run there, and is " +
                           heartbeat_port_text(links) + " open on both?");
         }
     }
+    if (other_key.empty()) return out;
+    out.insert(out.begin() + faults,
+               wrong_key_hint + other_key +
+                   " that the key of this node does not fit: copy /etc/mainstay/key from a node where the cluster "
+                   "runs to the node that is left out, and restart the service of that one. If hactl cluster key new "
+                   "has failed, run it again after that");
     return out;
 }
 

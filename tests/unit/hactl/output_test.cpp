@@ -72,6 +72,8 @@ TEST_CASE("the health of a cluster, and what it is busy with") {
     status["packages"][0]["state"] = "starting";
     CHECK(health_of(status).level == health::warning);
     CHECK(things_under_way(status).at(0) == "web is still starting on n1; last time that took 4.10 s");
+    CHECK(without_figures("waits for: node2, 9.5 s more") == without_figures("waits for: node2, 12 s more"));
+    CHECK(without_figures("waits for: node2") != without_figures("waits for: node3"));
     auto held_up = status;
     held_up["packages"][0]["not_added"] = {"address 10.0.0.9"};
     CHECK(health_of(held_up).level == health::critical);

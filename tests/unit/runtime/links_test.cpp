@@ -55,6 +55,10 @@ TEST_CASE("the hints name the node with another key, and the port of a node that
     REQUIRE(hints.size() == 2);
     CHECK(hints[0].starts_with("datagrams come from n2 that the key of this node does not fit"));
     CHECK_THAT(hints[1], Catch::StartsWith("nothing has come from n3") && Catch::Contains("(UDP 405) open"));
+    const runtime::link_status both{.peers = {{"n2", time_point::min(), now}, {"n3", time_point::min(), now}}};
+    hints = runtime::link_hints({both}, {"n2", "n3"}, "", now);
+    REQUIRE(hints.size() == 1);
+    CHECK(hints[0].starts_with("datagrams come from n2, n3 that"));
 }
 
 TEST_CASE("a heartbeat thread that hangs is a fault of this node, until it goes on") {
