@@ -45,10 +45,10 @@ class Service(MachinesCase):
     def test_a_copy_in_the_place_of_the_store_is_noticed(self):
         self.boot(1)
         self.on("node1", f"{INSTALL}; hactl cluster init one; cd /var/lib; mv mainstay old; cp -a old mainstay")
-        self.until("node1", "hactl status --json", "replaced")
-        self.refused("node1", "systemctl reload mainstay")
-        self.on("node1", "cd /var/lib; rm -r mainstay; mv old mainstay")
-        self.until("node1", "hactl status --json | grep -c 'replaced'", "0")
+        self.on("node1", "hactl node halt node1")  # the copy does not have this
+        self.until("node1", "hactl history", "the daemon has written it again")
+        self.on("node1", "hactl node run node1; systemctl reload mainstay")
+        self.assertIn("halt node1", self.on("node1", "hactl history"))
 
     def test_the_history_has_each_crash_of_the_daemon_and_no_reload(self):
         self.boot(1)
