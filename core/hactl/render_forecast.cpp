@@ -88,6 +88,8 @@ std::string render_forecast(const json& forecast, const console& to) {
     out += timeline(forecast, to) + packages(forecast, to);
     if (auto doubts = doubts_in(forecast); !doubts.empty())
         out += '\n' + to.paint(doubts + "The table assumes that the start works.", tone::warn) + '\n';
+    if (auto why = text_of(forecast, "relays"); !why.empty())
+        out += '\n' + to.paint(why + ". Without its daemon, one of them may be fenced.", tone::warn) + '\n';
     if (auto stopped = text_of(forecast, "stopped"); !stopped.empty())
         out += '\n' + to.paint(stopped, tone::bad) + '\n';
     if (auto id = text_of(forecast, "plan_id"); !id.empty()) out += "\nNothing was changed. plan-id " + id + '\n';

@@ -64,7 +64,7 @@ class BadNetwork(MachinesCase):
     def test_the_node_in_the_middle_is_not_taken_away(self):
         self.form_of_three()
         self.on("node3", "ip route add blackhole 10.77.0.1")
-        for command in ("detach", "fence"):
+        for command in ("detach", "fence", "halt"):
             self.until("node1", f"hactl node {command} node2 --plan", "only through node2")
         self.on("node3", "systemctl reload mainstay")
         self.assertIn("only through node2", self.refused("node2", "hactl node detach node2"))

@@ -94,8 +94,13 @@ duration configured_delay(const view& now, consensus::tie_break kind) {
 duration wait_for_turn(const view& now, const consensus::tie_wanted& wanted, const device_probes& devices,
                        const std::set<std::string>& down) {
     const bool comes_last = wanted.half.size() == 1 && cluster::serves_nobody(now.state, now.self.name, down);
-    return cluster::wait_in_tie(now.state, wanted.kind, preferred(now, wanted), comes_last,
-                                tie_delay(now, devices, wanted.kind));
+    const auto turn = tie_delay(now, devices, wanted.kind);
+    if (wanted.kind != consensus::tie_break::arbitrator || !now.links.cut_off())
+        return cluster::wait_in_tie(now.state, wanted.kind, preferred(now, wanted), comes_last, turn);
+    // A node without links asks after a half that has them. Both halves may be without, so they keep their order.
+    const bool is_first = cluster::preferred_in_tie(now.state, wanted.half, wanted.silent);
+    if (comes_last) return cluster::wait_in_tie(now.state, wanted.kind, is_first, true, turn);
+    return turn + (is_first ? 1 : 3) * turn / 4;
 }
 
 // When a switch has restarted, its ports come back one after the other. So a node whose links are back waits until the
