@@ -82,7 +82,8 @@ inline constexpr const char* needs_port = "it needs TCP port ";
     return alarm_of(program_event, node);
 }
 
-// The words of the alarm, if the node that runs the package lacks a script or a unit for its halt. Else empty.
+// The words of the alarm, if the node that runs the package lacks a script, a unit or a plugin for its halt. Else
+// empty. A plugin's process may still have the code, but nobody should count on that.
 [[nodiscard]] inline std::string why_halt_fails(const state& current, const std::string& instance) {
     if (auto warning = failing_halt_warning(current, instance); !warning.empty()) return warning;
     const auto* config = current.find_package(instance);
@@ -92,7 +93,8 @@ inline constexpr const char* needs_port = "it needs TCP port ";
     auto is_named = [&](const std::string& path) {
         return alarm->second.text.find(": " + path + ' ') != std::string::npos;
     };
-    bool lacks = !config->halt_script.empty() && is_named(config->halt_script);
+    bool lacks = alarm->second.text.find(" the plugin /") != std::string::npos ||
+                 (!config->halt_script.empty() && is_named(config->halt_script));
     for (const auto& script : external_scripts_of(*config)) lacks = lacks || is_named(script.name);
     return lacks ? alarm->second.text : "";
 }

@@ -205,7 +205,7 @@ exit_code node_halt(context& c) {
         fails = fails || waits || kind == "package_failed";
         if (waits) risk += "A package would be down: " + text + ". ";
         if (kind == "package_failed" && text.find("halt_exit") != std::string::npos)
-            risk += "A halt would fail: " + text + ". ";
+            risk += "A halt may fail: " + text + ". ";
     }
     if (fails && !risk.empty() && !may_ask(c))
         return refuse(c, risk + "Nothing was changed; --yes halts the node all the same");

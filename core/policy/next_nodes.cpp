@@ -121,7 +121,7 @@ std::string against_stranding(const cluster::state& state, const cluster::packag
     for (const auto& needed : moving)
         for (const auto& name : cluster::all_active_dependents(state, needed)) {
             if (auto why = cluster::why_halt_fails(state, name); !why.empty())
-                return fmt::format("package {} needs {}, and its halt would fail: {}", name, needed, why);
+                return fmt::format("package {} needs {}, and its halt may fail: {}", name, needed, why);
             const auto node = after.find(name)->where;
             if (auto why = node ? why_it_fails_there(state, name, node) : ""; !why.empty())
                 return fmt::format(
@@ -166,7 +166,7 @@ std::string against_unable_node(const cluster::state& state, const cluster::pack
     auto node = target_of(state, move);
     if (cluster::awaits_its_fence(state, node)) return words_of_coming_fence(state, node);
     if (auto script = cluster::why_halt_fails(state, move.package); node != owner && !script.empty())
-        return script + ". The halt would fail, and the package could start nowhere";
+        return script + ". The halt may fail, and then the package can start nowhere";
     if (node != owner && cluster::gets_no_log(state, node))
         return "node " + state.node_name(node) +
                " does not confirm the log, so the package would not start there: see hactl status";

@@ -346,6 +346,7 @@ void plugin_hosts::read(host& item) {
                                         return;
                                     if (error) return;  // its end is told by the guard
                                     item.client.feed({item.buffer.data(), size});
+                                    write(item);
                                     pump(item);
                                     if (item.client.current() == plugin::host_client::state::ended) {
                                         guard_.kill_host(item.process);

@@ -25,6 +25,7 @@
 #include "model/rules/unit_lacks.hpp"
 #include "model/serviceguard/translate.hpp"
 #include "runtime/host_addresses.hpp"
+#include "runtime/plugin/loader.hpp"
 #include "runtime/program_files.hpp"
 #include "units/rights.hpp"
 
@@ -238,6 +239,8 @@ std::map<std::string, std::string> missing_plugins(const configuration& config, 
                 ", so it is not loaded";
         else if (::access(item.path.c_str(), F_OK) != 0 && errno == ENOENT)
             found[item.package] = "the plugin " + item.path + " is missing on " + node;
+        else if (auto why = plugin::file_problem(item.path); !why.empty())
+            found[item.package] = "the plugin " + item.path + " on " + node + ' ' + why;
     }
     return found;
 }

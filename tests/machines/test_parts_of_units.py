@@ -42,7 +42,7 @@ class PartsOfUnits(MachinesCase):
         self.add("box", HANDS_OVER, as_part=False)
         self.on("node1", "sed -i s/N.up/N.new/ /usr/lib/systemd/system/box.service; systemctl daemon-reload")
         self.until("node1", STATUS, "Restore them, or the next halt fails")
-        self.assertIn("The halt would fail", self.refused("node1", "hactl package move box"))
+        self.assertIn("The halt may fail", self.refused("node1", "hactl package move box"))
         self.assertIn("halt_exit_1", self.on("node1", "hactl package halt box --plan || true"))
         for _ in range(2):
             self.assertIn(f"{NOTES}/edited/box.service", self.refused("node1", "hactl package halt box"))

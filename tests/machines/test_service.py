@@ -105,7 +105,7 @@ class Service(MachinesCase):
         self.on("node1", f"{INSTALL}; hactl cluster init one; cp /bin/true /opt; hactl package add p.conf")
         self.on("node1", "rm /opt/true; hactl cluster check", check=False)
         self.until("node1", "hactl history", "could not run package p")
-        self.assertIn("A halt would fail", self.refused("node1", "hactl node halt node1"))
+        self.assertIn("A halt may fail", self.refused("node1", "hactl node halt node1"))
         self.runs_on("node1", "p")
 
     def test_a_plugin_is_missing_on_the_standby(self):
@@ -117,6 +117,16 @@ class Service(MachinesCase):
         self.on("node1", "hactl node halt node1 --yes", check=False)
         self.until("node1", "hactl history", "package web on node2: start_exit_2")
         self.on("node1", "hactl node run node1")
+        self.runs_on("node1")
+        self.a_plugin_is_cut_off_where_the_package_runs()
+
+    def a_plugin_is_cut_off_where_the_package_runs(self):
+        plugin = "/usr/lib/mainstay/plugins/relocatable-ip.so"
+        self.on("node2", f"mv /root/relocatable-ip.so {plugin}; hactl package enable web --all-nodes")
+        self.on("node1", f"mv {plugin} good.so; head -c 20000 good.so >{plugin}; systemctl reload mainstay")
+        self.until("node1", "hactl status --json", "on node1 is incomplete")
+        self.assertIn("The halt may fail", self.refused("node1", "hactl package move web node2"))
+        self.assertIn("A halt may fail", self.refused("node1", "hactl node halt node1"))
         self.runs_on("node1")
 
     def test_a_heartbeat_plugin_that_a_user_owns_for_a_while(self):

@@ -21,7 +21,7 @@ void host_client::request(call asked, time_point deadline) {
     }
     auto inserted = open_.emplace(asked.id, open_call{asked.verb, deadline, false}).second;
     MAINSTAY_ASSERT(inserted);
-    output_ += framed(to_host{std::move(asked)});
+    (was_ready_ ? output_ : held_) += framed(to_host{std::move(asked)});
 }
 
 bytes host_client::take_output() { return std::exchange(output_, {}); }
@@ -51,6 +51,7 @@ void host_client::take(from_host message) {
         if (state_ != state::starting) return;
         state_ = state::ready;
         was_ready_ = true;
+        output_ += std::exchange(held_, {});
     } else if (const auto* refusal = std::get_if<refused>(&message)) {
         if (state_ != state::starting) return;
         state_ = state::refused;
@@ -69,8 +70,8 @@ void host_client::give_up(std::string_view why) {
 void host_client::no_answer(std::uint64_t id, const open_call& asked, std::string_view why) {
     auto text = asked.late ? fmt::format("{}: no answer to '{}' in time", name_, to_string(asked.verb))
                            : fmt::format("{}: no answer to '{}': {}", name_, to_string(asked.verb), why);
-    // A plugin that was never made has started nothing. So no stop is owed, which would fail in the same way.
-    bool began_nothing = state_ == state::refused && asked.verb == verb::start;
+    // A host that was never ready has got no call. So no stop is owed, which would fail in the same way.
+    bool began_nothing = !was_ready_ && asked.verb == verb::start;
     messages_.emplace_back(answer{id, began_nothing ? outcome::not_running : outcome::unknown, std::move(text), {}});
 }
 

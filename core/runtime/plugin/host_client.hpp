@@ -22,7 +22,7 @@ namespace mainstay::plugin {
 class host_client {
 public:
     enum class state {
-        starting,  // no `ready` yet; calls are queued in the host
+        starting,  // no `ready` yet; calls wait here
         ready,
         refused,  // final: restarting does not help, the configuration has to change
         ended,    // socket closed or stream broken: start a new process
@@ -36,7 +36,8 @@ public:
     [[nodiscard]] bytes take_output();
     void feed(std::string_view data);
     void expire(time_point now);
-    void closed(std::string_view why);  // answers all open calls with `unknown`
+    void closed(
+        std::string_view why);  // answers all open calls with `unknown`; a start that was never sent began nothing
 
     // Returns the host's messages in order, and the answers that this class makes itself.
     [[nodiscard]] std::optional<from_host> next();
@@ -66,6 +67,7 @@ private:
 
     std::string name_;
     bytes output_;
+    bytes held_;  // calls that are sent when the host is ready
     frame_reader<from_host> reader_;
     std::deque<from_host> messages_;
     std::map<std::uint64_t, open_call> open_;

@@ -2,6 +2,7 @@
 #include "runtime/plugin/loader.hpp"
 
 #include <fmt/core.h>
+#include <link.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,6 +17,24 @@
 namespace mainstay::plugin {
 
 namespace fs = std::filesystem;
+
+namespace {
+
+// dlopen maps such a file without a complaint, and the process dies when it touches the missing part.
+bool is_cut_off(std::ifstream& in, std::uintmax_t size) {
+    ElfW(Ehdr) head{};
+    if (!in.seekg(0).read(reinterpret_cast<char*>(&head), sizeof head)) return true;
+    if (head.e_phentsize != sizeof(ElfW(Phdr))) return false;  // for another kind of machine, as dlopen will say
+    in.seekg(static_cast<std::streamoff>(head.e_phoff));
+    for (unsigned i = 0; i < head.e_phnum; ++i) {
+        ElfW(Phdr) segment{};
+        if (!in.read(reinterpret_cast<char*>(&segment), sizeof segment)) return true;
+        if (segment.p_type == PT_LOAD && segment.p_offset + segment.p_filesz > size) return true;
+    }
+    return false;
+}
+
+}  // namespace
 
 // Refusals before the library is run: dlopen's own words for these are of little help.
 std::string file_problem(const fs::path& file) {
@@ -33,6 +52,7 @@ std::string file_problem(const fs::path& file) {
     in.read(head.data(), head.size());
     if (!in) return in.eof() ? "is not a shared library (too short)" : "can't be read";
     if (std::string_view(head.data(), head.size()) != "\177ELF") return "is not a shared library (no ELF header)";
+    if (is_cut_off(in, fs::file_size(file, code))) return "is incomplete: install it again";
     return {};
 }
 

@@ -30,6 +30,7 @@ TEST_CASE("host: ends when the daemon's socket closes, even in the middle of a c
         {.file = "stonith-exec", .params = {{"command", "echo x > " + (dir / "begun") + "; exec sleep 1000"}}});
     busy.client().request({1, verb::off, "a", {}}, never);
     while (busy.client().current() != plugin::host_client::state::ready) REQUIRE(busy.pump(60'000));
+    busy.pump(0);  // sends the call
     REQUIRE(test::eventually([&] { return test::read_file(dir / "begun") == "x\n"; }));
     busy.close_socket();
     CHECK(busy.process().wait() == 0);

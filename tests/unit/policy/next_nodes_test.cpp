@@ -77,7 +77,7 @@ TEST_CASE("a package is not moved while its node lacks a script that the halt wo
     alarm = "node n1 could not run package web: /p/server is missing on n1";
     CHECK(policy::against_sending(s.lab.state, move).empty());
     alarm = "node n1 could not run package web: /p/ext is missing on n1";
-    CHECK(policy::against_sending(s.lab.state, move).ends_with("the package could start nowhere"));
+    CHECK(policy::against_sending(s.lab.state, move).ends_with("the package can start nowhere"));
     CHECK(policy::is_likely_to_fail_on(s.lab.state, "web", n2));  // so no failback goes there either
 }
 

@@ -25,10 +25,12 @@ TEST_CASE("a call is answered once, by the host or in its place") {
     frame_reader<to_host> host;
     host.feed(client.take_output());
     CHECK(std::get<instance_config>(**host.next()).instance == "strip");
-    CHECK(std::get<call>(**host.next()).verb == verb::off);
-    CHECK(client.take_output().empty());
+    CHECK_FALSE(host.next()->has_value());
 
     client.feed(framed(from_host{ready{}}));
+    host.feed(client.take_output());
+    CHECK(std::get<call>(**host.next()).verb == verb::off);
+    CHECK(client.take_output().empty());
     CHECK(client.current() == host_client::state::ready);
     REQUIRE(client.next().has_value());
     client.feed(framed(from_host{answer{1, outcome::off, "off", {}}}));
@@ -62,6 +64,16 @@ TEST_CASE("the end of the host leaves no call without an answer") {
     CHECK(client.current() == host_client::state::ended);
     client.request({2, verb::off, "b", {}}, at(100));
     CHECK(next_answer(client).outcome == outcome::unknown);
+}
+
+TEST_CASE("a start has begun nothing if the host ends while it loads the plugin") {
+    host_client client({"x.so", "web/address", "a", {}, {}});
+    client.request({1, verb::start, "", {}}, at(100));
+    const bool has_loaded = GENERATE(false, true);
+    if (has_loaded) client.feed(framed(from_host{ready{}}));
+    if (has_loaded) REQUIRE(client.next().has_value());
+    client.closed("its process ended by signal 7");
+    CHECK(next_answer(client).outcome == (has_loaded ? outcome::unknown : outcome::not_running));
 }
 
 TEST_CASE("garbage from the host is the end of it") {

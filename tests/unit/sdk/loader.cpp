@@ -66,6 +66,9 @@ TEST_CASE("what is no library is refused before it is opened") {
     CHECK_THAT(plugin::load(file).error().message, Contains("no ELF header"));
     std::ofstream(file, std::ios::trunc) << "x";
     CHECK_THAT(plugin::load(file).error().message, Contains("too short"));
+    std::filesystem::copy_file("/proc/self/exe", file, std::filesystem::copy_options::overwrite_existing);
+    std::filesystem::resize_file(file, 20'000);
+    CHECK_THAT(plugin::load(file).error().message, Contains("is incomplete"));
     std::filesystem::remove(file);
     CHECK_THAT(plugin::load(folder).error().message, Contains("is not a file"));
 }
