@@ -57,10 +57,20 @@ void arbitrators::forget() {
     arbitrators_asked_.clear();
 }
 
+// Nobody asks those any more, so they would never count as lost. The voter set would name their store for ever.
+void arbitrators::forget_removed(const cluster_config& cluster) {
+    auto is_gone = [&list = cluster.arbitrators](const std::string& name) {
+        return std::none_of(list.begin(), list.end(), [&name](const auto& item) { return item.name == name; });
+    };
+    std::erase_if(arbitrators_, [&](const auto& item) { return is_gone(item.first); });
+    std::erase_if(arbitrators_asked_, [&](const auto& item) { return is_gone(item.second.first); });
+}
+
 // An arbitrator is told a version only once that is committed (R4a). Its answer shows whether it is there, whether it
 // still has its store, and whether the present grant is used up.
 void arbitrators::ask(turn& now) {
     look_at_arbitrators_ = never;
+    forget_removed(now.state.config.cluster);
     if (now.times.tie_break != cluster_config::tie::arbitrator || now.raft.active().size() != 1) return;
     const auto& base = now.raft.active().front();
     for (const auto& item : now.state.config.cluster.arbitrators) {

@@ -43,6 +43,7 @@ public:
     MAINSTAY_FIELDS(arbitrators_, arbitrators_asked_, look_at_arbitrators_)
 
 private:
+    void forget_removed(const cluster_config& cluster);
     [[nodiscard]] bool misses_named_store(const view& now) const;
     [[nodiscard]] std::string other_with_store(const view& now, const std::string& name, store_id store) const;
 
