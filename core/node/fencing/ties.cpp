@@ -100,7 +100,9 @@ duration wait_for_turn(const view& now, const consensus::tie_wanted& wanted, con
     // A node without links asks after a half that has them. Both halves may be without, so they keep their order.
     const bool is_first = cluster::preferred_in_tie(now.state, wanted.half, wanted.silent);
     if (comes_last) return cluster::wait_in_tie(now.state, wanted.kind, is_first, true, turn);
-    return turn + (is_first ? 1 : 3) * turn / 4;
+    // The lease has room for member_timeout more, but not for a part of a long turn.
+    const auto room = now.times.member_timeout;
+    return turn + (is_first ? std::min(turn, room) / 4 : std::min(3 * turn / 4, room));
 }
 
 // When a switch has restarted, its ports come back one after the other. So a node whose links are back waits until the
