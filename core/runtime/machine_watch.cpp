@@ -252,8 +252,10 @@ void machine_watch::look_for_missing_programs() {
     auto at_boot = std::make_shared<std::vector<std::string>>();
     reads_programs_ = program_reader_.run(
         [config, missing, at_boot, places = places_, begun = packages_begun()] {
-            *missing = missing_programs(*config, places.node, *missing);
-            missing->merge(missing_plugins(*config, places.node, places.plugin_dir));
+            // Each package has one finding. That of a plugin comes first, because it also tells that a halt may fail.
+            auto programs = missing_programs(*config, places.node, *missing);
+            *missing = missing_plugins(*config, places.node, places.plugin_dir);
+            missing->merge(programs);
             missing->merge(mounts_bound_to_fail(*config, places.node, begun));
             *at_boot = disks_in_fstab(*config, places.node);
             for (auto& text : scripts_at_boot(*config, places.node)) at_boot->push_back(std::move(text));

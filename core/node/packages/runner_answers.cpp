@@ -213,8 +213,7 @@ void runner::started(held_part& held, const outcome& end, effects& out) {
     }
     // The part is told to stop, unless its plugin says that nothing of it is here.
     bool script = held.how() == run_as::script;
-    bool storage = held.changes() == while_running::may_come;
-    if (end.down && !storage) held.stage = part_stage::idle;
+    if (end.down) held.stage = part_stage::idle;
     start_failed(end.verdict, script ? end.said : words_of(name_of(held.what), end.said), script, out);
 }
 

@@ -108,6 +108,15 @@ TEST_CASE("a mount that fails: nothing more begins, what is under way ends, all 
     CHECK(lab.details.back() == "filesystem /a: no such device; then filesystem /b: bad superblock");
 }
 
+TEST_CASE("storage whose plugin did not load is not stopped, because that would fail too") {
+    storage_lab lab(three());
+    lab.go_on(lab.begin(), "start filesystem /b");
+    CHECK(lab.answer("start filesystem /a", call_outcome::not_running, "its process ended by signal 7") == none);
+    CHECK(lab.answer("start filesystem /b", call_outcome::failed, "bad superblock") == words{"stop filesystem /b"});
+    CHECK(lab.ok("stop filesystem /b") == none);
+    CHECK(lab.news() == words{"start_exit_2"});
+}
+
 TEST_CASE("a check that fails: nothing is mounted") {
     storage_lab lab(three());
     lab.begin();
