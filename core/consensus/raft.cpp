@@ -86,7 +86,8 @@ void raft::tick(time_point now) {
             if (known.match < last_index() && now >= repeat_at(known)) {
                 ++known.tries;
                 // Over a serial cable, the next request waits for the answer to the last one.
-                if (!is_narrow(peer)) known.next = log_index{known.match.value + 1};
+                if (!is_narrow(peer))
+                    known.next = known.match.value > 0 ? log_index{known.match.value + 1} : known.first;
                 replicate(peer, now);
             }
         }
@@ -148,8 +149,16 @@ void raft::set_learners(std::vector<node_id> learners, time_point now) {
     if (learners == learners_) return;
     learners_ = std::move(learners);
     if (role_ != role::leader) return;
-    for (node_id learner : learners_)
-        if (!progress_.contains(learner)) replicate(learner, now);
+    for (node_id learner : learners_) {
+        if (progress_.contains(learner)) continue;
+        assume_caught_up(learner);
+        replicate(learner, now);
+    }
+}
+
+void raft::assume_caught_up(node_id peer) {
+    auto& known = progress_[peer];
+    known.next = known.first = log_index{last_index().value + 1};
 }
 
 std::vector<write> raft::take_writes() { return std::exchange(writes_out_, {}); }

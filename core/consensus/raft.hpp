@@ -184,6 +184,7 @@ private:
         store_id store;
         log_index next{1};
         log_index match;
+        log_index first{1};  // a repetition begins here until the node has confirmed an entry
         time_point sent = time_point::min();
         std::uint32_t tries = 0;                     // repetitions since the node last made progress
         log_index snapshot;                          // index of the snapshot being sent; 0 = none
@@ -197,14 +198,17 @@ private:
         time_point match_since = time_point::min();  // when the node last confirmed `match`
         log_index had;                               // the node had acknowledged this index and lost it (R7); 0 = no
         time_point gathered = never;                 // a bystander gets its new entries then
-        MAINSTAY_FIELDS(store, next, match, sent, tries, snapshot, offset, large, large_first, large_from, large_commit,
-                        large_offset, large_until, match_since, had, gathered)
+        MAINSTAY_FIELDS(store, next, match, first, sent, tries, snapshot, offset, large, large_first, large_from,
+                        large_commit, large_offset, large_until, match_since, had, gathered)
     };
     struct touch {  // our send time of the newest beat that was answered in our term (R6)
         store_id store;
         time_point when = time_point::min();
         MAINSTAY_FIELDS(store, when)
     };
+
+    // A node most likely has the whole log. Its refusal says where to go back to.
+    void assume_caught_up(node_id peer);
 
     // raft_election.cpp
     void become_follower(const mainstay::term& term, node_id leader, time_point now);

@@ -198,7 +198,7 @@ void raft::lead(bool limited, std::optional<death_proof> proof, bool by_certific
     stand_at_ = never;
     resend_at_ = never;
     progress_.clear();
-    for (node_id peer : peers()) progress_[peer].next = log_index{last_index().value + 1};
+    for (node_id peer : peers()) assume_caught_up(peer);
     limited_ = limited;
     limited_voters_.clear();
     if (limited) append_tie_set(std::move(proof), by_certificate, now);

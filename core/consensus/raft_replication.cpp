@@ -237,9 +237,11 @@ void raft::handle(node_id from, const append_answer& answer, time_point now) {
     auto& known = progress_[from];
     if (known.store != answer.store) {  // a new store is a new voter, of which we know nothing (R7)
         auto next = known.store ? log_index{1} : known.next;
+        auto first = known.store ? log_index{1} : known.first;
         known = progress{};
         known.store = answer.store;
         known.next = next;
+        known.first = first;
     }
     if (known.had.value > 0) return;
     // Count the answer only if its request was sent after the follower confirmed `match`. A late answer proves nothing.
@@ -256,6 +258,7 @@ void raft::handle(node_id from, const append_answer& answer, time_point now) {
         // A later request has overtaken a large entry that is still on its way.
         if (now < known.large_until && answer.match < known.large && !is_narrow(from)) return;
         known.next = log_index{std::max(known.match.value + 1, std::min(answer.match, last_index()).value + 1)};
+        known.first = known.next;
         replicate(from, now);
         return;
     }

@@ -41,6 +41,27 @@ TEST_CASE("many entries of one turn share their datagrams") {
     for (const auto& item : net.sent) CHECK(encode(item.body).size() < 1100);
 }
 
+TEST_CASE("a new leader does not send the log again to nodes that have it") {
+    network net({1, 2, 3}, {1, 2, 3, 4});
+    net.elect();
+    net.at(1).set_learners({node_id{4}}, net.now());
+    for (int i = 0; i < 200; ++i) net.propose(1, "entry " + std::to_string(i));
+    net.run(500 * ms);
+    net.isolate(1);
+    net.sent.clear();
+    REQUIRE(net.run_until([&] { return net.leader() == 2; }));
+    net.at(2).set_learners({node_id{4}}, net.now());
+    // The first request is lost, so it is repeated.
+    net.cut(2, 3);
+    const auto own = net.propose(2, "took over");
+    net.run(20 * ms);
+    net.heal();
+    net.isolate(1);
+    REQUIRE(net.run_until([&] { return net.at(3).commit() == own && net.at(4).commit() == own; }));
+    for (const auto& item : net.sent)
+        if (const auto* request = std::get_if<append_request>(&item.body)) REQUIRE(request->entries.size() <= 1);
+}
+
 TEST_CASE("a follower proposes nothing") {
     network net({1, 2, 3});
     net.elect();
