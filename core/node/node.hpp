@@ -58,6 +58,10 @@ public:
     [[nodiscard]] const formation& forming() const { return formation_; }
     [[nodiscard]] const std::vector<tie_attempt>& tie_attempts() const { return fencing_.tied().all(); }
     [[nodiscard]] const device_probes& devices() const { return fencing_.devices(); }
+    // A command of this node, or an entry of its log, may still take effect.
+    [[nodiscard]] bool has_pending_entries() const {
+        return !requests_.empty() || log().last_index() > state().applied;
+    }
     [[nodiscard]] const std::map<std::string, arbitrator_view>& arbiters() const { return arbitrators_.all(); }
     [[nodiscard]] std::vector<std::string> active_packages() const { return packages_.active(journal_.record()); }
     [[nodiscard]] std::uint64_t dropped() const { return out_.dropped(); }

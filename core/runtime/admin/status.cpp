@@ -106,6 +106,7 @@ private:
         out["quorum"] = {{"have", fresh}, {"needed", voters / 2 + 1}, {"voters", voters}, {"present", here}};
         const auto* leading = core_.look(now_).heard.find(leader);
         out["quorum"]["behind"] = !fresh || (leading != nullptr && leading->last.commit > state_.applied);
+        out["quorum"]["pending"] = core_.has_pending_entries();
         if (!core_.log().active().empty()) {
             const auto& set = core_.log().active().back().set;
             out["quorum"]["tie_break"] = to_string(set.kind);
