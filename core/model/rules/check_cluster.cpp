@@ -118,6 +118,12 @@ void check_times(const cluster_config& cluster, problems& found) {
                   duration_text(cluster.member_timeout) + " is shorter than pauses that healthy machines make",
                   "at least " + duration_text(limits::member_timeout_min));
     }
+    constexpr duration shortest_usual{100'000};
+    if (cluster.member_timeout >= limits::member_timeout_min && cluster.member_timeout < shortest_usual) {
+        add_warning(found, at("member_timeout"), "member_timeout",
+                    "with " + duration_text(cluster.member_timeout) +
+                        " a busy node may be taken for dead. A number without a unit means microseconds");
+    }
     if (limits::beats_per_timeout_min * t.heartbeat_interval > t.member_timeout) {
         add_error(found, at("heartbeat_interval"), "heartbeat_interval",
                   duration_text(t.heartbeat_interval) + " leaves fewer than " +

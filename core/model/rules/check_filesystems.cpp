@@ -138,7 +138,7 @@ std::string needed_below(const std::string& path) {
     for (const char* needed :
          {"/etc/mainstay", "/run/mainstay", "/var/lib/mainstay", "/var/log/mainstay", "/usr/bin", "/dev", "/proc",
           "/sys", "/etc/mainstay/packages", "/usr/sbin", "/usr/lib/mainstay", "/etc/systemd/system",
-          "/run/systemd/system", "/var/run/mainstay", "/bin", "/sbin", "/lib", "/run/dbus"})
+          "/run/systemd/system", "/var/run/mainstay", "/bin", "/sbin", "/lib", "/run/dbus", "/sys/fs/cgroup"})
         if (path == needed || lies_in(needed, path)) return needed;
     return {};
 }
