@@ -44,7 +44,27 @@ std::vector<relocatable_address> addresses_that_go_with(const state& current, co
     return all;
 }
 
+bool shares_a_subnet(const plugin_instance& link, const std::string& node,
+                     const std::vector<relocatable_address>& addresses) {
+    const auto own = link.node_params.find(node);
+    if (own == link.node_params.end()) return false;
+    return std::any_of(own->second.begin(), own->second.end(), [&addresses](const auto& param) {
+        const auto address = parse_address(param.value);
+        return address && std::any_of(addresses.begin(), addresses.end(), [&address](const auto& item) {
+                   const auto subnet = parse_subnet(item.subnet);
+                   return subnet && contains(*subnet, *address);
+               });
+    });
+}
+
 }  // namespace
+
+bool has_address_beside(const state& current, const package_config& package, const std::string& link, node_id node) {
+    const auto addresses = relocatable_addresses(current.config.cluster, package);
+    for (const auto& item : effective_links(current.config.cluster))
+        if (item.name == link) return shares_a_subnet(item, current.node_name(node), addresses);
+    return false;
+}
 
 std::string silent_link_of(const state& current, const package_config& package, node_id node) {
     if (current.alarms.empty()) return {};
@@ -53,18 +73,9 @@ std::string silent_link_of(const state& current, const package_config& package, 
     auto is_about_a_link = [&end](const auto& item) { return item.first.ends_with(end); };
     if (std::none_of(current.alarms.begin(), current.alarms.end(), is_about_a_link)) return {};
     const auto addresses = addresses_that_go_with(current, package);
-    for (const auto& link : effective_links(current.config.cluster)) {
-        auto own = link.node_params.find(name);
-        if (own == link.node_params.end() || !current.alarms.contains(link_alarm(link.name, name))) continue;
-        for (const auto& param : own->second) {
-            auto address = parse_address(param.value);
-            auto shares = [&address](const auto& item) {
-                auto subnet = parse_subnet(item.subnet);
-                return address && subnet && contains(*subnet, *address);
-            };
-            if (std::any_of(addresses.begin(), addresses.end(), shares)) return link.name;
-        }
-    }
+    for (const auto& link : effective_links(current.config.cluster))
+        if (current.alarms.contains(link_alarm(link.name, name)) && shares_a_subnet(link, name, addresses))
+            return link.name;
     return {};
 }
 

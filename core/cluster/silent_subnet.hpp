@@ -16,6 +16,10 @@ namespace mainstay::cluster {
 // of either one counts for both, unless the other one has reported that a monitored subnet is down.
 [[nodiscard]] std::string doubtful_link_of(const state& current, const package_config& package, node_id node);
 
+// An address of the package itself is in the subnet that the link has on that node.
+[[nodiscard]] bool has_address_beside(const state& current, const package_config& package, const std::string& link,
+                                      node_id node);
+
 [[nodiscard]] bool has_subnet_down(const state& current, const package_config& package, node_id node);
 
 // Returns a package that is meant to run beside this one, and could not follow it to `node` because a monitored subnet

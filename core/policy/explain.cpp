@@ -179,6 +179,27 @@ void since_and_remedy(candidate& out, obstacle what, const cluster::state& state
     }
 }
 
+// A package that waits takes another one along only by priority. So an administrator has to move what it needs.
+std::string move_of_needed(const cluster::state& state, const plan& made, const std::string& package, node_id node) {
+    const auto* item = made.find(package);
+    if (item == nullptr || item->where || item->now->active()) return {};
+    const auto& nodes = state.config.cluster.nodes;
+    if (std::any_of(nodes.begin(), nodes.end(), [](const auto& each) { return !each.capacities.empty(); }))
+        return {};  // both may not fit there
+    const auto tried = made.refused(*item);
+    auto lacks_it = [node](const refusal& each) { return each.node == node && each.what == refusal::kind::unmet; };
+    if (std::none_of(tried.begin(), tried.end(), lacks_it)) return {};
+    for (const auto& need : item->config->dependencies) {
+        const auto other = state.packages.find(need.package);
+        if (need.up && need.location == dependency_config::place::same_node && other != state.packages.end() &&
+            other->second.phase == package_phase::running && other->second.owner != node &&
+            state.find_package(need.package)->failback_policy == package_config::failback::manual &&
+            judge(state, need.package, node).eligible)
+            return "hactl package move " + need.package + ' ' + state.node_name(node);
+    }
+    return {};
+}
+
 // If the owner is lost, nobody knows whether the package still runs there. A detached node is not watched at all.
 bool owner_lost(const cluster::state& state, const cluster::package_state& item) {
     auto owner = state.nodes.find(item.owner);
@@ -295,6 +316,7 @@ explanation explain(const cluster::state& state, const std::string& package, std
             one.since = now.phase_by.when;
         } else if (!found.eligible) {
             since_and_remedy(one, found.what, state, package, node);
+            if (found.what == obstacle::others) one.remedy = move_of_needed(state, made, package, node);
         } else {
             one.verdict = node == next ? candidate::verdict_type::next : candidate::verdict_type::could;
         }

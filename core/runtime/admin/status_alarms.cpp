@@ -145,7 +145,7 @@ private:
             if (item == state_.packages.end() || item->second.phase != package_phase::running) continue;
             const auto link = cluster::doubtful_link_of(state_, config, item->second.owner);
             if (link.empty() || cluster::has_subnet_down(state_, config, item->second.owner) ||
-                relocatable_addresses(state_.config.cluster, config).empty())
+                !cluster::has_address_beside(state_, config, link, item->second.owner))
                 continue;
             alarms.push_back(
                 {{"severity", "warning"},

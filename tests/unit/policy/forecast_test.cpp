@@ -1,6 +1,7 @@
 // foresee(): what it says happens, when, for how long, and what it does not know.
 #include "policy/forecast.hpp"
 
+#include "cluster/silent_subnet.hpp"
 #include "model/timing.hpp"
 #include "policy_lab.hpp"
 
@@ -298,4 +299,9 @@ TEST_CASE("the plan of a move warns if the clients may not reach the new node") 
     auto plan_to = [&lab](const char* node) { return timeline(lab.see({command(cluster::package_move{"db", node})})); };
     CHECK_THAT(plan_to("n2"), Catch::Contains("clients of db on n2 may not reach it"));
     CHECK_THAT(plan_to("n3"), !Catch::Contains("may not reach it"));
+    auto db = *lab.state.find_package("db");
+    CHECK(cluster::has_address_beside(lab.state, db, "eth0", n2));
+    db.addresses.front().subnet = "10.78.0.0/24";
+    db.addresses.front().address = "10.78.0.100";
+    CHECK_FALSE(cluster::has_address_beside(lab.state, db, "eth0", n2));
 }
