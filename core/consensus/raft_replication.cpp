@@ -255,6 +255,8 @@ void raft::handle(node_id from, const append_answer& answer, time_point now) {
     }
     if (answer.ok && answer.match >= known.large) known.large_until = time_point::min();
     if (!answer.ok) {
+        // The logs may differ before a large entry. Then its repetition has to begin earlier.
+        if (answer.match < known.first) known.first = log_index{answer.match.value + 1};
         // A later request has overtaken a large entry that is still on its way.
         if (now < known.large_until && answer.match < known.large && !is_narrow(from)) return;
         known.next = log_index{std::max(known.match.value + 1, std::min(answer.match, last_index()).value + 1)};

@@ -62,6 +62,25 @@ TEST_CASE("a new leader does not send the log again to nodes that have it") {
         if (const auto* request = std::get_if<append_request>(&item.body)) REQUIRE(request->entries.size() <= 1);
 }
 
+TEST_CASE("a node catches up whose log differs just before a large entry") {
+    network net({1, 2, 3});
+    net.elect();
+    net.run(50 * ms);
+    net.isolate(1);
+    REQUIRE(net.propose(1, "never committed"));
+    REQUIRE(net.run_until([&] { return net.leader() == 2; }));
+    net.propose(2, "instead");
+    const auto large = net.propose(2, std::string(100'000, 'x'));
+    REQUIRE(net.run_until([&] { return net.at(3).commit() == large; }));
+    net.isolate(2);
+    net.run(2'000 * ms);
+    net.heal();
+    net.isolate(2);
+    REQUIRE(net.run_until([&] { return net.at(3).leads(); }));
+    const auto own = net.propose(3, "took over");
+    CHECK(net.run_until([&] { return net.at(1).commit() == own; }));
+}
+
 TEST_CASE("a follower proposes nothing") {
     network net({1, 2, 3});
     net.elect();
