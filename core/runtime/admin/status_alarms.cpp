@@ -143,10 +143,17 @@ private:
         for (const auto& config : state_.config.packages) {
             auto item = state_.packages.find(config.name);
             if (item == state_.packages.end() || item->second.phase != package_phase::running) continue;
-            const auto link = cluster::doubtful_link_of(state_, config, item->second.owner);
-            if (link.empty() || cluster::has_subnet_down(state_, config, item->second.owner) ||
-                !cluster::has_address_beside(state_, config, link, item->second.owner))
-                continue;
+            const auto owner = item->second.owner;
+            auto link = cluster::doubtful_link_of(state_, config, owner);
+            // That may be the link of a package beside this one.
+            if (!link.empty() && !cluster::has_address_beside(state_, config, link, owner)) {
+                link.clear();
+                for (const auto& other : effective_links(state_.config.cluster))
+                    if (state_.alarms.contains(cluster::link_alarm(other.name, state_.node_name(owner))) &&
+                        cluster::has_address_beside(state_, config, other.name, owner))
+                        link = other.name;
+            }
+            if (link.empty() || cluster::has_subnet_down(state_, config, owner)) continue;
             alarms.push_back(
                 {{"severity", "warning"},
                  {"since", nullptr},
