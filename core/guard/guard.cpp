@@ -374,10 +374,15 @@ void guard::read_signals() {
             // To end one's supervisor is a habit of scripts; here that is the node.
             log("a process of package " + sender->what().package + " (" + sender->what().label + ") has sent signal " +
                 std::to_string(info.ssi_signo) + ": ignored");
+        } else if (const auto pid = static_cast<pid_t>(info.ssi_pid);
+                   (!daemon_.running || pid != daemon_.running->pid()) && is_our_descendant(pid)) {
+            // A worker whose master has ended takes us for its parent.
+            log("process " + std::to_string(pid) + " of a package or plugin has sent signal " +
+                std::to_string(info.ssi_signo) + ": ignored");
         } else if (static_cast<int>(info.ssi_signo) == SIGRTMIN) {
             replace_daemon();
         } else if (info.ssi_signo == SIGTERM || info.ssi_signo == SIGINT || info.ssi_signo == SIGQUIT) {
-            log("told to end by signal " + std::to_string(info.ssi_signo));
+            log("told to end by signal " + std::to_string(info.ssi_signo) + " from process " + std::to_string(pid));
             // A halt script that is killed loses data: who asks twice for an end does not ask for that.
             if (info.ssi_signo == SIGQUIT)
                 shutdown_kill_us_ = now_us_;

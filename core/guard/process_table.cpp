@@ -298,6 +298,18 @@ std::uint64_t start_of(pid_t pid) {
     return parse_start(timely_reader().read({path_of("/proc", pid, "stat")}, line_max).front().text);
 }
 
+bool is_our_descendant(pid_t pid) {
+    constexpr std::size_t text_max = 4096;
+    constexpr int depth_max = 64;
+    for (int depth = 0; pid > 1 && depth < depth_max; ++depth) {
+        process_info info;
+        if (!parse_status(timely_reader().read({path_of("/proc", pid, "status")}, text_max).front().text, info)) break;
+        if (info.parent == ::getpid()) return true;
+        pid = info.parent;
+    }
+    return false;
+}
+
 std::uint64_t parse_start(std::string_view line) {
     // The command in parentheses may hold anything, parentheses and blanks included. Start time is field 22, the
     // one after it is field 3.

@@ -49,6 +49,9 @@ private:
 // Returns 0 if there is no such process, or if it could not be read in time.
 [[nodiscard]] std::uint64_t start_of(pid_t pid);
 
+// False also if the process is gone, or could not be read in time.
+[[nodiscard]] bool is_our_descendant(pid_t pid);
+
 // Reaps the dead threads of a child. A dead thread stays until its tracer reaps it, and its process can't end before
 // that. Any thread can make its parent, the guard, its tracer.
 void collect_threads(pid_t child);

@@ -54,7 +54,9 @@ class Hangs(MainstayCase):
         good = self.lab.text + NOTIFIERS
         self.lab.write("node1", "/etc/mainstay/cluster.conf", good.replace("member_timeout", "member_timout"))
         for node in self.lab.names:
-            self.lab.write(node, "/etc/mainstay/rude", "#!/bin/sh\nkill $PPID\nexec sleep 1002\n", 0o755)
+            # The second signal comes from a child of the service.
+            self.lab.write(node, "/etc/mainstay/rude",
+                           "#!/bin/sh\nkill $PPID\n(sleep 0.1; kill -QUIT $PPID) &\nexec sleep 1002\n", 0o755)
             os.makedirs(self.lab.path(node, "/var/lib/misc/data"))
             self.lab.power_on(node)
         self.lab.wait("the mistake is told", lambda: "member_timout" in str(self.lab.status("node1")))
