@@ -40,7 +40,7 @@ node::node(const start_info& info, moment at)
         links_.configuration_is_new();
     } else if (self_.joined) {
         self_.id = self_.joined->self;
-        begin_log({});
+        begin_log(info.log);  // it has no entry yet, but it may have a term
         replica_.raft().join();
     }
     finish_turn(now);
