@@ -35,6 +35,7 @@ raft::raft(voter self, const durable_state& durable, const timing& times, std::u
       stored_commit_(commit_),
       stable_commit_(commit_),
       wanted_commit_(commit_),
+      told_commit_(commit_),
       log_(durable),
       stable_index_(log_.last()),
       verified_(commit_) {
@@ -67,6 +68,7 @@ void raft::beat_heard(node_id from, const beat_view& beat, time_point now) {
     if (log_.empty()) return;
     check_quorum(now);
     if (!beat.parted && beat.commit > last_index()) leave_it_to_others(now);
+    learn_commit_of_set(beat);
     bool leader = beat.leader && beat.term.node == from;  // R1: only a term's own node leads in it
     if (beat.term > term_) become_follower(beat.term, leader ? from : node_id{}, now);
     if (beat.term != term_) return;
@@ -119,6 +121,7 @@ void raft::stored(std::uint64_t count, time_point now) {
     auto before = commit_;
     set_commit(wanted_commit_);
     if (role_ == role::leader && commit_ > before) tell_all(now);
+    if (role_ == role::pre_candidate && commit_ > before) count_votes(now);  // a former set may count no more
     if (role_ == role::candidate && stable_term_ == term_) {
         votes_[self_.node] = {self_.store, settled_};
         count_votes(now);
@@ -302,7 +305,17 @@ void raft::set_commit(log_index target) {
         }
         commit_ = next;
     }
+    if (stable_term_ == term_) told_commit_ = commit_;
     if (commit_ != before) refresh_active();
+}
+
+// The leader may be gone before it has told us that a new voter set is committed. We would then need the former set
+// too, and fence a node of it that has left in good order. So any node's beat may tell us (R2). Our entry is the
+// committed one if it is of the beat's term: the leader of that term had all that was committed until then.
+void raft::learn_commit_of_set(const beat_view& beat) {
+    if (active_.size() < 2 || role_ == role::leader || beat.parted) return;
+    const auto index = std::min(beat.commit, last_index());
+    if (index > commit_ && log_.term_at(index) == beat.term) set_commit(index);
 }
 
 void raft::send(node_id to, message body) {

@@ -5,7 +5,8 @@
 // The owner must keep these rules:
 //  - Store and sync the writes in the order taken. Call stored(n) when the first n writes are durable.
 //  - Send each message at once. This class holds a message back until the writes it depends on are durable.
-//  - Send and receive the beats. Call beat_heard() for each beat received; put stable_term() into each beat sent.
+//  - Send and receive the beats. Call beat_heard() for each beat received; put stable_term() and told_commit() into
+//    each beat sent.
 //  - Before each turn, call set_settled() to say whether this node is settled.
 #pragma once
 
@@ -39,7 +40,7 @@ struct timing {
 struct beat_view {
     mainstay::term term;  // the sender's durable term
     bool leader = false;
-    log_index commit;
+    log_index commit;  // the sender has learned it in that term or before
     // Our own send time of the newest beat that the sender has heard from our present incarnation. time_point::min() =
     // none.
     time_point echo;
@@ -163,6 +164,8 @@ public:
     [[nodiscard]] bool may_change_voters() const { return may_decide() && active_.size() == 1; }
 
     [[nodiscard]] log_index commit() const { return commit_; }
+    // What a beat says. It leaves out what was learned in a term that is not durable yet.
+    [[nodiscard]] log_index told_commit() const { return told_commit_; }
     [[nodiscard]] log_index last_index() const { return log_.last(); }
     [[nodiscard]] const entry_log& log() const { return log_; }
     [[nodiscard]] const entry& at(log_index index) const { return log_.at(index); }
@@ -253,6 +256,7 @@ private:
 
     // raft.cpp
     void set_commit(log_index target);
+    void learn_commit_of_set(const beat_view& beat);
     void send(node_id to, message body);
     void send_now(node_id to, message body);
     void record(log_index keep, std::vector<entry> added);
@@ -283,6 +287,7 @@ private:
     log_index stored_commit_;  // commit as of the last write taken
     log_index stable_commit_;  // durable commit mark; the base set is never newer than this
     log_index wanted_commit_;  // known to be committed, but waits until the mark of a voter set is durable
+    log_index told_commit_;    // commit as of the last moment at which the term was durable
     entry_log log_;
     log_index stable_index_;  // our own log is durable up to here
     std::vector<active_set> active_;
@@ -333,11 +338,12 @@ private:
 public:
     // The whole value, for save and load.
     MAINSTAY_FIELDS(self_, times_, random_state_, settled_, mute_, narrow_, bystanders_, barred_, joined_, term_,
-                    stable_term_, commit_, stored_commit_, stable_commit_, wanted_commit_, log_, stable_index_, active_,
-                    incoming_, role_, leader_, leader_heard_, elected_at_, stand_at_, judge_after_, resend_at_,
-                    failed_tries_, standing_for_, transferred_, votes_, means_, wanted_, yielding_to_, yielding_since_,
-                    limited_, limited_voters_, limited_index_, learners_, transfer_again_, progress_, contact_,
-                    verified_, writes_made_, writes_stored_, pending_, held_, writes_out_, messages_out_, lost_end_)
+                    stable_term_, commit_, stored_commit_, stable_commit_, wanted_commit_, told_commit_, log_,
+                    stable_index_, active_, incoming_, role_, leader_, leader_heard_, elected_at_, stand_at_,
+                    judge_after_, resend_at_, failed_tries_, standing_for_, transferred_, votes_, means_, wanted_,
+                    yielding_to_, yielding_since_, limited_, limited_voters_, limited_index_, learners_,
+                    transfer_again_, progress_, contact_, verified_, writes_made_, writes_stored_, pending_, held_,
+                    writes_out_, messages_out_, lost_end_)
 };
 
 }  // namespace mainstay::consensus

@@ -457,7 +457,7 @@ bool transport::publish(turn& now) {
     item.term = now.raft.stable_term();
     item.leader = now.raft.leads() && now.raft.stable_term() == now.raft.current_term();
     item.acknowledges = item.leader && now.raft.may_decide() && now.raft.quorate(now.at);
-    item.commit = now.raft.commit();
+    item.commit = now.raft.told_commit();
     item.lease = !item.leader && now.ask.are_overdue(now) ? beat::reports_wait : now.times.lease;
     item.heard = now.heard.entries(now.at, now.times.member_timeout / 2);
     if (item.leader && !mutated(mutation::lease_names_no_entry))

@@ -204,7 +204,7 @@ private:
             if (other == id || item.paused || !passes(id, other)) continue;
             auto echo = members_.at(id).heard.find(other);
             bool leads = from.leads() && from.stable_term() == from.current_term();
-            beat_view view{from.stable_term(), leads, from.commit(),
+            beat_view view{from.stable_term(), leads, from.told_commit(),
                            echo == members_.at(id).heard.end() ? time_point::min() : echo->second,
                            members_.at(id).store};
             item.heard[id] = now_;

@@ -164,3 +164,51 @@ TEST_CASE("R3: who left all voter sets holds what is committed against a candida
         }
     }
 }
+
+TEST_CASE("R2: any node's beat tells that a voter set is committed, if the entry is of the beat's term") {
+    // Node 2 has handed the vote of node 3 on to node 1. Node 3 has left, and node 2 leads no more.
+    const term led{2, node_id{2}};
+    auto entries = founding({2, 3});
+    entries.push_back({led, set_of(2, {1, 2})});
+    struct row {
+        const char* what;
+        beat_view beat;
+        bool wins;
+    };
+    const auto store = voter_of(2).store;
+    for (const auto& item :
+         {row{"committed", {led, false, log_index{3}, {}, store}, true},
+          row{"not committed", {led, false, log_index{2}, {}, store}, false},
+          row{"a later leader may have replaced it", {{3, node_id{3}}, false, log_index{3}, {}, store}, false},
+          row{"another history", {led, false, log_index{3}, {}, store, true}, false}}) {
+        CAPTURE(item.what);
+        raft fresh(voter_of(1), durable(led, log_index{2}, entries), test_timing, 1, time_point{});
+        const time_point now{1'000 * ms};
+        fresh.tick(now);
+        fresh.receive(node_id{2}, vote_answer{{3, node_id{1}}, led, true, true, now, store, true}, now);
+        REQUIRE(fresh.current_role() == role::pre_candidate);
+        fresh.beat_heard(node_id{2}, item.beat, now);
+        fresh.stored(fresh.take_writes().size(), now);
+        CHECK((fresh.active().size() == 1) == item.wins);
+        CHECK((fresh.current_role() == role::candidate) == item.wins);
+        if (item.wins) CHECK(fresh.ties_wanted().empty());
+    }
+}
+
+TEST_CASE("R2: a beat tells no commit that was learned in a term which is not durable yet") {
+    const term former{1, node_id{1}};
+    const term next{2, node_id{2}};
+    raft third(voter_of(3), durable(former, log_index{2}, founding({1, 2, 3})), test_timing, 1, time_point{});
+    append_request request;
+    request.term = next;
+    request.previous_index = log_index{2};
+    request.entries = {{next, payload{"replaces what node 1 has"}}};
+    request.commit = log_index{3};
+    third.receive(node_id{2}, request, time_point{ms});
+    CHECK(third.commit() == log_index{3});
+    CHECK(third.stable_term() == former);
+    CHECK(third.told_commit() == log_index{2});
+    third.stored(third.take_writes().size(), time_point{ms});
+    CHECK(third.stable_term() == next);
+    CHECK(third.told_commit() == log_index{3});
+}
