@@ -379,6 +379,10 @@ void guard::read_signals() {
             // A worker whose master has ended takes us for its parent.
             log("process " + std::to_string(pid) + " of a package or plugin has sent signal " +
                 std::to_string(info.ssi_signo) + ": ignored");
+        } else if (systemd_.is_there() && pid > 1 && ::kill(pid, 0) != 0) {
+            // It may have been a script's /bin/kill. Without systemd, an administrator has no other way to stop us.
+            log("process " + std::to_string(pid) + " has sent signal " + std::to_string(info.ssi_signo) +
+                " and has ended, so it may have been part of a package: ignored. Use systemctl stop mainstay");
         } else if (static_cast<int>(info.ssi_signo) == SIGRTMIN) {
             replace_daemon();
         } else if (info.ssi_signo == SIGTERM || info.ssi_signo == SIGINT || info.ssi_signo == SIGQUIT) {

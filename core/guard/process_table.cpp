@@ -414,7 +414,12 @@ std::optional<std::vector<process_info>> process_table::look() {
 bool signal_process(const process_info& process, int signal) {
     unique_fd handle(static_cast<int>(::syscall(SYS_pidfd_open, process.pid, 0)));
     if (!handle || ::getsid(process.pid) != process.session) return false;
-    return ::syscall(SYS_pidfd_send_signal, handle.get(), signal, nullptr, 0) == 0;
+    auto send = [&handle](int number) {
+        return ::syscall(SYS_pidfd_send_signal, handle.get(), number, nullptr, 0) == 0;
+    };
+    if (!send(signal)) return false;
+    if (signal == SIGTERM) send(SIGCONT);  // a stopped process could not obey, and would be killed in the end
+    return true;
 }
 
 }  // namespace mainstay::guard

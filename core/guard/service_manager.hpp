@@ -12,6 +12,7 @@ public:
     // Takes NOTIFY_SOCKET out of the environment.
     service_manager();
 
+    [[nodiscard]] bool is_there() const { return static_cast<bool>(socket_); }
     // True while `systemctl start` waits for this guard.
     [[nodiscard]] bool waits() const { return socket_ && !told_ready_; }
     // Never blocks. Only a change is sent; if systemd has no room for it, the next call tries again.

@@ -15,6 +15,17 @@ case $* in
 *) exec /opt/hactl "$@" ;;
 esac
 """
+# The detach gets no answer, and is on its way until the test carries it out.
+LATE_DETACH = r"""#!/bin/sh
+case $* in
+"node detach node1 --reason "*) printf '%s\0' "$@" >/run/late; exit 5 ;;
+"status --json")
+    [ -e /run/late ] || exec /opt/hactl "$@"
+    echo look >>/run/looks
+    /opt/hactl "$@" | sed 's/"pending": *false/"pending": true/' ;;
+*) exec /opt/hactl "$@" ;;
+esac
+"""
 
 
 class Service(MachinesCase):
@@ -41,6 +52,25 @@ class Service(MachinesCase):
         self.assertRegex(said, "(?s)has not come to rest.*the former version still runs")
         self.until("node1", "hactl history", "attach")
         self.until("node1", "hactl status | grep -c detached", "0")
+
+    def test_a_reload_that_has_given_up_attaches_the_node_after_a_late_detach(self):
+        self.boot(1)
+        self.on("node1", f"{INSTALL}; hactl cluster init one; cp /usr/sbin/hactl /opt; rm /usr/sbin/hactl")
+        self.machines.write("node1", "/usr/sbin/hactl", LATE_DETACH, 0o755)
+        self.refused("node1", "systemctl reload mainstay")
+        self.until("node1", "test $(wc -l </run/looks) -ge 4 && echo often", "often")
+        self.on("node1", "xargs -0 /opt/hactl </run/late; rm /run/late")
+        self.until("node1", "hactl history", "attach")
+        self.until("node1", "hactl status | grep -c detached", "0")
+
+    def test_a_signal_from_a_program_that_has_ended_does_not_stop_the_node(self):
+        self.boot(1)
+        self.on("node1", f"{INSTALL}; hactl cluster init one")
+        # The guard stands still, so that the sender has surely ended when it looks.
+        self.on("node1", "guard=$(systemctl show --value -p MainPID mainstay)\n"
+                         "kill -STOP $guard; /bin/kill $guard; kill -CONT $guard")
+        self.until("node1", "journalctl -u mainstay; cat /var/log/mainstay/*.log", "part of a package: ignored")
+        self.on("node1", "systemctl is-active mainstay; hactl status; systemctl stop mainstay")
 
     def test_a_copy_in_the_place_of_the_store_is_noticed(self):
         self.boot(1)

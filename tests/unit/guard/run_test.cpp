@@ -119,6 +119,17 @@ TEST_CASE("SIGTERM first, and what obeys is not killed") {
     CHECK(g.expect<exited>().exit_code == 0);
 }
 
+TEST_CASE("a process that is stopped can obey SIGTERM too") {
+    real_guard g;
+    g.connect();
+    line_pipe ready(g.path("ready"));
+    auto request =
+        g.run("trap 'exit 5' TERM; (kill -STOP $$; echo stopped > " + ready.path() + ") & while :; do sleep 0.1; done");
+    CHECK(ready.read_line() == "stopped");
+    g.send(kill_process{request, duration{20'000'000}});
+    CHECK(g.expect<exited>().exit_code == 5);
+}
+
 TEST_CASE("100 MB of output fill no disk and stop nobody") {
     real_guard g;
     g.connect();
