@@ -38,7 +38,8 @@ std::string arbitrator_text(const cluster_event& body) {
     if (detail_of(body, "answers") == "yes") return head + " would refuse a tie to " + node + ": " + said;
     if (ahead.empty()) return head + " does not answer " + node + (said.empty() ? "" : ": " + said);
     return head + " would refuse a tie to " + node + ": it was told of voter set " + ahead + ", which " + node +
-           " does not know. Somebody else may have the arbitrator's key: security.md says what to do";
+           " does not know. That follows an --abandon, or somebody else has the arbitrator's key: security.md says "
+           "what to do";
 }
 
 std::string clock_text(const cluster_event& body) {

@@ -48,6 +48,24 @@ void say_of_arbitrator(turn& now, const std::string& name, arbitrator_view& know
 
 }  // namespace
 
+request_id tell_voter_set(turn& now, asker who, const std::string& arbitrator, duration timeout) {
+    const auto& base = now.raft.active().front();
+    return now.out.call(who, arbitrator, "told",
+                        {{"cluster", fmt::format("{:x}", now.state.cluster.value)},
+                         {"store", fmt::format("{:x}", base.set.arbitrator.value)},
+                         {"version", std::to_string(base.set.version)},
+                         {"term_round", std::to_string(base.term.round)},
+                         {"term_node", std::to_string(base.term.node.value)},
+                         {"node", std::to_string(now.self.id.value)}},
+                        timeout);
+}
+
+std::uint64_t later_voter_set(const view& now, const plugin_answer& item) {
+    if (item.outcome != call_outcome::ok || now.raft.active().empty()) return 0;
+    const auto floor = std::strtoull(field_of(item.text, "floor").c_str(), nullptr, 10);
+    return floor > now.raft.active().back().set.version ? floor : 0;
+}
+
 bool arbitrator_view::has_just_answered(time_point at) const {
     return answered != time_point::min() && at - answered <= 2 * arbitrator_again;
 }
@@ -94,14 +112,7 @@ void arbitrators::ask(turn& now) {
         }
         known.asked = now.at;
         known.tried = base.set.version;
-        known.open = now.out.call(asker::arbitrators, item.name, "told",
-                                  {{"cluster", fmt::format("{:x}", now.state.cluster.value)},
-                                   {"store", fmt::format("{:x}", base.set.arbitrator.value)},
-                                   {"version", std::to_string(base.set.version)},
-                                   {"term_round", std::to_string(base.term.round)},
-                                   {"term_node", std::to_string(base.term.node.value)},
-                                   {"node", std::to_string(now.self.id.value)}},
-                                  item.timeout);
+        known.open = tell_voter_set(now, asker::arbitrators, item.name, item.timeout);
         arbitrators_asked_[known.open] = {item.name, base.set.version};
         look_at_arbitrators_ = std::min(look_at_arbitrators_, now.at + (again ? arbitrator_again : arbitrator_period));
     }
@@ -141,11 +152,10 @@ void arbitrators::answered(turn& now, const plugin_answer& item) {
     known.refuses = item.outcome == call_outcome::failed;
     if (item.outcome != call_outcome::ok) return;
     // It knows a later voter set than this node, and so would refuse its tie. If that lasts, it counts as lost.
-    auto floor = std::strtoull(field_of(item.text, "floor").c_str(), nullptr, 10);
-    if (!now.raft.active().empty() && floor > now.raft.active().back().set.version) {
+    if (const auto later = later_voter_set(now, item); later != 0) {
         // A node that is cut off from the leader is only behind.
         if (is_led(now))
-            known.ahead = floor;
+            known.ahead = later;
         else
             known.since = now.at;
         return;

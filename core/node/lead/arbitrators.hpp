@@ -29,6 +29,11 @@ struct arbitrator_view {
                     trouble, refuses)
 };
 
+// Tells an arbitrator the committed voter set.
+[[nodiscard]] request_id tell_voter_set(turn& now, asker who, const std::string& arbitrator, duration timeout);
+// The version in its answer, if that is later than any that this node knows; else 0.
+[[nodiscard]] std::uint64_t later_voter_set(const view& now, const plugin_answer& item);
+
 class arbitrators {
 public:
     [[nodiscard]] const std::map<std::string, arbitrator_view>& all() const { return arbitrators_; }

@@ -1,7 +1,9 @@
 #include "node/lead/certifier.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 
+#include "node/lead/arbitrators.hpp"
 #include "node/peers/own_links.hpp"
 #include "node/requests.hpp"
 
@@ -77,8 +79,35 @@ void certifier::certify(turn& now, const admin_call& call, const certify_down& a
                                         std::min(device.timeout, call.patience / 2));
             certification_->open[request] = {device.name, name};
         }
-    if (certification_->open.empty()) return believe_certificate(now);
-    now.out.add(admin_progress{call.id, "asks the fencing devices first"});
+    if (!certification_->open.empty()) now.out.add(admin_progress{call.id, "asks the fencing devices first"});
+    ask_arbitrators(now);
+    if (certification_->open.empty()) believe_certificate(now);
+}
+
+// The others may have gone on while this node was off. Only an arbitrator can still tell of that.
+void certifier::ask_arbitrators(turn& now) {
+    if (certifies_for_packages(now) || certification_->asked.abandon) return;
+    const auto& call = certification_->call;
+    for (const auto& item : now.state.config.cluster.arbitrators) {
+        const auto timeout = std::min(item.timeout, call.patience / 2);
+        certification_->open[tell_voter_set(now, asker::certifier, item.name, timeout)] = {item.name, ""};
+        now.out.add(admin_progress{call.id, "asks arbitrator " + item.name + " for the newest voter set"});
+    }
+}
+
+// False if the answer has ended the certification.
+bool certifier::arbitrator_agrees(turn& now, const std::string& name, const plugin_answer& item) {
+    if (item.outcome != call_outcome::ok)
+        now.out.add(admin_progress{certification_->call.id,
+                                   "arbitrator " + name + " has not told whether the others have a newer log"});
+    const auto later = later_voter_set(now, item);
+    if (later == 0) return true;
+    end_certifying(now, admin_result::refused,
+                   fmt::format("the others have gone on without this node: arbitrator {} knows voter set {}, and this "
+                               "node only {}. Their changes would be lost, so bring one of them back. If you can't: "
+                               "--abandon, and wipe their stores (hactl node reset) before they start",
+                               name, later, now.raft.active().back().set.version));
+    return false;
 }
 
 void certifier::answered(turn& now, const plugin_answer& item) {
@@ -87,6 +116,7 @@ void certifier::answered(turn& now, const plugin_answer& item) {
     if (found == certification_->open.end()) return;
     auto [device, name] = found->second;
     certification_->open.erase(found);
+    if (name.empty() && !arbitrator_agrees(now, device, item)) return;
     if (item.outcome == call_outcome::on) {
         end_certifying(now, admin_result::refused,
                        device + " says that " + name + " is on: switch it off first, by hand");

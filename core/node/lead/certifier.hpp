@@ -1,5 +1,6 @@
 // An administrator promises that nodes are off (R5, certify-down). This node refuses the promise when it hears one of
-// them, when a fencing device says that one of them has power, or when a node that goes on has a newer log.
+// them, when a fencing device says that one of them has power, or when a node that goes on has a newer log. An
+// arbitrator may know that one of them has a newer log.
 #pragma once
 
 #include <map>
@@ -15,7 +16,8 @@ struct certification {
     admin_call call;
     certify_down asked;
     time_point until = never;
-    std::map<request_id, std::pair<std::string, std::string>> open;  // device and node: what it says of its power
+    // A device, and the node whose power it is asked about. Or an arbitrator, and no node.
+    std::map<request_id, std::pair<std::string, std::string>> open;
     std::set<std::string> seen_off;
     std::optional<std::uint64_t> version;  // of the voter set that it is to replace, once the devices have spoken
     MAINSTAY_FIELDS(call, asked, until, open, seen_off, version)
@@ -33,6 +35,8 @@ public:
     MAINSTAY_FIELDS(certification_)
 
 private:
+    void ask_arbitrators(turn& now);
+    bool arbitrator_agrees(turn& now, const std::string& name, const plugin_answer& item);
     void believe_certificate(turn& now);
     void submit_certificates(turn& now);
     void end_certifying(turn& now, admin_result result, std::string text);
