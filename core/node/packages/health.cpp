@@ -191,8 +191,10 @@ bool health::seen_part::is_news(const char* event, const std::string& text, time
     auto own_words = text.substr(0, text.find(before_output));
     const bool is_same = doubt == event && is_taken == text.ends_with(has_address_too) &&
                          said.ends_with(or_halt_fails) == own_words.ends_with(or_halt_fails);
-    // A unit that has stopped trying must not be shown as "activating" for an hour.
-    if (said.ends_with(unit_on_its_way) != own_words.ends_with(unit_on_its_way)) quiet = std::min(quiet, quiet_min);
+    // A unit that has stopped trying must not be shown as "activating". Only the way back needs a pause then.
+    const bool is_on_its_way = own_words.ends_with(unit_on_its_way);
+    if (said.ends_with(unit_on_its_way) != is_on_its_way)
+        quiet = is_on_its_way ? std::min(quiet, quiet_min) : duration{0};
     if (is_same && (doubt.empty() || own_words == said || at < said_at + quiet)) return false;
     quiet = is_same ? std::clamp(2 * quiet, quiet_min, quiet_max) : quiet_min;
     doubt = event;

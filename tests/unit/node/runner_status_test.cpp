@@ -481,8 +481,7 @@ TEST_CASE("a warning that a unit is on its way does not outlast that for long") 
         lab.look_with("status nginx", call_outcome::unknown, "step " + std::to_string(second) + unit_on_its_way);
         (void)lab.told();
     }
-    for (int second = 0; second < 16; ++second)
-        lab.look_with("status nginx", call_outcome::unknown, "systemd does not answer");
+    lab.look_with("status nginx", call_outcome::unknown, "systemd does not answer");
     CHECK_THAT(lab.told(), Catch::Contains("systemd does not answer"));
 }
 
