@@ -299,6 +299,8 @@ class RootCommands(MachinesCase):
                           f"resource_param script /bin/true\nresource_param arguments {HIS}\n"))
         with self.subTest("a log"):
             self.assertIn("is a directory", self.check("script_log_file /opt/parts\n"))
+            own = "service_name s\nservice_cmd /usr/bin/yes\n"
+            self.assertIn("the log would ruin it", self.check("script_log_file /usr/bin/yes\n" + own))
             self.on("node1", "mkfifo /var/lib/app/pipe")
             self.assertIn("may change", self.check("script_log_file /var/lib/app/pipe\n"))
 

@@ -86,6 +86,7 @@ public:
         for (bool by_root : {true, false})
             for (const auto& item : package.services)
                 if (item.user.empty() == by_root) service(package, item);
+        seen_.erase(package.script_log_file);  // a log that is also a program must be listed as both
         add(package.script_log_file, log_keyword, position(package.lines, log_keyword, package.where), false);
     }
 
