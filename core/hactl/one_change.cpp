@@ -12,7 +12,6 @@
 #include "hactl/fields.hpp"
 #include "model/parts.hpp"
 #include "model/syntax/print.hpp"
-#include "model/syntax/written.hpp"
 #include "runtime/configuration_files.hpp"
 #include "runtime/own_files.hpp"
 
@@ -212,10 +211,7 @@ reply<one_change> begin_change(const context& c) {
     if (!got) return tl::make_unexpected(got.error());
     if (is_set(*got, "hidden"))
         return tl::make_unexpected(call_error{exit_code::denied, "only root may change the configuration", {}});
-    // With its first line, the largest configuration would be over the limit of a file.
-    auto text = text_of(*got, "text");
-    if (text.starts_with(configuration_mark)) text.erase(0, text.find('\n'));
-    auto parsed = parse_configuration(std::vector<named_text>{{"in force", std::move(text)}});
+    auto parsed = parse_configuration(std::vector<named_text>{{"in force", text_of(*got, "text")}});
     if (!parsed.ok()) return refusal("this hactl can't read the configuration in force: " + to_text(parsed.found[0]));
     return one_change{parsed.config, text_of(*got, "id"), parsed.config};
 }

@@ -46,7 +46,7 @@ named_text read_text(const std::string& path) {
     if (!in) return {path, {}, "can't be read: " + std::string(std::strerror(errno))};
     named_text out{path, {}};
     // A little more than allowed is enough for the parser to say so.
-    for (std::array<char, 4096> piece{}; in && out.text.size() <= limits::file_bytes;) {
+    for (std::array<char, 4096> piece{}; in && out.text.size() <= limits::file_bytes + limits::line_bytes;) {
         in.read(piece.data(), piece.size());
         out.text.append(piece.data(), static_cast<std::size_t>(in.gcount()));
     }

@@ -1,5 +1,6 @@
 """One thing at a time, from any node: the files on all nodes follow, and the package that runs is not disturbed."""
 import os
+import re
 
 from mainstay_case import MainstayCase
 from cluster import PROGRAMS, program
@@ -157,6 +158,23 @@ class OneChange(MainstayCase):
         self.lab.run("node1", "rm", "-r", "/run/systemd/system")
         self.assertIn("bill.timer has Persistent=yes", done.stdout + done.stderr)
 
+    def the_largest_configuration_can_be_changed(self):
+        def apply(size, code):
+            values = [(size + i) // 300 for i in range(300)]
+            for number in range(5):
+                lines = [f"pev_V{i} {'x' * length}\n" for i, length in enumerate(values) if i % 5 == number]
+                head = f"package_name big{number}\nauto_run no\nservice_name big{number}_s\nservice_cmd /bin/sleep 9\n"
+                self.lab.write("node1", f"/var/big{number}.conf", head + "".join(lines))
+            self.lab.write("node1", "/var/all.conf", self.hactl("node1", "cluster", "get"))
+            return self.hactl("node1", "cluster", "apply", "/var/all.conf", *(f"/var/big{i}.conf" for i in range(5)),
+                              code=code)
+        limit = 1 << 20
+        too_much = int(re.search(r"has (\d+) bytes", apply(limit, 1))[1]) - limit
+        apply(limit - too_much, 0)
+        self.lab.write("node1", "/var/all.conf", self.hactl("node1", "cluster", "get"))
+        self.hactl("node1", "cluster", "apply", "/var/all.conf")
+        self.hactl("node1", "package", "remove", "big0")
+
     def no_link_leads_a_package_to_the_store(self):
         self.lab.run("node2", "ln", "-s", "/var/lib", "/var/link")
         for lines in ("script_log_file /var/link/mainstay/mainstay.db\nservice_name x_s\nservice_cmd /bin/sleep 9",
@@ -293,5 +311,6 @@ class OneChange(MainstayCase):
         self.a_change_that_is_taken_back_leaves_no_file()
         self.a_node_without_a_record_drops_removed_packages()
         self.a_restart_that_does_not_answer_is_not_running()
+        self.the_largest_configuration_can_be_changed()
         self.assertEqual(self.lab.package("web")["generation"], 1)
         self.check_safety()

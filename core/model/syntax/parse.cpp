@@ -7,6 +7,7 @@
 #include "model/address.hpp"
 #include "model/serviceguard/translate.hpp"
 #include "model/syntax/builder.hpp"
+#include "model/syntax/written.hpp"
 #include "model/timing.hpp"
 
 namespace mainstay {
@@ -121,7 +122,10 @@ void read_statement(builder& b, statement& s, part& now) {
 }
 
 bool file_is_readable(builder& b, const named_text& file) {
-    if (file.unreadable.empty() && file.text.size() <= limits::file_bytes) return true;
+    // `hactl cluster get` puts a line before the configuration. The largest one must be readable with it.
+    const auto first_end = file.text.find('\n');
+    const auto mark = file.text.starts_with(configuration_mark) && first_end < limits::line_bytes ? first_end + 1 : 0;
+    if (file.unreadable.empty() && file.text.size() - mark <= limits::file_bytes) return true;
     // What comes over the socket may be cut off just above.
     b.error_at({file.name, 0}, {},
                file.unreadable.empty() ? "the file has more than " + std::to_string(limits::file_bytes) + " bytes"
