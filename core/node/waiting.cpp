@@ -23,7 +23,7 @@ std::optional<std::string> waits_for_admin(const view& now, const std::string& j
     if (!now.state.formed() && !store_trouble.empty())
         return store_trouble + ": it waits for its cluster, which gives it everything anew";
     constexpr const char* reset_it =
-        "It was taken out of the configuration and put in again, or its store is an old copy. It has to come as a new "
+        "It was taken out of the configuration, or its store is an old copy. It can only come back as a new "
         "node: systemctl stop mainstay, hactl node reset, systemctl start mainstay";
     if (is_ignored(now) && now.settled())
         return std::string(
