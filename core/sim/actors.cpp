@@ -481,6 +481,16 @@ void world::arbitrator_loses_store(const std::string& name) {
     box.record.store = store_id{dice_.next() | 1U};
 }
 
+bool world::names_its_arbitrator(const node::node& daemon) const {
+    const auto& set = daemon.log().active().back().set;
+    const auto& configured = daemon.state().config.cluster.arbitrators;
+    return set.kind != consensus::tie_break::arbitrator ||
+           std::any_of(configured.begin(), configured.end(), [&](const auto& item) {
+               auto box = arbitrators_.find(item.name);
+               return box != arbitrators_.end() && box->second.record.store == set.arbitrator;
+           });
+}
+
 // The pure rules of the real arbitrators; its disk is synced before the answer leaves.
 void world::arbitrate(machine& where, const node::call_plugin& item) {
     std::map<std::string, std::string> given(item.arguments.begin(), item.arguments.end());

@@ -290,6 +290,26 @@ void fault_source::change_links(dice random) {
     submit(name, changed, errors_in(daemon->state().config));
 }
 
+void fault_source::change_tie_break(dice random) {
+    random_ = random;
+    auto name = somebody();
+    const auto* daemon = world_.daemon(name);
+    if (daemon == nullptr || !daemon->state().formed()) return;
+    auto changed = daemon->state().config;
+    auto& cluster = changed.cluster;
+    cluster.arbitrators.clear();
+    for (const auto* each : {"a1", "a2"}) {
+        if (!random_.chance(0.5)) continue;
+        auto& added = cluster.arbitrators.emplace_back();
+        added.name = each;
+        added.plugin = "arbitrator-server";
+    }
+    cluster.tie_break = cluster.arbitrators.empty() ? cluster_config::tie::proof : cluster_config::tie::arbitrator;
+    arbitrators_ = true;
+    world_.count("fault_tie_break_changed");
+    submit(name, changed, errors_in(daemon->state().config));
+}
+
 namespace {
 
 // In any set that may still count. A voter without a name was taken out, and may be any of those.

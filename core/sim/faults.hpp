@@ -51,6 +51,8 @@ public:
     void hold_back(dice random);
     // A node gets no datagram, or none of its own gets out. That may begin with a boot, or follow a full outage.
     void close_firewall(dice random);
+    // An administrator adds, replaces or removes arbitrators. Without one, the fencing device breaks ties.
+    void change_tie_break(dice random);
 
 private:
     using action = void (fault_source::*)();

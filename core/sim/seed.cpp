@@ -186,6 +186,7 @@ private:
         if (grows()) also(&fault_source::change_size, run_plan::sizes, 0.4, 2'971'215'073ULL);
         if (holds_back()) also(&fault_source::hold_back, run_plan::holding, 0.3, 1'779'033'703ULL);
         if (has_firewalls()) also(&fault_source::close_firewall, run_plan::firewalls, 0.4, 3'144'134'277ULL);
+        if (changes_tie_break()) also(&fault_source::change_tie_break, run_plan::tie_breaks, 0.5, 1'013'904'243ULL);
     }
 
     // Each kind has dice of its own, so that a new kind changes nothing about the others.
@@ -207,6 +208,11 @@ private:
     [[nodiscard]] bool has_firewalls() const {
         constexpr std::array<std::uint64_t, 4> some{1, 5, 21, 28};
         return plan_.seed > seeds_of_mutations && std::count(some.begin(), some.end(), plan_.seed % 31) > 0;
+    }
+
+    [[nodiscard]] bool changes_tie_break() const {
+        constexpr std::array<std::uint64_t, 6> some{7, 12, 15, 19, 24, 32};
+        return plan_.seed > seeds_of_mutations && std::count(some.begin(), some.end(), plan_.seed % 37) > 0;
     }
 
     // In a quarter of the seeds, none of those with faults beside others.
@@ -464,6 +470,7 @@ private:
             if (daemon == nullptr) return name + " does not run";
             if (daemon->state().applied != state.applied) return name + " lags behind";
         }
+        if (!world_->names_its_arbitrator(*leader)) return "the voter set does not name a configured arbitrator";
         if (!state.detached.empty()) return state.node_name(state.detached.begin()->first) + " is detached";
         for (const auto& [name, item] : state.packages) {
             if (auto wrong = more_than_asked(state, name, item); !wrong.empty()) return wrong;
@@ -601,6 +608,7 @@ const std::set<std::string>& expected_counts() {
                                              "mark_learner_taken_in",
                                              "mark_tie_granted",
                                              "mark_tie_refused",
+                                             "fault_tie_break_changed",
                                              "fault_arbitrator_down",
                                              "fault_arbitrator_out_of_reach",
                                              "fault_arbitrator_lost_store",

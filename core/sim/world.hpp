@@ -122,6 +122,8 @@ public:
     void arbitrator_is_told(const std::string& name, std::uint64_t version) {
         arbitrators_.at(name).record.floor = version;
     }
+    // False if the newest voter set of this node relies on a store that none of its configured arbitrators has.
+    [[nodiscard]] bool names_its_arbitrator(const node::node& daemon) const;
     // This node reaches arbitrators of its own under the same names.
     void arbitrator_is_another_for(const std::string& node) { other_arbitrator_for_ = node; }
     // The requests for `name` reach `other`.
