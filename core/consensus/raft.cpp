@@ -121,7 +121,10 @@ void raft::stored(std::uint64_t count, time_point now) {
     auto before = commit_;
     set_commit(wanted_commit_);
     if (role_ == role::leader && commit_ > before) tell_all(now);
-    if (role_ == role::pre_candidate && commit_ > before) count_votes(now);  // a former set may count no more
+    // A former set may count no more. It may have been the only one with this node.
+    const bool stands = role_ == role::pre_candidate || role_ == role::candidate;
+    if (stands && commit_ > before && !may_stand()) become_follower(term_, node_id{}, now);
+    if (role_ == role::pre_candidate && commit_ > before) count_votes(now);
     if (role_ == role::candidate && stable_term_ == term_) {
         votes_[self_.node] = {self_.store, settled_};
         count_votes(now);
@@ -313,7 +316,8 @@ void raft::set_commit(log_index target) {
 // too, and fence a node of it that has left in good order. So any node's beat may tell us (R2). Our entry is the
 // committed one if it is of the beat's term: the leader of that term had all that was committed until then.
 void raft::learn_commit_of_set(const beat_view& beat) {
-    if (active_.size() < 2 || role_ == role::leader || beat.parted) return;
+    // A certificate covers all active sets, and the commit would end it.
+    if (active_.size() < 2 || role_ == role::leader || beat.parted || means_.certificate) return;
     const auto index = std::min(beat.commit, last_index());
     if (index > commit_ && log_.term_at(index) == beat.term) set_commit(index);
 }

@@ -212,3 +212,16 @@ TEST_CASE("R2: a beat tells no commit that was learned in a term which is not du
     CHECK(third.stable_term() == next);
     CHECK(third.told_commit() == log_index{3});
 }
+
+TEST_CASE("R2: a candidate that learns from a beat that it has no vote any more gives up") {
+    const term led{2, node_id{2}};
+    auto entries = founding({1, 3, 4});
+    entries.push_back({led, set_of(2, {2})});
+    raft removed(voter_of(1), durable(led, log_index{2}, entries), test_timing, 1, time_point{});
+    const time_point now{1'000 * ms};
+    removed.tick(now);
+    removed.receive(node_id{2}, vote_answer{{3, node_id{1}}, led, true, true, now, voter_of(2).store, true}, now);
+    removed.beat_heard(node_id{2}, {led, false, log_index{3}, {}, voter_of(2).store}, now);
+    removed.stored(removed.take_writes().size(), now);
+    CHECK(removed.current_role() == role::follower);
+}
