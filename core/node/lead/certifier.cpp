@@ -70,7 +70,7 @@ void certifier::certify(turn& now, const admin_call& call, const certify_down& a
     auto refuse = [&](std::string why) { now.out.add(admin_done{call.id, admin_result::refused, std::move(why)}); };
     if (certification_) return refuse("another one certifies on this node just now");
     if (auto wrong = against_certifying(now, asked); !wrong.empty()) return refuse(std::move(wrong));
-    certification_ = certification{call, asked, now.at + call.patience, {}, {}, {}};
+    certification_ = certification{call, asked, now.at + call.patience, {}, {}, {}, certifies_for_packages(now)};
     // Half of the time is for the devices, half for the voters.
     for (const auto& device : now.state.config.cluster.stonith)
         for (const auto& name : asked.nodes) {
@@ -86,7 +86,7 @@ void certifier::certify(turn& now, const admin_call& call, const certify_down& a
 
 // The others may have gone on while this node was off. Only an arbitrator can still tell of that.
 void certifier::ask_arbitrators(turn& now) {
-    if (certifies_for_packages(now) || certification_->asked.abandon) return;
+    if (certification_->had_leader || certification_->asked.abandon) return;
     const auto& call = certification_->call;
     for (const auto& item : now.state.config.cluster.arbitrators) {
         const auto timeout = std::min(item.timeout, call.patience / 2);
@@ -128,9 +128,12 @@ void certifier::answered(turn& now, const plugin_answer& item) {
 
 // No device contradicts the promise.
 void certifier::believe_certificate(turn& now) {
-    const auto& [call, asked, until, open, seen_off, version] = *certification_;
+    const auto& [call, asked, until, open, seen_off, version, had_leader] = *certification_;
     if (auto wrong = against_certifying(now, asked); !wrong.empty())
         return end_certifying(now, admin_result::refused, wrong);
+    if (had_leader && !certifies_for_packages(now))
+        return end_certifying(now, admin_result::refused,
+                              "the leader has just been lost. See hactl status, then try again");
     std::string promised;
     for (const auto& name : asked.nodes)
         if (!seen_off.contains(name)) promised += (promised.empty() ? "" : ", ") + name;
@@ -151,7 +154,7 @@ void certifier::believe_certificate(turn& now) {
 }
 
 void certifier::submit_certificates(turn& now) {
-    const auto& [call, asked, until, open, seen_off, version] = *certification_;
+    const auto& [call, asked, until, open, seen_off, version, had_leader] = *certification_;
     for (const auto& name : asked.nodes) {
         cluster::command_body body = cluster::certify_detached{name};
         name == asked.nodes.back() ? now.ask.submit_for(now, call, std::move(body), until)

@@ -20,7 +20,8 @@ struct certification {
     std::map<request_id, std::pair<std::string, std::string>> open;
     std::set<std::string> seen_off;
     std::optional<std::uint64_t> version;  // of the voter set that it is to replace, once the devices have spoken
-    MAINSTAY_FIELDS(call, asked, until, open, seen_off, version)
+    bool had_leader = false;               // so the promise was meant for packages only
+    MAINSTAY_FIELDS(call, asked, until, open, seen_off, version, had_leader)
 };
 
 class certifier {
