@@ -110,7 +110,7 @@ void leader::lead(turn& now, arbitrators& arbiters, fencing& fences, stall_watch
         next_chances_ = now.at + period;
         give_second_chances(now);
     }
-    tend_members(now, arbiters, acknowledges_since_);
+    tend_members(now, arbiters, acknowledges_since_, vote_lenders_);
     switch_on_again(now, fences);
     auto has_asked = [&](node_id id) {
         auto applied = now.state.submissions.find(id);

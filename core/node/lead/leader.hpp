@@ -39,7 +39,7 @@ public:
     void end_fence_pauses() { fence_again_.clear(); }
 
     MAINSTAY_FIELDS(term_, accepted_, boots_proposed_, fence_tries_, fence_again_, fence_asked_at_, on_again_,
-                    acknowledged_at_, acknowledges_since_, look_again_, next_chances_)
+                    acknowledged_at_, acknowledges_since_, look_again_, next_chances_, vote_lenders_)
 
 private:
     void take_over(turn& now);
@@ -60,6 +60,7 @@ private:
     time_point acknowledges_since_ = never;  // without a break
     time_point look_again_ = never;
     time_point next_chances_ = time_point::min();
+    std::set<node_id> vote_lenders_;
     std::optional<nothing_to_decide> decided_;  // derived
     policy::planner planner_;                   // derived
 };

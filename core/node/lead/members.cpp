@@ -216,6 +216,19 @@ bool only_drops_late_ports(const view& now, const consensus::voter_set& next) {
            std::all_of(base.voters.begin(), base.voters.end(), stays_or_is_late);
 }
 
+// Returns true if a node is attached again that has given its vote up only for the detach.
+bool vote_is_owed(const view& now, std::set<node_id>& lenders) {
+    for (const auto& [id, item] : now.state.detached)
+        if (now.raft.is_voter(id)) lenders.insert(id);
+    auto is_attached = [&](node_id id) { return !now.state.is_detached(id); };
+    std::erase_if(lenders, [&](node_id id) {
+        const auto logged = now.state.nodes.find(id);
+        const bool is_up = logged != now.state.nodes.end() && logged->second.status == cluster::node_status::up;
+        return !is_up || (is_attached(id) && now.raft.is_voter(id));
+    });
+    return std::any_of(lenders.begin(), lenders.end(), is_attached);
+}
+
 }  // namespace
 
 // The cluster was founded just now, and some nodes are not in the log yet. They have just said that they are there.
@@ -266,7 +279,7 @@ bool should_relieve_leader(const view& now) {
     return 2 * (behind_us + 1) > std::ssize(voters);
 }
 
-void tend_members(turn& now, arbitrators& arbiters, time_point acknowledges_since) {
+void tend_members(turn& now, arbitrators& arbiters, time_point acknowledges_since, std::set<node_id>& lenders) {
     // A leader that was taken out of the configuration still has to hand its leadership on.
     bool taken_out = now.self.id && !now.state.nodes.contains(now.self.id);
     if (!now.raft.may_decide() || now.replicated.stopped_applying() || (!now.settled() && !taken_out)) return;
@@ -275,14 +288,20 @@ void tend_members(turn& now, arbitrators& arbiters, time_point acknowledges_sinc
         if (item.boot && !now.raft.is_voter(id)) learners.push_back(id);
     now.log.set_learners(std::move(learners), now.at);
     arbiters.ask(now);
+    const bool owes_vote = vote_is_owed(now, lenders);
     if (auto others = successors(now); !others.empty()) now.log.transfer(others, now.at);
     if (!now.raft.may_change_voters() || !now.raft.quorate(now.at) || !now.replicated.knows_enough() ||
         founders_come(now))
         return;
-    auto next = consensus::next_voters(now.raft.active().back().set, voter_wish(now, arbiters.all()));
+    const auto& base = now.raft.active().back().set;
+    auto wish = voter_wish(now, arbiters.all());
+    // An upgrade must leave the votes as they were, also while the arbitrator is away. A node without a vote could
+    // never go on without the other one.
+    if (owes_vote && base.voters.size() == 1 && wish.kind == consensus::tie_break::arbitrator) wish.tie_works = true;
+    auto next = consensus::next_voters(base, wish);
     if (!next || only_drops_late_ports(now, *next)) return;
     // "Two voters": an owner whose lease had no end must have been acknowledged before the set grows.
-    bool growing = next->voters.size() > 2 && now.raft.active().back().set.voters.size() <= 2;
+    bool growing = next->voters.size() > 2 && base.voters.size() <= 2;
     if (growing && (!has_led_long_enough(now, acknowledges_since) || !voters_acknowledged(now))) return;
     next->when = now.wall;
     now.log.propose(std::move(*next), now.at);
