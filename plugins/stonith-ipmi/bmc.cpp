@@ -146,10 +146,8 @@ bmc::reply bmc::probe(clock::time_point deadline) {
 std::string bmc::warning() const {
     const bool only_reads = notes_.is_unsigned(account());
     if (!only_reads && opens_unsigned_ != true) return {};
-    auto text = title() + " accepts unsigned sessions, which somebody on its network can take over. ";
-    if (only_reads) text += "So probes only read, and don't notice if the account loses its right to switch. ";
-    text += "Allow only the cipher suites 3 and 17 there";
-    return only_reads ? text + ", then type on each node: rm -f " + notes_.unsigned_file() : text;
+    return title() + " accepts unsigned sessions" + (only_reads ? ", so probes only read" : "") +
+           ". plugins.md says how to forbid them";
 }
 
 bmc::reply bmc::power(const std::string& action, clock::time_point deadline) {

@@ -286,7 +286,8 @@ while True:
     CHECK(test::read_file(dir / "level") == "3\n");
 
     test::shell("rm " + dir / "strict");
-    CHECK(test::eventually([&] { return call(verb::status).extra["warning"].ends_with(".unsigned"); }));
+    CHECK(test::eventually(
+        [&] { return call(verb::status).extra["warning"].find("probes only read") != std::string::npos; }));
     test::shell("cd " + dir.path() + "; touch strict attack answer");
     REQUIRE(test::eventually([&] {
         CHECK(call(verb::status, "1s").outcome == outcome::unknown);
