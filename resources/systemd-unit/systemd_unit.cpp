@@ -399,7 +399,7 @@ private:
             auto part = name == unit_ ? now : systemd.look_at(name);
             const bool is_part = mainstay::units::has_word(parts, name);
             if (part.active == "active" && (is_part || is_left_behind(systemd, name, part)))
-                return "its part " + name + " is active";
+                return std::string(unit_).append(" is down, but its part ").append(name) += " is active";
             const auto pid = is_part || systemd.is_down_for_good(name) ? server_outside(systemd, name, part) : 0;
             if (pid != 0 && part.active.ends_with("ing")) return "its part " + name + " is " + part.active;
             if (pid != 0)

@@ -109,7 +109,9 @@ public:
 
 private:
     // Names something of its own: another name is another thing.
-    static bool is_header(const line& item) { return item.keyword.ends_with("_name"); }
+    static bool is_header(const line& item) {
+        return item.keyword.ends_with("_name") && item.keyword != "cluster_name";
+    }
 
     // `node n1: power_source ups added`; `package web: service probe: service_restart 1 -> 3`
     void say(const line& item, const std::string& what) {
