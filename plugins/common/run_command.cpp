@@ -18,6 +18,7 @@
 #include "common/text.hpp"
 #include "common/unique_fd.hpp"
 #include "guard/writers.hpp"
+#include "machine/busy_program.hpp"
 
 namespace mainstay::kit {
 
@@ -123,7 +124,7 @@ bool give_up_rights(long unused_id) {
     ::syscall(SYS_close_range, 3U, ~0U, close_range_cloexec);
     if (what.given_file >= 0 && (::dup2(what.given_file, given) < 0 || ::fcntl(given, F_SETFD, 0) != 0))
         give_up(failure);
-    ::execve(argv.get()[0], argv.get(), environment.get());
+    machine::exec_when_written([&] { ::execve(argv.get()[0], argv.get(), environment.get()); });
     give_up(failure);
 }
 

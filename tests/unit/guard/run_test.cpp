@@ -57,6 +57,19 @@ TEST_CASE("the end of a server is told although a pause has stopped its runuser"
     CHECK(g.expect<exited>().exit_code == 128 + SIGKILL);
 }
 
+TEST_CASE("a script that is being written starts when that is over") {
+    real_guard g;
+    g.connect();
+    const auto script = g.path("script");
+    g.run("exec 7>" + script + "; chmod 700 " + script + "; (sleep 1; printf '#!/bin/sh\\nexit 7\\n' >&7) &");
+    CHECK(g.expect<exited>().exit_code == 0);
+    start_process busy{.request = request_id{77}, .label = "halt_script"};
+    busy.argv = {script};
+    g.send(busy);
+    g.expect<started>();
+    CHECK(g.expect<exited>().exit_code == 7);
+}
+
 TEST_CASE("what cannot be started is said, with the reason") {
     real_guard g;
     g.connect();
