@@ -155,8 +155,9 @@ void key_change::spread(const key_spread_end& item) {
     auto done = asker->changed;
     const std::string as_before = "the key is the same as before: ";
     if (!item.busy.empty())
-        return done(
-            fail(as_before + item.busy + " changes it as well; look at hactl history, and try again in half a minute"));
+        return done(fail("this command has changed nothing, because " + item.busy +
+                         " tries to change the key too. hactl history shows whether another change has succeeded. "
+                         "If not, try again in half a minute"));
     if (!item.missing.empty())
         return done(fail(as_before + "no word came from " + with_commas(item.missing) +
                          " in 15 s that it has the new one. To leave a node out: --without NODE"));

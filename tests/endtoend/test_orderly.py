@@ -181,7 +181,7 @@ class NewKey(Services):
         self.lab.wait("its next daemon is in", lambda: len(self.kinds("node1", kind="node_joined")) > joined)
         second = self.lab.hactl("node1", "cluster", "key", "new", check=False)
         os.rmdir(next_key["node2"])
-        self.assertIn("changes it as well", second.stderr)
+        self.assertIn("tries to change the key too", second.stderr)
         if first.wait(timeout=60) == 0:
             self.lab.wait("all have the new key", lambda: len(set(self.keys().values()) | {former}) == 2
                           and former not in self.keys().values())
