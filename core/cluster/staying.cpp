@@ -119,4 +119,12 @@ bool has_left(const state& now, node_id node) {
            !owns_something(now, node);
 }
 
+bool has_left_unhalted(const state& now, node_id node) {
+    auto found = now.nodes.find(node);
+    return found != now.nodes.end() && found->second.status == node_status::lost && !found->second.halted &&
+           has_said_it_stops(now, node) && !owns_something(now, node);
+}
+
+void note_that_it_has_left(node_state& node) { node.status_by.reason = stop_reason; }
+
 }  // namespace mainstay::cluster

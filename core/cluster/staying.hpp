@@ -25,7 +25,7 @@ enum class stay : std::uint8_t {
 // The node is halted because its service or its machine is being stopped, not by a command.
 [[nodiscard]] bool is_shutting_down(const state& now, node_id node);
 // The node was halted already when its service began to stop, and has said so. It may be gone any moment, whatever
-// `hactl node run` says since. This lasts until it is missed, or its next daemon joins.
+// `hactl node run` says since. This lasts until it is heard again, or its next daemon joins.
 [[nodiscard]] bool has_said_it_stops(const state& now, node_id node);
 // Only decisions may depend on this, not the outcome of other entries: an earlier build does not note it.
 void note_that_it_stops(state& now, node_id node, boot_id life);
@@ -59,5 +59,9 @@ void note_that_it_stops(state& now, node_id node, boot_id life);
 
 // The node is silent for a good reason: it was halted or its service stopped, and no package is active there.
 [[nodiscard]] bool has_left(const state& now, node_id node);
+// The node has left, and `hactl node run` has ended its halt. It is no more lost than before.
+[[nodiscard]] bool has_left_unhalted(const state& now, node_id node);
+// Call it for a node that has left, and is not halted any more.
+void note_that_it_has_left(node_state& node);
 
 }  // namespace mainstay::cluster

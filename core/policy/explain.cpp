@@ -233,6 +233,7 @@ std::string headline(const cluster::state& state, const plan& made, const std::s
             break;
         case package_phase::halting:
             told = package + (past ? " was halting on " : " is halting on ") + owner + ": " + now.phase_by.reason;
+            if (silent) told = package + " is to halt on " + owner + ": " + now.phase_by.reason;
             break;
         case package_phase::halt_failed:
             told = package + " failed to halt on " + owner + " (" + now.phase_by.reason +

@@ -71,6 +71,7 @@ verdict judge(const cluster::state& state, const package_config& config, const c
         case node_status::lost:
             if (cluster::has_left(state, node))
                 return {false, "has left, halted by " + flag_text(found.halted_by), obstacle::lost};
+            if (cluster::has_left_unhalted(state, node)) return {false, "has left", obstacle::lost};
             return {false, "lost: " + found.status_by.reason, obstacle::lost};
         case node_status::fenced:
             return {false, "fenced: " + found.status_by.reason, obstacle::lost};

@@ -78,7 +78,11 @@ class WhatEndsMeanwhile(Detached):
         self.assertEqual(self.lab.package("web", "node2")["state"], "detached")
         refused = self.lab.hactl("node2", "package", "move", "web", "node2", check=False)
         self.assertIn("detached on node1", refused.stderr)
+        self.lab.hactl("node2", "package", "halt", "web", check=False)
+        self.assertEqual(self.lab.package("web", "node2")["state"], "detached")
         self.lab.hactl("node2", "node", "fence", "node1")
+        self.lab.wait("the fence ends the halt", lambda: self.lab.package("web", "node2")["state"] == "halted")
+        self.lab.hactl("node2", "package", "start", "web")
         self.assertNotEqual(self.prober.wait_move(("node1", 1))[0], "node1")
         self.check_safety()
 

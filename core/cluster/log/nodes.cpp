@@ -121,8 +121,10 @@ void apply(fold& at, const node_lost& body) {
     auto* node = at.life(body.node, body.boot);
     if (node == nullptr) return;
     if (node->status != node_status::up) return at.refuse("node " + node->name + " is not up");
+    const bool was_stopping = !node->halted && stay_of(at.state, body.node) == stay::stopping;
     node->status = node_status::lost;
     node->status_by = at.by(body.reason);
+    if (was_stopping) note_that_it_has_left(*node);
     for (auto& [source, nodes] : at.state.blind) nodes.erase(body.node);
     // A machine that is not heard may still have its disks mounted, and its servers running.
     auto strays = at.state.alarms;
@@ -142,7 +144,8 @@ void apply(fold& at, const node_lost& body) {
 }
 
 void describe(story& told, const node_lost& body) {
-    if (has_left(told.state, body.node)) return told.say("node_left", "node " + told.node(body.node) + " has left");
+    if (has_left(told.state, body.node) || has_left_unhalted(told.state, body.node))
+        return told.say("node_left", "node " + told.node(body.node) + " has left");
     if (told.state.is_detached(body.node))
         return told.say("node_silent",
                         "node " + told.node(body.node) +
@@ -206,6 +209,7 @@ void apply(fold& at, const node_admin& body) {
     if (!body.run && !goes_anyway)
         if (auto wrong = against_halting(at, id, "hactl node halt " + body.node); !wrong.empty())
             return at.refuse(wrong);
+    if (body.run && has_left(at.state, id)) note_that_it_has_left(node);
     node.halted = !body.run;
     node.halted_by = at.by(body.run ? "node run" : "node halt");
     if (!body.run) end_maintenance_on(at.state, id);  // SG 7.2

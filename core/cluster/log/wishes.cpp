@@ -449,8 +449,10 @@ void apply(fold& at, const package_move& body) {
     if (config.everywhere()) return at.refuse("package " + body.package + " runs on its nodes at once and can't move");
     auto* item = &at.state.packages[body.package];
     if (!item->active()) return at.refuse("package " + body.package + " is down: hactl package start " + body.package);
-    if (item->phase == package_phase::halting || item->phase == package_phase::halt_failed)
-        return at.refuse("package " + body.package + " is " + to_string(item->phase));
+    if (item->phase == package_phase::halting) return at.refuse("package " + body.package + " is halting");
+    if (item->phase == package_phase::halt_failed)
+        return at.refuse("package " + body.package + " failed to halt on " + at.state.node_name(item->owner) +
+                         ": clean up there, then hactl package halt " + body.package);
     if (item->maintained)
         return at.refuse("package " + body.package + " is in maintenance: hactl package maintenance off " +
                          body.package);

@@ -158,7 +158,8 @@ private:
                 out["state"] = "joining";
                 break;
             case node_status::lost:
-                out["state"] = cluster::has_left(state_, id) ? "left" : "lost";
+                out["state"] =
+                    cluster::has_left(state_, id) || cluster::has_left_unhalted(state_, id) ? "left" : "lost";
                 break;
             case node_status::fenced:
                 out["state"] = "fenced";
@@ -351,6 +352,11 @@ private:
         return found != state_.nodes.end() && found->second.status == node_status::lost;
     }
 
+    // A halt that was asked for does not begin while the service of a detached node is stopped.
+    [[nodiscard]] bool is_unwatched(const cluster::package_state& item) const {
+        return state_.is_detached(item.owner) && (item.phase == package_phase::running || is_out_of_reach(item));
+    }
+
     // Of the state that is shown: a package is lost since its node is, not since it was started there.
     [[nodiscard]] wall_time since_of(const cluster::package_state& item, bool lost) const {
         auto found = state_.nodes.find(item.owner);
@@ -396,13 +402,13 @@ private:
                 out["state"] = "failed";
                 break;
             default:
-                out["state"] = state_.is_detached(item.owner) && item.phase == package_phase::running ? "detached"
-                               : runs_here(item, instance)                                            ? "running"
-                               : !end.empty()                                                         ? end.c_str()
-                               : is_out_of_reach(item)                                                ? "lost"
-                               : has_no_news_of(item.owner)                                           ? "unknown"
-                               : item.failing                                                         ? "failing"
-                                              : to_string(item.phase);
+                out["state"] = is_unwatched(item)           ? "detached"
+                               : runs_here(item, instance)  ? "running"
+                               : !end.empty()               ? end.c_str()
+                               : is_out_of_reach(item)      ? "lost"
+                               : has_no_news_of(item.owner) ? "unknown"
+                               : item.failing               ? "failing"
+                                                            : to_string(item.phase);
                 break;
         }
         out["type"] = std::string(to_string(config.type));
