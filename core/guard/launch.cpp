@@ -20,7 +20,6 @@
 #include "guard/brand.hpp"
 #include "guard/script_start.hpp"
 #include "guard/writers.hpp"
-#include "machine/busy_program.hpp"
 
 namespace mainstay::guard {
 
@@ -141,12 +140,11 @@ void keep_log_variable_safe(char** environment) {
     join_group(request.group);
     if (request.brand) take_brand(*request.brand);
     if (request.open_files != 0) (void)limit_open_files(request.open_files);
+    await_writer(request.argv);
     if (::chdir(request.directory.c_str()) != 0 || !may_run_as_root(request)) give_up(report_fd);
     keep_log_variable_safe(environment);
-    machine::exec_when_written([&] {
-        auto command = with_fitting_shell(request.argv);
-        ::execvpe(command.front().c_str(), pointers(command).data(), environment);
-    });
+    auto command = with_fitting_shell(request.argv);
+    ::execvpe(command.front().c_str(), pointers(command).data(), environment);
     give_up(report_fd);
     ::_exit(127);
 }

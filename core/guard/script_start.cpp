@@ -9,6 +9,7 @@
 #include "base/command_line.hpp"
 #include "base/script_text.hpp"
 #include "guard/own_path.hpp"
+#include "machine/busy_program.hpp"
 
 namespace mainstay::guard {
 namespace {
@@ -37,6 +38,10 @@ std::size_t place_in(const std::string& line, const std::string& program) {
     return (' ' + line + ' ').find(' ' + program + ' ');
 }
 
+bool is_shell_line(const std::vector<std::string>& argv) {
+    return argv.size() == 3 && argv[0] == "/bin/sh" && argv[1] == "-c";
+}
+
 }  // namespace
 
 std::vector<std::pair<std::string, std::string>> serviceguard_environment() {
@@ -59,8 +64,12 @@ std::string script_text(const std::string& path) {
     return text;
 }
 
+void await_writer(const std::vector<std::string>& argv) {
+    machine::await_writer_of(is_shell_line(argv) ? files_run_by(argv[2]).program : argv.front());
+}
+
 std::vector<std::string> with_fitting_shell(std::vector<std::string> argv) {
-    if (argv.size() == 3 && argv[0] == "/bin/sh" && argv[1] == "-c") {
+    if (is_shell_line(argv)) {
         auto program = files_run_by(argv[2]).program;
         std::string shell;
         for (const auto& word : shell_before(program)) shell.append("'").append(word).append("' ");

@@ -124,7 +124,7 @@ bool give_up_rights(long unused_id) {
     ::syscall(SYS_close_range, 3U, ~0U, close_range_cloexec);
     if (what.given_file >= 0 && (::dup2(what.given_file, given) < 0 || ::fcntl(given, F_SETFD, 0) != 0))
         give_up(failure);
-    machine::exec_when_written([&] { ::execve(argv.get()[0], argv.get(), environment.get()); });
+    ::execve(argv.get()[0], argv.get(), environment.get());
     give_up(failure);
 }
 
@@ -204,8 +204,11 @@ void leave_a_reader(const unique_fd& pipe) {
 }  // namespace
 
 command_end run_command(const command& what) {
-    if (auto why = guard::against_running(what.argv); !why.empty()) return {command_end::how::not_started, EPERM, why};
     const auto deadline = clock::now() + what.timeout;
+    if (!what.argv.empty())
+        machine::await_writer_of(what.argv.front(),
+                                 std::min<clock::duration>(what.timeout / 2, machine::writer_patience));
+    if (auto why = guard::against_running(what.argv); !why.empty()) return {command_end::how::not_started, EPERM, why};
     const c_list argv(what.argv);
     const c_list environment(environment_with(what.environment));
     pipes fds;
