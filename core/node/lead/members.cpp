@@ -224,7 +224,7 @@ bool vote_is_owed(const view& now, std::set<node_id>& lenders) {
     std::erase_if(lenders, [&](node_id id) {
         const auto logged = now.state.nodes.find(id);
         const bool is_up = logged != now.state.nodes.end() && logged->second.status == cluster::node_status::up;
-        return !is_up || (is_attached(id) && now.raft.is_voter(id));
+        return is_attached(id) && (!is_up || now.raft.is_voter(id));
     });
     return std::any_of(lenders.begin(), lenders.end(), is_attached);
 }
