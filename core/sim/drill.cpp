@@ -24,13 +24,17 @@ std::uint64_t power_losses(const world& where) {
 
 std::string or_nowhere(const std::string& node) { return node.empty() ? "nowhere" : "on " + node; }
 
+std::ptrdiff_t halts_in(const policy::forecast& seen) {
+    return std::count_if(seen.entries.begin(), seen.entries.end(),
+                         [](const auto& entry) { return entry.text.ends_with(": halted"); });
+}
+
 // min_package_node counts the packages that run. A forecast can't know which halt ends first, or whether one outlasts
 // a successor_halt_timeout.
 bool depends_on_order_of_halts(const policy::forecast& seen) {
-    auto is_halt = [](const auto& entry) { return entry.text.starts_with("halt "); };
     auto is_by_count = [](const auto& entry) { return entry.text.find("(min_package_node)") != std::string::npos; };
     const bool may_not_wait = seen.after.configuration_text.find("successor_halt_timeout") != std::string::npos;
-    return std::count_if(seen.entries.begin(), seen.entries.end(), is_halt) > 1 &&
+    return halts_in(seen) > 1 &&
            std::count_if(seen.entries.begin(), seen.entries.end(), is_by_count) > (may_not_wait ? 0 : 1);
 }
 
@@ -157,8 +161,14 @@ void drill::lose_node(const node::node& witness) {
         const policy::plan made(state);
         policy::next_nodes next(state, made, world_.wall());
         places announced;
+        // NEXT can't know whether a halt ends before the fence, and with min_package_node that matters.
+        auto is_certain = [&](const std::string& name) {
+            return halts_in(*seen) == 0 ||
+                   state.find_package(name)->failover_policy != package_config::failover::min_package_node;
+        };
         for (const auto& [name, node] : running(state))
-            if (node == victim) announced[name] = next.of(name) ? state.node_name(next.of(name)) : "";
+            if (node == victim && is_certain(name))
+                announced[name] = next.of(name) ? state.node_name(next.of(name)) : "";
         try_promise(victim, running(state));
         for (const auto& [name, node] : announced) expect_on(name, node, "NEXT");
     } else {
