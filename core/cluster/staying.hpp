@@ -61,7 +61,7 @@ void note_that_it_stops(state& now, node_id node, boot_id life);
 [[nodiscard]] bool has_left(const state& now, node_id node);
 // The node has left, and `hactl node run` has ended its halt. It is no more lost than before.
 [[nodiscard]] bool has_left_unhalted(const state& now, node_id node);
-// Call it for a node that has left, and is not halted any more.
+// Call it when a node that has left is missed.
 void note_that_it_has_left(node_state& node);
 
 }  // namespace mainstay::cluster

@@ -78,13 +78,16 @@ class WhatEndsMeanwhile(Detached):
         self.assertEqual(self.lab.package("web", "node2")["state"], "detached")
         refused = self.lab.hactl("node2", "package", "move", "web", "node2", check=False)
         self.assertIn("detached on node1", refused.stderr)
-        self.lab.hactl("node2", "package", "halt", "web", check=False)
-        self.assertEqual(self.lab.package("web", "node2")["state"], "detached")
         self.lab.hactl("node2", "node", "fence", "node1")
-        self.lab.wait("the fence ends the halt", lambda: self.lab.package("web", "node2")["state"] == "halted")
-        self.lab.hactl("node2", "package", "start", "web")
         self.assertNotEqual(self.prober.wait_move(("node1", 1))[0], "node1")
         self.check_safety()
+
+    def test_a_halt_that_a_detached_node_does_not_hear_leaves_the_package_detached(self):
+        self.detach()
+        self.stop_service("node1")
+        self.lab.hactl("node2", "package", "halt", "web", check=False)  # it is refused once the node is missed
+        self.lab.wait("the node is missed", lambda: "node_silent" in self.kinds("node2", node="node1"))
+        self.assertEqual(self.lab.package("web", "node2")["state"], "detached")
 
     def test_a_detached_node_has_no_lease_to_lose(self):
         before = self.serving()

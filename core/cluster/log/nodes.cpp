@@ -124,7 +124,7 @@ void apply(fold& at, const node_lost& body) {
     const bool was_stopping = !node->halted && stay_of(at.state, body.node) == stay::stopping;
     node->status = node_status::lost;
     node->status_by = at.by(body.reason);
-    if (was_stopping) note_that_it_has_left(*node);
+    if (was_stopping || has_left(at.state, body.node)) note_that_it_has_left(*node);
     for (auto& [source, nodes] : at.state.blind) nodes.erase(body.node);
     // A machine that is not heard may still have its disks mounted, and its servers running.
     auto strays = at.state.alarms;
@@ -209,7 +209,6 @@ void apply(fold& at, const node_admin& body) {
     if (!body.run && !goes_anyway)
         if (auto wrong = against_halting(at, id, "hactl node halt " + body.node); !wrong.empty())
             return at.refuse(wrong);
-    if (body.run && has_left(at.state, id)) note_that_it_has_left(node);
     node.halted = !body.run;
     node.halted_by = at.by(body.run ? "node run" : "node halt");
     if (!body.run) end_maintenance_on(at.state, id);  // SG 7.2
