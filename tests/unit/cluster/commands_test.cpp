@@ -161,7 +161,7 @@ std::vector<row> rows() {
         {"move with nowhere to go", [](cluster_lab& lab) { web_on_n1(lab), lab.lose(n2); },
          cluster::package_move{"web", ""}, "no other node"},
         {"move what failed to halt", [](cluster_lab& lab) { web_on_n1(lab), lab.report("web", report::halt_exit_1); },
-         cluster::package_move{"web", "n2"}, "halt_failed"},
+         cluster::package_move{"web", "n2"}, "failed to halt on n1"},
         {"disable with a reason", nothing, cluster::package_disable{"web", "n2", "disks"}, nullptr},
         {"disable with two lines", nothing, cluster::package_disable{"web", "", "a\nb"}, "one line"},
         {"disable on no node", nothing, cluster::package_switching{"web", "n9", false}, "no node n9"},
