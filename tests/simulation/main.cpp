@@ -126,7 +126,7 @@ public:
         sim::run_plan plan;
         plan.seed = seed;
         plan.membership = chosen_.replay.membership;
-        plan.drills = chosen_.replay.drills;
+        plan.drills = chosen_.replay.drills || kept_drills_.contains(seed);
         return plan;
     }
 
@@ -152,6 +152,7 @@ private:
         for (std::string line; std::getline(in, line);) {
             auto seed = std::strtoull(line.c_str(), nullptr, 10);
             if (seed != 0) seeds_.push_back(seed);
+            if (line.starts_with(std::to_string(seed) + " --drills")) kept_drills_.insert(seed);
         }
     }
 
@@ -216,6 +217,7 @@ private:
 
     options chosen_;
     std::vector<std::uint64_t> seeds_;
+    std::set<std::uint64_t> kept_drills_;
     std::atomic<std::size_t> next_{0};
     std::mutex mutex_;
     std::atomic<std::uint64_t> failures_{0};
