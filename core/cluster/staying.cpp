@@ -106,6 +106,10 @@ bool all_rest_for_power(const state& now) {
                                   [](const auto& item) { return item.second.active(); });
 }
 
+bool is_spared_in_tie(const state& now, std::size_t silent, node_id node) {
+    return silent >= 2 && stay_of(now, node) >= stay::halted && (has_finished_its_halt(now) || all_rest_for_power(now));
+}
+
 bool is_away(const state& now, const std::string& instance) {
     auto at = instance.find('@');
     if (at == std::string::npos) return false;

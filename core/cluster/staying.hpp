@@ -54,6 +54,10 @@ void note_that_it_stops(state& now, node_id node, boot_id life);
 // cluster, no node has more to do than the others.
 [[nodiscard]] bool all_rest_for_power(const state& now);
 
+// In a cluster that rests, a node keeps its vote when it stops. Its silence is no reason for a fence then: no package
+// needs a quorum, and the fence would switch a machine on that somebody has shut down. `silent` voters are in its half.
+[[nodiscard]] bool is_spared_in_tie(const state& now, std::size_t silent, node_id node);
+
 // True for an instance of a multi-node package whose node was halted, stopped or lost. That alone is no fault.
 [[nodiscard]] bool is_away(const state& now, const std::string& instance);
 

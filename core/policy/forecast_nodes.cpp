@@ -6,6 +6,7 @@
 #include "cluster/failed_starts.hpp"
 #include "cluster/fence_test.hpp"
 #include "cluster/silent_subnet.hpp"
+#include "cluster/staying.hpp"
 #include "cluster/tie_preference.hpp"
 #include "cluster/unfit_node.hpp"
 #include "consensus/voters.hpp"
@@ -372,7 +373,8 @@ bool forecaster::break_tie(const std::vector<consensus::voter>& here) {
     }
     for (const auto& item : voters_.voters) {
         auto level = working_level(item.node, leader);
-        bool spared = level.empty() || state_.is_detached(item.node);
+        bool spared = level.empty() || state_.is_detached(item.node) ||
+                      cluster::is_spared_in_tie(state_, silent.size(), item.node);
         if (alive(item.node) || spared || !state_.nodes.contains(item.node)) continue;
         // An administrator's fence that has just ended is the proof already.
         if (state_.nodes.at(item.node).status != cluster::node_status::fenced)

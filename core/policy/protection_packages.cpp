@@ -161,8 +161,11 @@ std::string examiner::why_packages_stay(const std::set<node_id>& left) const {
     for (const auto& name : under_way) {
         if (!made.find(name)->where) return name + " has nowhere to go";
         // Its start may be sent to that node before anybody misses it.
-        if (const auto to = node_without_fault(name); !left.contains(to) && !provable(state_.node_name(to), left))
-            return name + " is on its way to " + state_.node_name(to) + ", and nothing could prove that node dead";
+        const auto to = node_without_fault(name);
+        if (left.contains(to)) continue;
+        const auto on_its_way = name + " is on its way to " + state_.node_name(to);
+        if (!provable(state_.node_name(to), left)) return on_its_way + ", and nothing could prove that node dead";
+        if (!state_.packages.at(name).switching) return on_its_way + ", and its switching is off";
     }
     for (const auto& item : made.all())
         // This includes a package whose switching is off: it runs now, and would start nowhere else.

@@ -3,6 +3,7 @@
 
 #include "cluster/fence_limit.hpp"
 #include "cluster/fence_test.hpp"
+#include "cluster/staying.hpp"
 #include "model/arbitrator_place.hpp"
 #include "policy/decide.hpp"
 #include "policy/examiner.hpp"
@@ -170,7 +171,9 @@ std::string examiner::why_no_quorum(const std::set<node_id>& left) const {
     for (node_id voter : now_.voters) {
         here += left.contains(voter) && !now_.without_store.contains(voter) ? 1 : 0;
         auto name = state_.node_name(voter);
-        fenceable = fenceable || (!left.contains(voter) && !state_.is_detached(voter) && can_switch_off(name, askers));
+        const bool is_spared =
+            state_.is_detached(voter) || cluster::is_spared_in_tie(state_, now_.voters.size() / 2, voter);
+        fenceable = fenceable || (!left.contains(voter) && !is_spared && can_switch_off(name, askers));
     }
     const auto& former = now_.former_voters;
     const auto of_former =

@@ -156,12 +156,9 @@ void ask_arbitrators(turn& now, tie_attempt& attempt) {
     if (attempt.open.empty()) attempt.again = now.at + refused_again;
 }
 
-// In a cluster that rests, a node keeps its vote when it stops. Its silence is no reason for a fence then: no package
-// needs a quorum, and the fence would switch a machine on that somebody has shut down.
 bool has_stopped_with_its_vote(const view& now, const consensus::tie_wanted& wanted, node_id target) {
-    if (wanted.kind != consensus::tie_break::proof || wanted.silent.size() < 2) return false;
-    return (cluster::has_finished_its_halt(now.state) || cluster::all_rest_for_power(now.state)) &&
-           cluster::stay_of(now.state, target) >= cluster::stay::halted;
+    return wanted.kind == consensus::tie_break::proof &&
+           cluster::is_spared_in_tie(now.state, wanted.silent.size(), target);
 }
 
 // Fences all of the silent half at once; one confirmed power-off breaks the tie. A proof names the life that was known

@@ -760,3 +760,11 @@ TEST_CASE("a node that has lost the subnet of its package loses a tie") {
     s.lab.state.subnets[n1]["10.77.0.0/24"].up = false;
     CHECK_THAT(s.told(), Catch::Contains("eth1: "));
 }
+
+TEST_CASE("a package whose switching is off does not survive the loss of the node that it moves to") {
+    situation s(text(two_strips));
+    REQUIRE(s.lab.say(cluster::package_switching{"web", "", false}).accepted);
+    CHECK_THAT(s.told(), Catch::Contains("n2 ok"));
+    REQUIRE(s.lab.say(cluster::package_move{"web", "n2"}).accepted);
+    CHECK_THAT(s.told(), Catch::Contains("n2: web is on its way to n2, and its switching is off"));
+}
