@@ -65,7 +65,12 @@ std::string render_entry(const json& entry, const console& to) {
 
 std::string render_history(const json& history, const console& to) {
     std::string out;
-    if (is_set(history, "more")) out += to.paint("... earlier entries: --limit\n", tone::dim);
+    constexpr std::size_t limit_max = 1000;
+    const bool is_at_limit = member(history, "entries").size() >= limit_max;
+    if (is_set(history, "more"))
+        out += to.paint(is_at_limit ? "... earlier entries: --package or --node, or see mainstayd.log\n"
+                                    : "... earlier entries: --limit\n",
+                        tone::dim);
     for (const auto& entry : member(history, "entries")) out += render_entry(entry, to);
     return out.empty() ? "The history has no such entry. For entries before its oldest one, see mainstayd.log.\n" : out;
 }

@@ -12,8 +12,8 @@ constexpr std::size_t posted_max = history_max / 4;
 constexpr std::uint64_t snapshot_history = 300;
 
 // Each kind of trace has places of its own. So neither a flapping link nor the commands of a user can push it out.
-enum class trace_kind : std::uint8_t { command, trust, validation, none };
-constexpr std::array<std::size_t, 3> places_of_traces{200, 100, 100};
+enum class trace_kind : std::uint8_t { command, trust, validation, fence, none };
+constexpr std::array<std::size_t, 4> places_of_traces{200, 100, 100, 50};
 // A full history lets go of so many at once, except for the traces among them.
 constexpr std::size_t oldest_records = 500;
 
@@ -23,6 +23,8 @@ trace_kind trace_in(const happened& item) {
          {"key_change_begun", "key_changed", "key_offered", "key_given", "configuration_applied", "certified_down"})
         if (name == each) return trace_kind::trust;
     if (name == "scripts_validated") return trace_kind::validation;
+    for (const char* each : {"node_fenced", "self_reset", "lived_on", "active_twice"})
+        if (name == each) return trace_kind::fence;
     // Any user with a role can be refused again and again, and a monitor may set its resource every second.
     const bool is_frequent = name == "access_refused" || name == "resource_set";
     return item.actor.find('@') != std::string::npos && !is_frequent ? trace_kind::command : trace_kind::none;

@@ -116,6 +116,7 @@ TEST_CASE("no flood pushes a change of the key, a call of a script or a command 
     add(1, "n2", "key_offered");
     add(1, "n2", "scripts_validated");
     add(1, "root@n1", "configuration_applied");
+    add(1, "n2", "node_fenced");
     add(5'000, "alice@n1", "package_move_asked");
     for (int round = 0; round < 3; ++round) {
         add(1'500, "n1", "service_restarted", true);
@@ -123,13 +124,13 @@ TEST_CASE("no flood pushes a change of the key, a call of a script or a command 
         add(3'000, "policy", "node_lost");
     }
     const auto snapshot = history.for_snapshot(log_index{index});
-    for (const char* event : {"key_offered", "scripts_validated", "configuration_applied"}) {
+    for (const char* event : {"key_offered", "scripts_validated", "configuration_applied", "node_fenced"}) {
         CHECK(count(history.all(), event) == 1);
         CHECK(count(snapshot, event) == 1);
     }
     CHECK(count(history.all(), "package_move_asked") == 200);
     CHECK(history.all().size() <= 4'000);
-    CHECK(snapshot.size() == 3 + 200 + 300);
+    CHECK(snapshot.size() == 4 + 200 + 300);
     CHECK(snapshot.back().index == log_index{index});
 }
 
