@@ -54,7 +54,13 @@ result<arb::key_ring> read_keys(const std::string& directory) {
             say(key.error().message + "; its cluster has no arbitrator here");
             continue;
         }
-        say("accepts the key in " + entry->path().filename().string());
+        // systemd puts a prefix before the names of its copies (LoadCredential in the unit).
+        const std::string prefix = "cluster_";
+        auto name = entry->path().filename().string();
+        if (const char* copies = std::getenv("CREDENTIALS_DIRECTORY");
+            copies != nullptr && directory == copies && name.starts_with(prefix))
+            name.erase(0, prefix.size());
+        say("accepts the key in " + name);
         ring[arb::id_of(*key)] = *key;
     }
     if (code) return fail(directory + ": " + code.message());

@@ -196,6 +196,7 @@ std::string fencing_text(const json& status, const console& to, std::int64_t now
         return "fencing verified by " + devices;
     if (state == "verified" && at) return "fencing verified " + age_text(now - *at) + " ago";
     if (state == "answers") return "fencing answers";
+    if (!member(fencing, "changed").empty()) return "fencing changed, no answer yet";
     // After a boot a node asks no device until it has a quorum, and it may not have read the former tests yet.
     return is_set(member(status, "quorum"), "have") ? "fencing not tried yet" : "fencing unknown";
 }

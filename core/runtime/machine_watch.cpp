@@ -34,7 +34,10 @@ std::int64_t change_time_of(const std::string& file) {
 // This daemon has the key in its memory. The next one needs the file.
 std::string against_key_file(const std::string& file, const std::string& key_in_use) {
     auto key = secret::read_key_file(file);
-    if (!key) return "the service of this node could not start again: " + key.error().message;
+    if (!key)
+        return "the service of this node could not start again, so a crash of its daemon would count as the loss of "
+               "the node: " +
+               key.error().message;
     if (secret::name_of(*key) == key_in_use) return {};
     // service-steps looks for the first words of these two before an upgrade.
     if (is_key_file_retired(file))

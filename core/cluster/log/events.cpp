@@ -199,6 +199,9 @@ void apply(fold& at, const cluster_event& body) {
         at.raise(subject, fence_limit_text(body));
     } else if (body.event == power_on_failed_event) {
         at.raise(subject, power_text(body));
+    } else if (subject == subject_of(alarm_kind::cut_off, at.state.node_name(body.node)) && body.severity == "alarm") {
+        at.raise(subject, "node " + at.state.node_name(body.node) + " has found all its heartbeat links down: " +
+                              detail_of(body, "text") + ". Look at its cables and interfaces");
     } else if (body.severity == "alarm") {
         make_room_for_alarm(at, body.source);
         auto said = detail_of(body, "said");

@@ -204,6 +204,8 @@ TEST_CASE("without a quorum the status does not claim that the fencing was never
     CHECK_THAT(render_status(status, plain), Catch::Contains("fencing not tried yet") && Catch::Contains("untried"));
     status["quorum"]["have"] = false;
     CHECK_THAT(render_status(status, plain), Catch::Contains("fencing unknown") && !Catch::Contains("tried"));
+    status["fencing"]["changed"] = {"power"};
+    CHECK_THAT(render_status(status, plain), Catch::Contains("fencing changed, no answer yet"));
 }
 
 TEST_CASE("status says who has detached a node without packages, and why") {
