@@ -157,35 +157,8 @@ void plan::look_at_nodes() {
     }
 }
 
-// A package that is halted for its failback has no claim to any room. So it waits while an equal one that needs room is
-// on its way, or that one could take both the new place and the former one.
 void plan::place(bool leave_out_unproven) {
     leave_out_unproven_ = leave_out_unproven;
-    std::set<decltype(unit::rank)> ranks;
-    for (const auto& item : all_)
-        if (item.of->fails_back && item.may_stay() && needs_room(item) && item.here != item.of->list.front())
-            ranks.insert(item.of->rank);
-    failback_waits_ = !ranks.empty();
-    place_all();
-    auto is_on_its_way = [&](const subject& item) {
-        return item.where && item.where != item.here && ranks.contains(item.of->rank) && needs_room(item) &&
-               item.now->phase != package_phase::halt_failed;
-    };
-    if (!failback_waits_ || std::any_of(all_.begin(), all_.end(), is_on_its_way)) return;
-    failback_waits_ = false;
-    start_over();
-    place_all();
-}
-
-bool plan::needs_room(const subject& item) const {
-    const auto& weights = item.of->weights;
-    for (std::size_t i = 0; i < weights.size(); ++i)
-        for (node_id node : item.of->list)
-            if (weights[i] != 0 && layout_->limit(layout_->slot(node), i) != layout::unlimited) return true;
-    return false;
-}
-
-void plan::place_all() {
     more_tries_ = more_tries_all;
     trial_.at.assign(all_.size(), node_id{});
     for (auto& item : hosts_) item.packages = 0;
@@ -204,7 +177,7 @@ void plan::place_all() {
         put(i, all_[i].here);
     }
     for (std::size_t i = 0; i < all_.size(); ++i)
-        if (leave_out_unproven_ && !all_[i].settled && unproven(all_[i])) put(i, node_id{});
+        if (leave_out_unproven && !all_[i].settled && unproven(all_[i])) put(i, node_id{});
     const auto& ranked = layout_->by_rank();
     rests_.resize(all_.size());
     for (auto begin = ranked.begin(); begin != ranked.end();) {
@@ -515,7 +488,6 @@ bool plan::may_fail_back(std::size_t index) const {
     if (!item.of->fails_back || !(item.now->switching || is_new) || item.of->list.empty() ||
         weak(item.of->list.front()))
         return false;
-    if (failback_waits_ && item.may_stay() && item.here != item.of->list.front() && needs_room(item)) return false;
     if (item.pinned != nullptr || strays(item, item.of->list.front())) return false;
     if (!cluster::silent_link_of(*state_, *item.config, item.of->list.front()).empty()) return false;
     if (cluster::gets_no_log(*state_, item.of->list.front())) return false;

@@ -146,8 +146,6 @@ private:
     void look_at_nodes();
     void start_over();
     void place(bool leave_out_unproven);
-    void place_all();
-    [[nodiscard]] bool needs_room(const subject& item) const;
     void settle_equals(std::span<const std::size_t> equals);
     [[nodiscard]] bool unproven(const subject& item) const { return item.now->active() && !alive(item.now->owner); }
     // The package and all that it needs can stay where they run. Ask before packages of its rank are settled.
@@ -213,9 +211,8 @@ private:
     node_id lost_;  // the node given to without()
     bool any_unproven_ = false;
     bool leave_out_unproven_ = false;
-    bool failback_waits_ = false;  // for packages that need room
-    std::size_t tries_left_ = 0;   // for the running search, which grows with each further need
-    std::size_t more_tries_ = 0;   // extra tries that all searches of the plan share, beyond their own few
+    std::size_t tries_left_ = 0;  // for the running search, which grows with each further need
+    std::size_t more_tries_ = 0;  // extra tries that all searches of the plan share, beyond their own few
     bool any_battery_ = false;
     refusal refusal_;
 };

@@ -43,6 +43,10 @@ bool depends_on_order_of_halts(const policy::forecast& seen) {
 std::string drill::configuration_from(std::string text) {
     for (auto at = text.find("generic_resource"); at != std::string::npos; at = text.find("generic_resource"))
         text.erase(at, text.find('\n', at) - at);
+    // The check refuses automatic failback with weights, so no promise holds for it.
+    const std::string failback = "failback_policy automatic\n";
+    for (auto at = text.rfind(failback); at != std::string::npos; at = text.rfind(failback, at - 1))
+        if (text.find("weight_name", at) < text.find("package_name", at)) text.erase(at, failback.size());
     return text.insert(text.find(" stonith_timeout"), " stonith_probe_interval 15s\n");
 }
 
