@@ -16,6 +16,7 @@
 
 #include "guard/own_path.hpp"
 #include "guard/script_start.hpp"
+#include "machine/busy_program.hpp"
 
 namespace mainstay::guard {
 
@@ -74,7 +75,7 @@ int exec_as_user(const char* user, std::vector<std::string> argv) {
         argv = with_fitting_shell(argv);
         std::vector<char*> words(argv.size() + 1);
         std::transform(argv.begin(), argv.end(), words.begin(), [](auto& word) { return word.data(); });
-        ::execv(words[0], words.data());
+        machine::exec_when_written([&words] { ::execv(words[0], words.data()); });
     }
     std::fprintf(stderr, "service_user: can't run %s as %s: %s\n", argv[0].c_str(), user, std::strerror(errno));
     return could_not_run;

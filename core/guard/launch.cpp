@@ -20,6 +20,7 @@
 #include "guard/brand.hpp"
 #include "guard/script_start.hpp"
 #include "guard/writers.hpp"
+#include "machine/busy_program.hpp"
 
 namespace mainstay::guard {
 
@@ -144,7 +145,7 @@ void keep_log_variable_safe(char** environment) {
     if (::chdir(request.directory.c_str()) != 0 || !may_run_as_root(request)) give_up(report_fd);
     keep_log_variable_safe(environment);
     auto command = with_fitting_shell(request.argv);
-    ::execvpe(command.front().c_str(), pointers(command).data(), environment);
+    machine::exec_when_written([&] { ::execvpe(command.front().c_str(), pointers(command).data(), environment); });
     give_up(report_fd);
     ::_exit(127);
 }

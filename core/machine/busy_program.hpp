@@ -42,4 +42,12 @@ inline void await_writer_of(const std::string& program, std::chrono::steady_cloc
         std::this_thread::sleep_for(std::chrono::milliseconds(50));
 }
 
+// Calls `exec`, and again while Linux refuses because of a writer that came later or could not be seen. It returns only
+// after a failure, with errno set. It is safe between fork and exec.
+inline void exec_when_written(const auto& exec, std::chrono::steady_clock::duration limit = writer_patience) {
+    const auto end = std::chrono::steady_clock::now() + limit;
+    for (exec(); errno == ETXTBSY && std::chrono::steady_clock::now() < end; exec())
+        std::this_thread::sleep_for(std::chrono::milliseconds(50));
+}
+
 }  // namespace mainstay::machine

@@ -104,6 +104,11 @@ bool give_up_rights(long unused_id) {
     ::_exit(127);
 }
 
+// The caller may wait twice for so long, and the program still needs its time.
+clock::duration patience_with_writer(const command& what) {
+    return std::min<clock::duration>(what.timeout / 3, machine::writer_patience);
+}
+
 // Use only calls here that are safe between fork and exec in a process with threads.
 [[noreturn]] void become(const c_list& argv, const c_list& environment, const pipes& fds, const command& what,
                          long unused_id) {
@@ -124,7 +129,8 @@ bool give_up_rights(long unused_id) {
     ::syscall(SYS_close_range, 3U, ~0U, close_range_cloexec);
     if (what.given_file >= 0 && (::dup2(what.given_file, given) < 0 || ::fcntl(given, F_SETFD, 0) != 0))
         give_up(failure);
-    ::execve(argv.get()[0], argv.get(), environment.get());
+    machine::exec_when_written([&] { ::execve(argv.get()[0], argv.get(), environment.get()); },
+                               patience_with_writer(what));
     give_up(failure);
 }
 
@@ -205,9 +211,7 @@ void leave_a_reader(const unique_fd& pipe) {
 
 command_end run_command(const command& what) {
     const auto deadline = clock::now() + what.timeout;
-    if (!what.argv.empty())
-        machine::await_writer_of(what.argv.front(),
-                                 std::min<clock::duration>(what.timeout / 2, machine::writer_patience));
+    if (!what.argv.empty()) machine::await_writer_of(what.argv.front(), patience_with_writer(what));
     if (auto why = guard::against_running(what.argv); !why.empty()) return {command_end::how::not_started, EPERM, why};
     const c_list argv(what.argv);
     const c_list environment(environment_with(what.environment));
