@@ -354,12 +354,13 @@ std::vector<std::string> warnings_of_move(const cluster::state& state, const clu
     return {"warning: the last start of " + move.package + " on " + state.node_name(node) + " has failed"};
 }
 
-// The place of a package may depend on what else runs on a node.
-bool counts_packages(const configuration& config) {
+// The place of a package may depend on what else runs on a node, or on where a more important one starts again.
+bool halts_change_places(const configuration& config) {
     const auto& nodes = config.cluster.nodes;
     return std::any_of(nodes.begin(), nodes.end(), [](const auto& item) { return !item.capacities.empty(); }) ||
            std::any_of(config.packages.begin(), config.packages.end(), [](const auto& item) {
-               return item.failover_policy == package_config::failover::min_package_node;
+               return item.failover_policy == package_config::failover::min_package_node ||
+                      (item.priority && !item.dependencies.empty());
            });
 }
 
@@ -368,7 +369,7 @@ bool counts_packages(const configuration& config) {
 // The packages that need one of the lost node are halted before anything starts. That makes room on their nodes.
 plan next_nodes::without(node_id lost) {
     auto first = made_.without(lost);
-    const auto halted = counts_packages(state_.config) ? restarted_in(first) : std::set<std::string>{};
+    const auto halted = halts_change_places(state_.config) ? restarted_in(first) : std::set<std::string>{};
     if (halted.empty()) return first;
     auto& then = after_halts_[lost] = state_;
     for (const auto& name : halted) take_as_halted(then.packages.at(name));

@@ -184,10 +184,14 @@ void drill::lose_node(const node::node& witness) {
 
 // A promise has to hold from the moment when it is given: also during a move, or just after a node has come back.
 void drill::lose_node_in_haste(const node::node& witness) {
-    if (random_.chance(0.5))
-        repair_node(random_.pick(world_.names()));
-    else
+    if (random_.chance(0.5)) {
+        const auto repaired = random_.pick(world_.names());
+        repair_node(repaired);
+        // A node that has booted needs 15 s to miss the arbitrator, as the manual says.
+        if (world_.reaches_no_arbitrator(repaired)) return come_to_rest(after_a_loss);
+    } else {
         world_.admin(std::string(witness.name()), draw_command(witness.state()));
+    }
     world_.run_until(world_.now() + random_.between(duration{50'000}, duration{3'000'000}));
     const auto victim = random_.pick(world_.names());
     const auto* asked = draw_witness();

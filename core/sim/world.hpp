@@ -128,6 +128,7 @@ public:
     void arbitrator_is_another_for(const std::string& node) { other_arbitrator_for_ = node; }
     // The requests for `name` reach `other`.
     void arbitrator_leads_to(const std::string& name, const std::string& other) { redirected_[name] = other; }
+    [[nodiscard]] bool reaches_no_arbitrator(const std::string& name) const { return no_arbitrator_for_ == name; }
     // This node reaches no arbitrator; an empty name mends that.
     void arbitrator_out_of_reach(const std::string& of) { no_arbitrator_for_ = of; }
     // From now on every fence takes this long to answer; 0 = the weather decides.
