@@ -125,6 +125,9 @@ description describe(const state& after, const consensus::entry& item, const app
         auto decoded = decode<command>(data->data);
         // A command that asks for what is so already is shown as "no change", not as refused.
         if (decoded && !outcome.refusal.empty()) was_so = is_so_already(told.state, decoded->body);
+        const bool is_report = decoded && (std::holds_alternative<package_report>(decoded->body) ||
+                                           std::holds_alternative<package_halt>(decoded->body));
+        if (is_report && outcome.refusal.ends_with(is_over_already)) was_so = "this was told late";
         if (decoded) std::visit([&told](const auto& body) { describe(told, body); }, decoded->body);
         if (!decoded) told.say("unknown_entry", "an entry of a kind this version does not know");
     }

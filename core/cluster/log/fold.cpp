@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "cluster/log/fold.hpp"
+#include "cluster/refusal_words.hpp"
 #include "model/events.hpp"
 
 namespace mainstay::cluster {
@@ -27,7 +28,7 @@ package_state* fold::generation(const std::string& name, mainstay::generation nu
     auto* found = package(name);
     if (found == nullptr) return nullptr;
     if (found->generation != number || !found->active()) {
-        refuse("generation " + std::to_string(number.value) + " of " + name + " is over already");
+        refuse("generation " + std::to_string(number.value) + " of " + name + is_over_already);
         return nullptr;
     }
     return found;

@@ -158,8 +158,10 @@ void apply(fold& at, const package_halt& body) {
 void describe(story& told, const package_halt& body) {
     told.generation(body.package, body.generation);
     auto found = told.state.packages.find(body.package);
-    if (found != told.state.packages.end()) told.node(found->second.owner);
-    told.say("package_halting", "halt " + body.package + " on " + told.out.node + ": " + body.reason);
+    // A node that was cut off tells of its halt late. The package may have another node by then.
+    const bool is_present = found != told.state.packages.end() && found->second.generation == body.generation;
+    const auto where = is_present ? " on " + told.node(found->second.owner) : " on its former node";
+    told.say("package_halting", "halt " + body.package + where + ": " + body.reason);
 }
 
 // ---- package_report -----------------------------------------------------------------------------
