@@ -1,6 +1,7 @@
 // arbitrator-server: asks a mainstay-arbitrator on a machine that both halves of a cluster can reach.
 #include <mainstay/plugin.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 
@@ -81,7 +82,18 @@ private:
         // Read the key again: it may have changed, and a tie can't wait for a restart.
         if (auto wrong = read_key(); !wrong.empty())
             return tl::make_unexpected(sdk::answer{sdk::outcome::unknown, wrong});
-        auto said = arb::ask(where_, {what, {}, std::move(*request)}, timeout_);
+        const auto deadline = std::chrono::steady_clock::now() + timeout_;
+        // A grant is for ever. A node that can send but not receive would use it up, and no half could go on. So an
+        // answer must come first. To tell version 0 changes nothing.
+        if (what == arb::question::kind::grant) {
+            auto greeting = *request;
+            greeting.request.version = 0;
+            greeting.request.half.clear();
+            if (auto heard = arb::ask(where_, {arb::question::kind::told, {}, greeting}, timeout_); !heard)
+                return tl::make_unexpected(sdk::answer{sdk::outcome::unknown, heard.error().message});
+        }
+        const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+        auto said = arb::ask(where_, {what, {}, std::move(*request)}, std::max(left, timeout_ / 4));
         if (!said) return tl::make_unexpected(sdk::answer{sdk::outcome::unknown, said.error().message});
         if (!said->problem.empty()) return tl::make_unexpected(sdk::answer{sdk::outcome::failed, said->problem});
         return std::move(*said);

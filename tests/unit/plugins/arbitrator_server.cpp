@@ -161,3 +161,27 @@ TEST_CASE("arbitrator-server: a lost datagram is sent again") {
     REQUIRE(got);
     CHECK(got->told.floor == 7);
 }
+
+TEST_CASE("arbitrator-server: a node that hears no answer does not use the grant up") {
+    const test::scratch dir;
+    const real_server server(dir);
+    test::host_process healthy(server.asker());
+    const auto store = store_of(healthy.call(verb::told, {}, question("1", "", "0")));
+    const loopback_socket one_way;
+    auto settings = server.asker("300ms");
+    for (auto& [name, value] : settings.params)
+        if (name == "port") value = std::to_string(one_way.port);
+    CHECK(test::host_process(settings).call(verb::grant, {}, question("1", "1", store)).outcome == outcome::unknown);
+    sockaddr_in to{};
+    to.sin_family = AF_INET;
+    to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    to.sin_port = htons(static_cast<std::uint16_t>(std::stoi(server.port)));
+    const loopback_socket sender;
+    std::array<char, 2048> data{};
+    int passed_on = 0;
+    for (ssize_t size = 0; (size = ::recv(one_way.fd.get(), data.data(), data.size(), MSG_DONTWAIT)) > 0; ++passed_on)
+        ::sendto(sender.fd.get(), data.data(), static_cast<std::size_t>(size), 0, reinterpret_cast<sockaddr*>(&to),
+                 sizeof to);
+    CHECK(passed_on > 0);
+    CHECK(healthy.call(verb::grant, {}, question("1", "2", store)).outcome == outcome::ok);
+}
