@@ -240,7 +240,9 @@ void packages::announce_after_a_return(const view& now) {
 
 void packages::finish_turn(turn& now) {
     announce_after_a_return(now);
-    bool due = now.at >= due_;
+    const auto waiting = halts_by_.size();
+    halt_in_order(now);
+    bool due = now.at >= due_ || halts_by_.size() != waiting;
     if (!busy_ && !due) return;
     for (auto& [name, item] : runners_) {
         due = due || now.at >= item.deadline();  // this turn may have set a timer that is due at once
@@ -250,6 +252,7 @@ void packages::finish_turn(turn& now) {
     record_phases(now);
     due_ = conditions_.deadline(now.at);
     for (const auto& [name, item] : runners_) due_ = std::min(due_, item.deadline());
+    for (const auto& [name, latest] : halts_by_) due_ = std::min(due_, latest);
     busy_ = due;  // the next turn has to see what the timers have changed
 }
 
@@ -579,10 +582,34 @@ void packages::mark_generations_over(const view& now) {
 void packages::halt_all(turn& now) {
     busy_ = true;
     mark_generations_over(now);
+    // The halt of a needed package must have time too.
+    const auto longest = now.state.config.cluster.lease_halt_timeout / 2;
     for (auto& [name, item] : runners_) {
-        if (!unbegun_.contains(name) && item.phase() != runner_phase::over)
-            item.halt(now.out, "this node may not run packages any more");
+        if (unbegun_.contains(name) || item.phase() == runner_phase::over) continue;
+        const auto wait = std::min(longest, item.config().successor_halt_timeout.value_or(longest));
+        auto& latest = halts_by_.try_emplace(name, never).first->second;
+        latest = item.phase() == runner_phase::running ? std::min(latest, now.at + wait) : now.at;
     }
+    halt_in_order(now);
+}
+
+// Without a leader, this node itself lets the packages here halt before those that they need.
+void packages::halt_in_order(turn& now) {
+    if (halts_by_.empty()) return;
+    std::set<std::string> needed;
+    for (const auto& [name, item] : runners_)
+        for (const auto& link : item.config().dependencies)
+            if (link.up && item.phase() != runner_phase::over) needed.insert(link.package);
+    std::erase_if(halts_by_, [&](const auto& waiting) {
+        const auto& [name, latest] = waiting;
+        auto item = runners_.find(name);
+        if (item == runners_.end() || item->second.phase() == runner_phase::over ||
+            !is_over(name, item->second.generation()))
+            return true;
+        if (now.at < latest && needed.contains(cluster::package_of(name))) return false;
+        item->second.halt(now.out, "this node may not run packages any more");
+        return busy_ = true;
+    });
 }
 
 void packages::tell_conditions(turn& now) {

@@ -68,10 +68,11 @@ public:
 
     MAINSTAY_FIELDS(runners_, unbegun_, unreported_, ended_, recovered_, living_, record_lost_, conditions_,
                     parts_told_, probes_, free_, busy_, waits_to_begin_, reconciled_, due_, last_return_, lets_go_for_,
-                    settles_until_, switched_off_)
+                    settles_until_, switched_off_, halts_by_)
 
 private:
     void follow_log(turn& now, const std::string& name, const cluster::package_state& item);
+    void halt_in_order(turn& now);
     void announce_after_a_return(const view& now);
     void tell_parts_gone(turn& now);
     bool was_free(const view& now, const std::string& address);
@@ -100,6 +101,7 @@ private:
     std::map<request_id, std::string> probes_;        // addresses that are probed while their node is fenced
     std::map<std::string, time_point> free_;          // addresses that nobody answered for then
     std::map<std::string, time_point> switched_off_;  // when a failed start was reported
+    std::map<std::string, time_point> halts_by_;      // waits for the halts of its dependents, until then at most
     bool busy_ = true;
     bool waits_to_begin_ = false;  // a generation waits for the lease, or for this life to be in the log
     log_index reconciled_;
