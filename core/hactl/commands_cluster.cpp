@@ -211,7 +211,8 @@ exit_code cluster_apply(context& c) {
             return refuse(
                 c, "nothing was applied, because an earlier change has just replaced your edit. The edit is kept as " +
                        file + ". Make it again, then apply");
-    for (const auto& file : aside) c.to.err("hactl: warning: this leaves out the edit in " + file + '\n');
+    for (const auto& file : aside)
+        c.to.err("hactl: warning: this leaves out the edit in " + file + ". Remove that file if you don't need it\n");
     if (!since->empty()) asked["since"] = *since;
     if (c.given.plan) return act(c, "cluster.apply", std::move(asked));
     auto applied = perform(c, "cluster.apply", std::move(asked));

@@ -35,8 +35,10 @@ bool links::worker::is_dead(link& item, time_point now) const {
             return item.dead ? known.works_both_ways() : !known.gives_no_answer(now);
         };
         here = here || (has_brought(item, peer, now, sign) && answers(item.peers.at(peer)));
-        elsewhere = elsewhere ||
-                    std::any_of(list.begin(), list.end(), [&](const auto& on) { return has_brought(*on, peer, now); });
+        elsewhere = elsewhere || std::any_of(list.begin(), list.end(), [&](const auto& on) {
+                        return &*on != &item && has_brought(*on, peer, now) &&
+                               (on->slow || !on->peers.at(peer).gives_no_answer(now));
+                    });
     }
     if (here || (!elsewhere && !item.dead)) item.quiet_since = never;
     if (!here && elsewhere) item.quiet_since = std::min(item.quiet_since, now);
