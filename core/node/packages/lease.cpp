@@ -122,6 +122,8 @@ void node_lease::give_way(turn& now) {
     dates_.revoked(now.at);
 }
 
+bool node_lease::has_just_given_way(const view& now) const { return now.at <= gave_way_ + now.times.member_timeout; }
+
 // A fencing device or an administrator has said that this machine is off, but it runs packages. The others start them
 // as soon as it is silent, so there is no time for a halt. The node reports this, and then ends as the proof says it
 // has.

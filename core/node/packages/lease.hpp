@@ -40,6 +40,7 @@ public:
     // SG 7.4: no lease binds this node, and it watches nothing of what runs here.
     [[nodiscard]] bool is_detached(const view& now) const;
     void give_way(turn& now);
+    [[nodiscard]] bool has_just_given_way(const view& now) const;
     void end_if_proven_dead(turn& now, bool has_packages);
     // True if the caller must stop watching the packages. It calls have_let_go() afterwards.
     bool tend_detachment(turn& now);

@@ -85,6 +85,14 @@ void tell_of_own_halt(turn& now, const std::string& name, const cluster::package
                          cluster::package_halt{name, logged.generation, "the lease of its node has ended"});
 }
 
+// How long a package may wait for the halts of its dependents when no leader orders them. Its own halt needs time too.
+// There is none if the others run it already, or if the end of the lease will reset this node.
+duration time_for_dependents(const view& now) {
+    const auto& cluster = now.state.config.cluster;
+    const bool resets = cluster.on_quorum_loss == cluster_config::quorum_loss::reset && !lease_is_endless(now);
+    return resets || now.lease.has_just_given_way(now) ? duration{0} : cluster.lease_halt_timeout / 2;
+}
+
 }  // namespace
 
 // ---- what comes in -------------------------------------------------------------------------------
@@ -582,13 +590,16 @@ void packages::mark_generations_over(const view& now) {
 void packages::halt_all(turn& now) {
     busy_ = true;
     mark_generations_over(now);
-    // The halt of a needed package must have time too.
-    const auto longest = now.state.config.cluster.lease_halt_timeout / 2;
+    const auto longest = time_for_dependents(now);
     for (auto& [name, item] : runners_) {
         if (unbegun_.contains(name) || item.phase() == runner_phase::over) continue;
-        const auto wait = std::min(longest, item.config().successor_halt_timeout.value_or(longest));
-        auto& latest = halts_by_.try_emplace(name, never).first->second;
-        latest = item.phase() == runner_phase::running ? std::min(latest, now.at + wait) : now.at;
+        if (item.phase() == runner_phase::running || halts_by_.contains(name)) {
+            auto& latest = halts_by_.try_emplace(name, never).first->second;
+            latest =
+                std::min(latest, now.at + std::min(longest, item.config().successor_halt_timeout.value_or(longest)));
+            item.hold_halt();
+        }
+        item.halt(now.out, "this node may not run packages any more");
     }
     halt_in_order(now);
 }
@@ -602,12 +613,8 @@ void packages::halt_in_order(turn& now) {
             if (link.up && item.phase() != runner_phase::over) needed.insert(link.package);
     std::erase_if(halts_by_, [&](const auto& waiting) {
         const auto& [name, latest] = waiting;
-        auto item = runners_.find(name);
-        if (item == runners_.end() || item->second.phase() == runner_phase::over ||
-            !is_over(name, item->second.generation()))
-            return true;
         if (now.at < latest && needed.contains(cluster::package_of(name))) return false;
-        item->second.halt(now.out, "this node may not run packages any more");
+        if (auto item = runners_.find(name); item != runners_.end()) item->second.release_halt(now.out);
         return busy_ = true;
     });
 }

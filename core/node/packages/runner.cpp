@@ -99,7 +99,7 @@ bool runner::may_go_on(effects& out) {
         if (now_.halt_asked) start_failure_.reset(), failure_detail_.clear();
         now_.phase = now_.halt_asked ? runner_phase::halting : runner_phase::undoing;
     }
-    if (now_.is_ending()) return true;
+    if (now_.is_ending()) return !halt_is_held_;
     if (now_.phase == runner_phase::starting && now_.hurried) return false;  // a service has died; a halt will come
     return !now_.behind && record_ == record_stage::stored;
 }
@@ -284,6 +284,11 @@ std::optional<log_index> runner::finished_check() {
 void runner::start(effects& out) {
     now_.phase = runner_phase::starting;
     now_.log_frame("starting package " + now_.config.name, out);
+    go_on(out);
+}
+
+void runner::release_halt(effects& out) {
+    halt_is_held_ = false;
     go_on(out);
 }
 

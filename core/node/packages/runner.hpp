@@ -33,6 +33,9 @@ public:
     // Halts whatever has begun, and breaks a start off. `why` stands in the package's log. After a failed halt it is
     // tried again.
     void halt(effects& out, const std::string& why = {}, halt_reason reason = halt_reason::failure);
+    // A halt takes no step between these two. Nothing is restarted meanwhile.
+    void hold_halt() { halt_is_held_ = true; }
+    void release_halt(effects& out);
     // A new configuration. It is ignored if it could be applied only with the package down, and something is here.
     void take_config(package_config config, string_pairs environment, effects& out);
     // SG cmmodpkg -R: for the service of that name, or for all if it is empty.
@@ -110,7 +113,7 @@ public:
     MAINSTAY_FIELDS(now_, services_, scripts_, health_, only_, under_way_, orphans_, clearing_, record_, stuck_,
                     try_again_, changed_, start_failure_, halt_failure_, failure_detail_, halt_stopped_, ended_,
                     resets_node_, needed_, adopted_, awaited_until_, slow_step_, slow_at_, slow_told_, pause_ends_,
-                    replaced_, not_stopped_)
+                    replaced_, not_stopped_, halt_is_held_)
 
 private:
     enum class record_stage : std::uint8_t { stored, wanted, on_its_way, count_ };
@@ -182,6 +185,7 @@ private:
     std::optional<cluster::report> start_failure_;
     std::optional<cluster::report> halt_failure_;
     std::string failure_detail_;
+    bool halt_is_held_ = false;
     bool halt_stopped_ = false;  // SG 4.8, exit 3: the halt stops at this script
     bool ended_ = false;
     bool resets_node_ = false;  // fail fast: nothing more is done
