@@ -200,11 +200,20 @@ private:
         alarms.push_back({{"severity", is_old ? "critical" : "warning"}, {"since", nullptr}, {"text", text}});
     }
 
+    [[nodiscard]] bool has_long_given_no_answer(node_id other) const {
+        const auto name = state_.node_name(other);
+        for (const auto& link : backend_.links())
+            for (const auto& peer : link.peers)
+                if (peer.name == name && peer.gives_no_answer) return true;
+        return false;
+    }
+
     void add_waiting_reports(json& alarms) const {
         const auto seen = core_.look(now_);
         const bool is_unheard = seen.raft.leader() && !seen.raft.leads() && !node::hears_us(seen, seen.raft.leader());
         for (const auto& [id, item] : state_.nodes) {
-            if (!core_.reports_wait(id, now_)) continue;
+            const bool is_mute = id == core_.self() && is_unheard && has_long_given_no_answer(seen.raft.leader());
+            if (!is_mute && !core_.reports_wait(id, now_)) continue;
             auto text = item.name +
                         " is heard, but its reports to the leader are not confirmed. A package that fails there may "
                         "not fail over until they are. " +
