@@ -93,7 +93,7 @@ private:
                 return tl::make_unexpected(sdk::answer{sdk::outcome::unknown, heard.error().message});
         }
         const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
-        auto said = arb::ask(where_, {what, {}, std::move(*request)}, std::max(left, timeout_ / 4));
+        auto said = arb::ask(where_, {what, {}, std::move(*request)}, std::max(left, std::chrono::milliseconds(1)));
         if (!said) return tl::make_unexpected(sdk::answer{sdk::outcome::unknown, said.error().message});
         if (!said->problem.empty()) return tl::make_unexpected(sdk::answer{sdk::outcome::failed, said->problem});
         return std::move(*said);
