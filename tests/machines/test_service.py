@@ -74,13 +74,14 @@ class Service(MachinesCase):
 
     def test_a_guard_that_is_killed_during_its_stop_is_started_again(self):
         self.boot(1)
-        self.machines.write("node1", "/opt/slow", '#!/bin/sh\n[ $1 != stop ] || [ -e /var/halts ] || '
-                            '{ touch /var/halts; exec sleep 1000; }\n', 0o755)
+        self.machines.write("node1", "/opt/slow",
+                            '#!/bin/sh\n[ $1 != stop ] || ! mkdir /var/halts || exec sleep 1000\n', 0o755)
         self.machines.write("node1", "/root/slow.conf", "package_name slow\nexternal_script /opt/slow\n")
         self.on("node1", f"{INSTALL}; hactl cluster init one; hactl package add slow.conf")
         self.on("node1", "systemctl stop --no-block mainstay")
-        self.until("node1", "ls /var", "halts")
+        self.until("node1", "pgrep -cxf 'sleep 1000'", "1")
         self.on("node1", "kill -STOP $(pidof mainstay-guard); kill -KILL $(pidof mainstayd mainstay-guard)", False)
+        self.until("node1", "journalctl -u mainstay", "The service starts again")
         self.until("node1", "pgrep -cxf 'sleep 1000'", "0")
 
     def test_a_copy_in_the_place_of_the_store_is_noticed(self):

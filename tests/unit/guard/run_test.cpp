@@ -1,6 +1,8 @@
 // Processes under the real guard.
+#include <poll.h>
 #include <sched.h>
 #include <signal.h>
+#include <sys/inotify.h>
 #include <sys/ptrace.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -61,11 +63,18 @@ TEST_CASE("a script that is being written starts when that is over") {
     real_guard g;
     g.connect();
     const auto script = g.path("script");
-    g.run("exec 7>" + script + "; chmod 700 " + script + "; (sleep 1; printf '#!/bin/sh\\nexit 7\\n' >&7) &");
-    CHECK(g.expect<exited>().exit_code == 0);
+    std::ofstream writer(script);
+    std::filesystem::permissions(script, std::filesystem::perms::owner_all);
+    const unique_fd looks(::inotify_init1(IN_CLOEXEC));
+    REQUIRE(::inotify_add_watch(looks.get(), script.c_str(), IN_CLOSE_NOWRITE) >= 0);
     start_process busy{.request = request_id{77}, .label = "halt_script"};
     busy.argv = {script};
     g.send(busy);
+    // The guard has looked at the script while it was empty.
+    pollfd looked{looks.get(), POLLIN, 0};
+    REQUIRE(::poll(&looked, 1, 60'000) == 1);
+    writer << "#!/bin/sh\nexit 7\n";
+    writer.close();
     g.expect<started>();
     CHECK(g.expect<exited>().exit_code == 7);
 }
@@ -137,7 +146,7 @@ TEST_CASE("a process that is stopped can obey SIGTERM too") {
     g.connect();
     line_pipe ready(g.path("ready"));
     auto request =
-        g.run("trap 'exit 5' TERM; (kill -STOP $$; echo stopped > " + ready.path() + ") & while :; do sleep 0.1; done");
+        g.run("trap 'exit 5' TERM; tail -f /dev/null & (kill -STOP $$; echo stopped > " + ready.path() + ") & wait");
     CHECK(ready.read_line() == "stopped");
     g.send(kill_process{request, duration{20'000'000}});
     CHECK(g.expect<exited>().exit_code == 5);
