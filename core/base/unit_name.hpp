@@ -11,6 +11,9 @@ inline constexpr const char* swapped_link_text = "a user can become root by a li
 // The unit of a package starts only while this directory has a file with its name.
 inline constexpr const char* unit_permits = "/run/mainstay/package-runs-here";
 
+// This file holds a time of CLOCK_BOOTTIME, in microseconds. Until then, the stop of a unit kills its server.
+inline constexpr const char* units_are_killed = "/run/mainstay/kill-units-until";
+
 // In a node's answer about a unit, this stands before each server that starts with the unit and does not stop with it.
 inline constexpr const char* loose_unit = "Loose/";
 

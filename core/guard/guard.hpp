@@ -89,6 +89,7 @@ private:
     void handle(const end_call& message);
     void handle(const arm_watchdog& message);
     void handle(const clear_package& message);
+    void handle(const kill_servers& message);
     void handle(const write_log& message);
     void handle(const are_you_there& message);
     void tell(const from_guard& message, unique_fd attached = {});

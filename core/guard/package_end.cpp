@@ -15,6 +15,20 @@ void guard::handle(const clear_package& message) {
     clearings_.try_emplace(message.request, identity_, message, now_us_, looks_.advance());
 }
 
+void guard::handle(const kill_servers&) {
+    const auto grouped = groups_.members();
+    const auto all = look_at_processes(looks_.advance());
+    if (!all) return;
+    std::set<pid_t> at_work;
+    for (const auto& [request, process] : processes_)
+        if (!process->what().ends_whole && process->pid() != 0) at_work.insert(process->pid());
+    add_descendants(*all, at_work);
+    for (const auto& process : *all) {
+        const bool ours = is_of_a_package(identity_, process) || grouped.contains(process.pid);
+        if (ours && !process.zombie && !at_work.contains(process.pid)) signal_process(process, SIGKILL);
+    }
+}
+
 void guard::handle(const end_call& message) {
     calls_ending_.try_emplace(message.call, ending_tree{}, looks_.advance());
     calls_due_us_ = now_us_;

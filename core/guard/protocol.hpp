@@ -17,7 +17,7 @@
 namespace mainstay::guard {
 
 // Raised when a message changes; both programs come from one package, so they must be equal.
-inline constexpr std::uint32_t protocol_version = 6;
+inline constexpr std::uint32_t protocol_version = 7;
 inline constexpr std::size_t message_bytes_max = 1U << 20U;
 inline constexpr std::size_t tail_bytes_max = 4096;
 
@@ -133,8 +133,15 @@ struct are_you_there {
     MAINSTAY_FIELDS()
 };
 
+// Sends SIGKILL to the services of all packages, and to all that their scripts and plugins have left running. Scripts
+// and plugin calls that are under way go on. There is no answer. If no look at the processes can be had, nothing is
+// done.
+struct kill_servers {
+    MAINSTAY_FIELDS()
+};
+
 using to_guard = std::variant<daemon_hello, start_process, kill_process, set_lease, reset_node, shut_down, got_exit,
-                              end_call, arm_watchdog, clear_package, write_log, are_you_there>;
+                              end_call, arm_watchdog, clear_package, write_log, are_you_there, kill_servers>;
 
 // ---- guard to daemon -------------------------------------------------------------------------
 

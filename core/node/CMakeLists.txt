@@ -39,6 +39,7 @@ mainstay_library(node
   packages/leaving.cpp
   packages/maintenance_check.cpp
   packages/packages.cpp
+  packages/packages_alone.cpp
   packages/part_list.cpp
   packages/record.cpp
   packages/repairs.cpp

@@ -375,6 +375,14 @@ struct break_off_calls {
     MAINSTAY_FIELDS(instance)
 };
 
+// The halts of all packages must end before `until`, or this node is reset. So their servers are killed. Scripts and
+// plugin calls that are under way go on, and then find their server dead.
+struct kill_servers {
+    static constexpr const char* name_ = "kill_servers";
+    time_point until;
+    MAINSTAY_FIELDS(until)
+};
+
 // Exactly these event sources are to run on this node.
 struct run_event_sources {
     static constexpr const char* name_ = "run_event_sources";
@@ -518,6 +526,6 @@ struct validation_told {
 using output = std::variant<send, publish_beat, store, run_process, kill_process, call_plugin, run_event_sources,
                             set_lease, reset_node, admin_progress, admin_done, happened, configuration_changed, trace,
                             left, look_at_programs, programs_told, validate_script, validation_told, clear_package,
-                            write_log, links_wanted, distrust_store, report_message, break_off_calls>;
+                            write_log, links_wanted, distrust_store, report_message, break_off_calls, kill_servers>;
 
 }  // namespace mainstay::node

@@ -662,6 +662,10 @@ private:
         guard_->clear(item);
         if (item.part.empty()) machine_->halted(item.package);
     }
+    void act(const node::kill_servers& item) {
+        guard_->kill_servers();
+        units_.kill_servers(item.until);
+    }
     void act(node::write_log item) {
         if (item.log_file.empty()) item.log_file = log_of(item.package);
         guard_->write_log(item);

@@ -1,6 +1,7 @@
 #include "runtime/unit_keeper.hpp"
 
 #include <algorithm>
+#include <fstream>
 #include <utility>
 
 #include "runtime/clock.hpp"
@@ -137,6 +138,10 @@ void unit_keeper::follow_packages(const node::node& core) {
         if (known && unit.permit != wanted) set(name, unit, wanted);
     }
     if (unwritten_) write(core);
+}
+
+void unit_keeper::kill_servers(time_point until) const {
+    if (active_) std::ofstream(units_are_killed) << until.time_since_epoch().count() << '\n';
 }
 
 void unit_keeper::look(const node::node& core) {

@@ -26,6 +26,8 @@ public:
     void follow_packages(const node::node& core);
     // Call it every few seconds. It mends what somebody has removed, and finds parts that were installed since.
     void look(const node::node& core);
+    // The servers of units are out of the guard's reach. This tells their plugin to kill them.
+    void kill_servers(time_point until) const;
     // Why a lock or a permit could not be written; or empty.
     [[nodiscard]] std::string trouble() const {
         return lock_troubles_.empty() ? permit_trouble_ : lock_troubles_.begin()->second;

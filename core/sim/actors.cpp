@@ -282,6 +282,20 @@ void world::act(machine& where, const node::clear_package& item) {
     });
 }
 
+void world::act(machine& where, const node::kill_servers&) {
+    for (const auto& [package, held] : where.resources) (void)servers_end(where, {{}, package});
+    where.leavings.clear();
+    for (auto& [request, process] : where.processes) {
+        if (!process.service) continue;
+        count("mark_servers_killed");
+        say(where, "kills " + process.package + " " + process.label);
+        process.ending = true;
+        after(duration{10'000}, [this, &where, life = where.life, request = request] {
+            if (where.life == life) process_ends(where, request, -9, false);
+        });
+    }
+}
+
 void world::process_ends(machine& where, request_id request, std::int32_t code, bool timed_out) {
     if (where.processes.erase(request) == 0) return;
     deliver(where, node::process_exited{request, code, timed_out, ""});

@@ -226,6 +226,7 @@ private:
     void act(machine& where, const node::clear_package& item);
     void act(machine& where, const node::call_plugin& item);
     void act(machine& where, const node::break_off_calls& item);
+    void act(machine& where, const node::kill_servers& item);
     void act(machine& where, node::set_lease item);
     void act(machine& where, const node::reset_node& item);
     void act(machine& where, const node::happened& item);

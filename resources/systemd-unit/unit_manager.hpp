@@ -92,6 +92,7 @@ private:
     [[nodiscard]] bool runs_only_true(const std::string& unit, const std::vector<const char*>& lists);
     [[nodiscard]] int connect();
     void reload();
+    void kill_server(const std::string& unit);
     void take_signals();
     template <class Work>
     auto over_upgrades(Work work);

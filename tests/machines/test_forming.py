@@ -188,7 +188,7 @@ class Forming(MachinesCase):
         self.on("node1", "EDITOR='sed -i s/ngnix/nginx/' hactl edit web --yes; " + advice.group())
         self.runs_on("node1")
 
-    def test_two_guests_and_an_arbitrator_as_the_page_says(self):
+    def form_two_guests(self):
         self.boot(3)
         page = Page("docs/two-guests.md", "Set it up")
         for node, command in page.commands():
@@ -197,6 +197,28 @@ class Forming(MachinesCase):
             else:
                 page.type(self.machines, node, command)
         self.until("node2", "hactl status", "any one of 2 nodes")
+
+    def test_a_slow_client_does_not_cost_a_guest_that_has_lost_its_lease(self):
+        self.form_two_guests()
+        self.on("node1", "systemctl disable --now nginx")
+        self.on("node2", "systemctl disable --now nginx")
+        self.machines.write("node1", "/root/web.conf", Page("README.md", "Have it").block("package_name web"))
+        self.on("node1", "hactl package add web.conf")
+        self.runs_on("node1")
+        # nginx does not end before this request is complete.
+        self.on("node1", "systemd-run --unit client bash -c "
+                         "'exec 3<>/dev/tcp/127.0.0.1/80; echo GET / HTTP/1.1 >&3; touch /run/asks; sleep 600'")
+        self.until("node1", "ls /run", "asks")
+        self.on("node1", "ip link set eth0 down")
+        self.until("node1", "cat /var/log/mainstay/web.log", "package halt completed")
+        self.assertIn("servers are killed; it waits for nginx", self.on("node1", "cat /var/log/mainstay/web.log"))
+        self.runs_on("node2")
+        self.on("node1", "ip link set eth0 up")
+        self.until("node2", "hactl status", "any one of 2 nodes")
+        self.on("node1", "ls /run/asks")  # it has not booted since
+
+    def test_two_guests_and_an_arbitrator_as_the_page_says(self):
+        self.form_two_guests()
         self.machines.cut_power("node1")
         self.until("node2", "hactl history", "node node1 lost")
         self.machines.boot("node1")

@@ -56,10 +56,25 @@ lease_news node_lease::check(turn& now, bool has_packages) {
             if (!now.out.resets_node()) news = lease_news::halt;
         }
     }
-    if (lost_ && has_packages && !lease_is_endless(now) && now.at >= dates_.end() + now.times.halt_timeout)
-        now.out.reset_node("packages did not halt within lease_halt_timeout");
+    const bool is_halting = lost_ && has_packages && !lease_is_endless(now);
+    const auto last_moment = dates_.end() + now.times.halt_timeout;
+    if (!is_halting) killed_at_.reset();
+    if (is_halting && now.at >= last_moment) now.out.reset_node("packages did not halt within lease_halt_timeout");
+    if (is_halting && news == lease_news::none && !now.out.resets_node() && now.at >= next_kill(now)) {
+        if (!std::exchange(killed_at_, now.at)) news = lease_news::late;
+        now.out.add(kill_servers{last_moment});
+    }
     tell_guard(now, has_packages);
     return news;
+}
+
+// A killed server loses less than a reset machine, and the machine stays up to run the packages again. The rest of the
+// time is for the steps that follow: scripts, addresses and disks. A server may fork, so the kill is repeated.
+time_point node_lease::next_kill(const view& now) const {
+    constexpr duration for_the_rest{3'000'000};
+    constexpr duration again{250'000};
+    if (killed_at_) return *killed_at_ + again;
+    return dates_.end() + now.times.halt_timeout - std::min(now.times.halt_timeout / 3, for_the_rest);
 }
 
 void node_lease::tell_guard(turn& now, bool has_packages) {
@@ -78,7 +93,9 @@ void node_lease::tell_guard(turn& now, bool has_packages) {
 }
 
 time_point node_lease::deadline(const view& now, bool has_packages) const {
-    return guard_known_ && has_packages && !lost_ && !lease_is_endless(now) && !is_unbound(now) ? dates_.end() : never;
+    if (!guard_known_ || !has_packages || lease_is_endless(now) || is_unbound(now)) return never;
+    if (!lost_) return dates_.end();
+    return now.at < dates_.end() + now.times.halt_timeout ? next_kill(now) : never;
 }
 
 void node_lease::have_let_go(turn& now) {

@@ -14,6 +14,7 @@ enum class lease_news : std::uint8_t {
     none,
     lapsed,  // all generations that were given to this node so far are over
     halt,    // the same, and they are to be halted
+    late,    // that halt has used up its time, so their servers are being killed
 };
 
 class node_lease {
@@ -46,16 +47,19 @@ public:
     bool tend_detachment(turn& now);
 
     MAINSTAY_FIELDS(dates_, lapsed_, lost_, dead_since_, gave_way_, guard_known_, told_end_, told_packages_,
-                    told_detached_, guard_detached_, holds_for_, attach_asked_at_, holds_told_, said_of_detachment_)
+                    told_detached_, guard_detached_, holds_for_, attach_asked_at_, holds_told_, said_of_detachment_,
+                    killed_at_)
 
 private:
+    [[nodiscard]] time_point next_kill(const view& now) const;
     void tell_guard(turn& now, bool has_packages);
     [[nodiscard]] bool quorum_stays(const view& now) const;
     void say_of_detachment(turn& now, log_index which, bool attached);
 
     lease_dates dates_;
-    bool lapsed_ = false;  // it has ended since it was last valid
-    bool lost_ = false;    // the same, with packages here
+    bool lapsed_ = false;                  // it has ended since it was last valid
+    bool lost_ = false;                    // the same, with packages here
+    std::optional<time_point> killed_at_;  // when the servers were last killed, since the lease was lost
     std::optional<time_point> dead_since_;
     time_point gave_way_ = time_point::min();
     bool guard_known_ = false;

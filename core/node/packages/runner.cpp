@@ -292,6 +292,12 @@ void runner::release_halt(effects& out) {
     go_on(out);
 }
 
+void runner::servers_are_killed(effects& out) {
+    std::string text = "the halt takes too long for lease_halt_timeout, so the servers are killed";
+    if (!under_way_.empty()) text += "; it waits for " + name_of(under_way_.front().what);
+    now_.log_frame(text, out);
+}
+
 void runner::halt(effects& out, const std::string& why, halt_reason reason) {
     if (ended_ ? !halt_failure_ : now_.halt_asked) return;
     if (std::exchange(ended_, false)) {

@@ -36,6 +36,7 @@ public:
     // A halt takes no step between these two. Nothing is restarted meanwhile.
     void hold_halt() { halt_is_held_ = true; }
     void release_halt(effects& out);
+    void servers_are_killed(effects& out);
     // A new configuration. It is ignored if it could be applied only with the package down, and something is here.
     void take_config(package_config config, string_pairs environment, effects& out);
     // SG cmmodpkg -R: for the service of that name, or for all if it is empty.

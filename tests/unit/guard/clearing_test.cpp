@@ -66,6 +66,22 @@ TEST_CASE("what a package's script has left is ended, another package's is not")
     ::kill(others, SIGKILL);
 }
 
+TEST_CASE("when the servers are killed, a halt script that waits for one goes on") {
+    real_guard g;
+    g.connect();
+    line_pipe pids(g.path("pids"));
+    g.run(leaves_server(pids), {.label = "run_script", .package = "web"});
+    const auto server = pids.read_line();
+    CHECK(g.expect<exited>().exit_code == 0);
+    const auto waits = "(echo >" + g.path("pids") + "; while kill -0 " + server + "; do sleep 0.05; done)";
+    g.run(waits + " && echo saw its end", {.label = "halt_script", .package = "web"});
+    pids.read_line();
+    g.send(kill_servers{});
+    const auto halt = g.expect<exited>();
+    CHECK(halt.exit_code == 0);
+    CHECK(halt.tail.ends_with("saw its end\n"));
+}
+
 TEST_CASE("a stranger's process with the package's mark and brand is none of the package's") {
     real_guard g;
     g.connect();

@@ -1,0 +1,70 @@
+// How a node halts its packages when no leader orders it: its lease has ended, or it leaves without a quorum.
+#include <algorithm>
+
+#include "node/packages/lease.hpp"
+#include "node/packages/packages.hpp"
+
+namespace mainstay::node {
+
+namespace {
+
+// How long a package may wait for the halts of its dependents when no leader orders them. Its own halt needs time too.
+// There is none if the others run it already, or if the end of the lease will reset this node.
+duration time_for_dependents(const view& now) {
+    const auto& cluster = now.state.config.cluster;
+    const bool resets = cluster.on_quorum_loss == cluster_config::quorum_loss::reset && !lease_is_endless(now);
+    return resets || now.lease.has_just_given_way(now) ? duration{0} : cluster.lease_halt_timeout / 2;
+}
+
+}  // namespace
+
+// "When the lease is lost the generation is over on that node": whether it runs, or was still to begin.
+void packages::mark_generations_over(const view& now) {
+    for (const auto& [name, item] : now.state.packages)
+        if (item.owner == now.self.id && item.owner_boot.machine == now.self.boot.machine)
+            ended_[name] = item.generation;
+    for (auto& [name, item] : runners_) ended_[name] = std::max(ended_[name], item.generation());
+}
+
+void packages::halt_all(turn& now) {
+    busy_ = true;
+    mark_generations_over(now);
+    const auto longest = time_for_dependents(now);
+    for (auto& [name, item] : runners_) {
+        if (unbegun_.contains(name) || item.phase() == runner_phase::over) continue;
+        if (item.phase() == runner_phase::running || halts_by_.contains(name)) {
+            auto& latest = halts_by_.try_emplace(name, never).first->second;
+            latest =
+                std::min(latest, now.at + std::min(longest, item.config().successor_halt_timeout.value_or(longest)));
+            item.hold_halt();
+        }
+        item.halt(now.out, "this node may not run packages any more");
+    }
+    halt_in_order(now);
+}
+
+// Without a leader, this node itself lets the packages here halt before those that they need.
+void packages::halt_in_order(turn& now) {
+    if (halts_by_.empty()) return;
+    std::set<std::string> needed;
+    for (const auto& [name, item] : runners_)
+        for (const auto& link : item.config().dependencies)
+            if (link.up && item.phase() != runner_phase::over) needed.insert(link.package);
+    std::erase_if(halts_by_, [&](const auto& waiting) {
+        const auto& [name, latest] = waiting;
+        if (now.at < latest && needed.contains(cluster::package_of(name))) return false;
+        if (auto item = runners_.find(name); item != runners_.end()) item->second.release_halt(now.out);
+        return busy_ = true;
+    });
+}
+
+void packages::tell_of_kill(turn& now) {
+    for (const auto& name : active(now.disk.record())) {
+        now.out.say("error", "package " + name +
+                                 " has not halted yet, and lease_halt_timeout is nearly over: its "
+                                 "servers are killed. This node resets itself if that does not end the halt");
+        if (auto item = runners_.find(name); item != runners_.end()) item->second.servers_are_killed(now.out);
+    }
+}
+
+}  // namespace mainstay::node
