@@ -10,6 +10,7 @@
 #include <set>
 #include <utility>
 
+#include "base/controls.hpp"
 #include "model/links_in_use.hpp"
 #include "model/timing.hpp"
 #include "runtime/clock.hpp"
@@ -273,14 +274,20 @@ void links::worker::configure(const wanted_links& wanted) {
     list.clear();
     std::set<std::string> texts;
     for (const auto& item : in_use) texts.insert(text_of(cluster, item));
-    std::erase_if(had, [&texts](const auto& item) { return !texts.contains(item.first); });
+    std::erase_if(closed, [now = boot_now()](const auto& item) { return now >= item.second; });
+    std::erase_if(had, [&](const auto& item) { return !texts.contains(item.first) || closed.contains(item.first); });
     auto logged = std::exchange(unusable, {});
+    status_of_unusable.clear();
     for (const auto& item : in_use) {
         auto known = had.find(text_of(cluster, item));
         auto next = known != had.end() ? result<std::unique_ptr<link>>(std::move(known->second)) : make(cluster, item);
         if (!next) {
             const auto& why = unusable[item.config.name] = next.error().message;
             if (logged[item.config.name] != why) tell.log("error", "link " + item.config.name + ": " + why);
+            link_status down{item.config.name, item.config.plugin, true, without_controls(why), beat_period, {}};
+            for (const auto& end : item.ends)
+                if (end.node != name && end.current) down.peers.push_back({.name = end.node, .loss_percent = 100});
+            status_of_unusable.push_back(std::move(down));
         }
         if (!next || !*next) continue;
         auto& added = *list.emplace_back(std::move(*next));
@@ -307,6 +314,8 @@ result<plugin::library> links::worker::library_of(const std::string& plugin) {
 
 result<std::unique_ptr<links::link>> links::worker::make(const cluster_config& cluster, const link_in_use& wanted) {
     const auto& config = wanted.config;
+    if (closed.contains(text_of(cluster, wanted)))
+        return fail("closed for ten minutes, because its plugin " + config.plugin + " blocks the other links");
     plugin::instance_config setup;
     setup.instance = config.name;
     setup.own_node = name;

@@ -78,6 +78,9 @@ void links::worker::tell_faults(time_point at) {
     now.reached.assign(reached.begin(), reached.end());
     for (auto& item : list)
         if (is_dead(*item, at)) now.dead.push_back(item->config.name);
+    // Without any link, the node says that it is cut off.
+    for (const auto& [link_name, why] : unusable)
+        if (!list.empty()) now.dead.push_back(link_name);
     constexpr duration lately{60'000'000};  // few of their datagrams come through
     std::erase_if(unlisted, [&](const auto& item) { return at - item.second > lately; });
     for (const auto& [node, when] : unlisted) now.unlisted.push_back(node);
@@ -90,7 +93,7 @@ void links::worker::tell_faults(time_point at) {
 }
 
 std::vector<link_status> links::worker::status(time_point now) const {
-    std::vector<link_status> out_list;
+    auto out_list = status_of_unusable;
     for (const auto& item : list) {
         auto state = item->transport.link_state();
         link_status one{item->config.name, item->config.plugin,

@@ -91,6 +91,7 @@ void links::worker::beats_every(duration period, time_point now) {
 // All links share this thread. One slow call may be the machine's fault, but not several in a row.
 time_point links::worker::tick(link& item, time_point now) {
     constexpr duration slow{20'000};
+    constexpr duration closed_for{600'000'000};
     const auto begun = boot_now();
     const auto next = item.transport.tick(now);
     const auto took = boot_now() - begun;
@@ -98,7 +99,24 @@ time_point links::worker::tick(link& item, time_point now) {
     if (item.slow_ticks == 3)
         tell.log("error", "link " + item.config.name + ": its plugin blocks for " +
                               std::to_string(took.count() / 1000) + " ms, and so delays the heartbeats of all links");
+    if (item.slow_ticks >= 3 && can_do_without(item, boot_now())) {
+        closed[item.text] = now + closed_for;
+        next_try = now;
+    }
     return next;
+}
+
+// A link that blocks is still better than none.
+bool links::worker::can_do_without(const link& item, time_point now) const {
+    bool any = false;
+    for (const auto& peer : item.names) {
+        const bool comes_elsewhere = std::any_of(list.begin(), list.end(), [&](const auto& on) {
+            return &*on != &item && !closed.contains(on->text) && has_brought(*on, peer, now);
+        });
+        if (!comes_elsewhere && has_brought(item, peer, now)) return false;
+        any = any || comes_elsewhere;
+    }
+    return any;
 }
 
 // One beat, the same bytes on every link that is due.

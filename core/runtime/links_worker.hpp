@@ -119,7 +119,9 @@ struct links::worker {
     std::vector<node::datagram> arrived;
     std::map<std::string, time_point> unlisted;   // nodes with the cluster's key that no configuration here names
     std::map<std::string, std::string> unusable;  // links whose plugin could not be made, and why
-    node::links_seen told;                        // as last seen by the core
+    std::vector<link_status> status_of_unusable;
+    std::map<std::string, time_point> closed;  // links whose plugin blocks, by their text; until when
+    node::links_seen told;                     // as last seen by the core
     // A change of the timings makes all links anew. It must not fail because a file has changed since the start.
     std::map<std::string, plugin::library> libraries;
     wanted_links configured;
@@ -155,6 +157,7 @@ struct links::worker {
     [[nodiscard]] std::vector<std::uint32_t> audience_on(const link& on) const;
     [[nodiscard]] duration longest_round_trip() const;
     time_point tick(link& item, time_point now);
+    [[nodiscard]] bool can_do_without(const link& item, time_point now) const;
     void greet(link& on, std::uint32_t peer);
     void greet_next(link& on, const bytes* hello);
     void greet_outsider(link& on, const std::string& peer);

@@ -215,6 +215,8 @@ __attribute__((visibility("default"))) const mainstay_plugin* mainstay_plugin_en
         self.lab.apply("node1")
         self.lab.wait("the log names the link", lambda: "link third: its plugin blocks for" in self.lab.run(
             "node1", "sh", "-c", "cat /var/log/mainstay/*.log").stdout)
+        self.lab.wait("the status says that it is closed", lambda: "its plugin slow blocks the other links" in
+                      self.lab.hactl("node1", "status", "--json", check=False).stdout)
 
 
 class BadScripts(MainstayCase):
