@@ -13,6 +13,7 @@ mainstay_library(hactl
   commands_key.cpp
   commands_members.cpp
   commands_node.cpp
+  commands_plugin_try.cpp
   commands_plugins.cpp
   commands_quorum.cpp
   commands_report.cpp
@@ -36,6 +37,7 @@ mainstay_library(hactl
   moment.cpp
   one_change.cpp
   options.cpp
+  own_host.cpp
   own_machine.cpp
   render_check.cpp
   render_condition.cpp

@@ -48,6 +48,7 @@ struct invocation {
     std::string remove;        // names of packages and nodes, comma-separated; or all
     std::int64_t limit = 50;
     std::int64_t wait_ms = 30'000;
+    std::int64_t call_timeout_ms = 120'000;  // plugin try
     bool json = false;
     bool offline = false;
     bool abandon = false;

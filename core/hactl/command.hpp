@@ -118,7 +118,8 @@ exit_code cluster_join(context& c);
 // In commands_convert.cpp.
 exit_code convert_command(context& c);
 
-// In commands_plugins.cpp.
+// In commands_plugins.cpp and commands_plugin_try.cpp.
+exit_code plugin_try(context& c);
 exit_code plugin_list(context& c);
 exit_code plugin_info(context& c);
 

@@ -361,6 +361,8 @@ constexpr std::array table_of_commands{
             plugin_list, ""},
     command{"plugin info", "NAME", "show what a plugin does and which parameters it takes", 1, 1, "plugin-dir",
             plugin_info, "stonith-ipmi"},
+    command{"plugin try", "NAME [PARAM=VALUE...]", "call a plugin as a cluster would, and check its answers", 1, 256,
+            "plugin-dir node call-timeout yes", plugin_try, "init-script script=nginx"},
     command{"arbitrator status", "HOST|DEVICE",
             "show the clusters that an arbitrator knows, and what it has granted them", 1, 1, "file port",
             arbitrator_status, "10.77.0.9"},

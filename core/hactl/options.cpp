@@ -16,6 +16,7 @@ namespace {
 
 struct raw_values {
     std::string wait;
+    std::string call_timeout;
 };
 
 struct thing_to_happen {
@@ -95,6 +96,8 @@ po::options_description describe(invocation& out, raw_values& raw) {
         "invitation (default: 405)");
     add("wait", po::value(&raw.wait)->value_name("TIME"),
         "give up if no leader accepts the request within this time (default: 30s)");
+    add("call-timeout", po::value(&raw.call_timeout)->value_name("TIME"),
+        "give up a call of the plugin after this time (default: 120s)");
     add("offline", po::bool_switch(&out.offline), "check the files without asking mainstayd");
     add("certify-down", po::value(&out.certify_down)->value_name("NODES"),
         "go on without these nodes, such as node2,node3; you guarantee that they are off. cluster run reads each name "
@@ -194,10 +197,12 @@ result<invocation> read_options(const std::vector<std::string>& arguments, const
     } catch (const po::error& problem) {
         return fail(problem.what());
     }
-    if (!raw.wait.empty()) {
-        auto wait = parse_duration(raw.wait, bare_number::seconds);
-        if (!wait) return fail("--wait " + raw.wait + " is no time; expected one such as 30s or 2m");
-        out.wait_ms = std::max<std::int64_t>(wait->count() / 1000, 1);
+    for (auto [name, text, ms] : {std::tuple{"--wait ", raw.wait, &out.wait_ms},
+                                  std::tuple{"--call-timeout ", raw.call_timeout, &out.call_timeout_ms}}) {
+        if (text.empty()) continue;
+        auto time = parse_duration(text, bare_number::seconds);
+        if (!time) return fail(name + text + " is no time; expected one such as 30s or 2m");
+        *ms = std::max<std::int64_t>(time->count() / 1000, 1);
     }
     if (out.limit < 1 || out.limit > 1000) return fail("--limit is a number from 1 to 1000");
     return out;

@@ -15,8 +15,6 @@
 #include <cstring>
 #include <utility>
 
-#include "guard/unique_fd.hpp"
-
 namespace mainstay::runtime {
 
 namespace {
@@ -63,9 +61,23 @@ bool hear_all(int socket, bytes& said) {
     return false;
 }
 
-// Starts the program with a socket as its standard input, and waits for its end. A library may print: that goes to
-// standard error, and is no answer.
+// Starts the program, and waits for its end.
 result<bytes> answer_of(std::vector<std::string> words, const bytes& question) {
+    auto host = start_host(std::move(words));
+    if (!host) return tl::make_unexpected(host.error());
+    const auto& [pid, ours] = *host;
+    bytes said;
+    bool asked = send_all(ours.get(), question) && ::shutdown(ours.get(), SHUT_WR) == 0;
+    if (!asked || !hear_all(ours.get(), said)) ::kill(pid, SIGKILL);
+    int status = 0;
+    while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+    }
+    return said;
+}
+
+}  // namespace
+
+result<started_host> start_host(std::vector<std::string> words) {
     std::array<int, 2> ends{};
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
         return fail(std::string("no socket: ") + std::strerror(errno));
@@ -84,16 +96,8 @@ result<bytes> answer_of(std::vector<std::string> words, const bytes& question) {
     posix_spawn_file_actions_destroy(&actions);
     theirs.reset();
     if (problem != 0) return fail(words[0] + ": " + std::strerror(problem));
-    bytes said;
-    bool asked = send_all(ours.get(), question) && ::shutdown(ours.get(), SHUT_WR) == 0;
-    if (!asked || !hear_all(ours.get(), said)) ::kill(pid, SIGKILL);
-    int status = 0;
-    while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-    }
-    return said;
+    return started_host{pid, std::move(ours)};
 }
-
-}  // namespace
 
 std::string usual_plugin_host() {
     std::array<char, PATH_MAX> path{};
@@ -124,8 +128,12 @@ result<std::vector<plugin::trial>> try_plugins(const std::string& host_program,
 void plugin_catalog::list(handler done) {
     waiting_.push_back(std::move(done));
     if (waiting_.size() > 1) return;
-    hosts_.ask({program_, "--describe", directory_, "--fd", "3"}, {}, host_patience, [this](const bytes& said) {
+    std::vector<std::string> words{program_, "--describe", directory_, "--fd", "3"};
+    for (const auto& file : std::exchange(have_hung_, {})) words.insert(words.end(), {"--has-hung", file});
+    hosts_.ask(std::move(words), {}, host_patience, [this](const bytes& said) {
         auto found = list_told(said, program_);
+        for (const auto& item : found.value_or(plugin_list{}))
+            if (plugin::has_hung(item)) have_hung_.push_back(item.file);
         for (const auto& item : std::exchange(waiting_, {})) item(found);
     });
 }

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "guard/unique_fd.hpp"
 #include "runtime/host_questions.hpp"
 #include "runtime/plugin/describe.hpp"
 #include "runtime/plugin/trial.hpp"
@@ -18,6 +19,13 @@ using plugin_list = std::vector<plugin::listed_plugin>;
 [[nodiscard]] std::string usual_plugin_host();
 // PREFIX/lib/mainstay/plugins, for a program in PREFIX/sbin.
 [[nodiscard]] std::string usual_plugin_dir();
+
+struct started_host {
+    pid_t pid = 0;
+    guard::unique_fd socket;
+};
+// Starts the program with a socket as its standard input. A library may print: that goes to standard error.
+[[nodiscard]] result<started_host> start_host(std::vector<std::string> words);
 
 // These start the program and wait for it, some seconds at most. For hactl and tests; the error names the program.
 [[nodiscard]] result<plugin_list> describe_plugins(const std::string& host_program, const std::string& directory);
@@ -42,6 +50,7 @@ private:
     std::string program_;
     std::string directory_;
     std::vector<handler> waiting_;
+    std::vector<std::string> have_hung_;  // in the last list. Each command would wait for them again
 };
 
 }  // namespace mainstay::runtime

@@ -284,8 +284,9 @@ program_seen look_at_program(const std::string& path) {
         if (found == here.end()) return {program_seen::kind::missing, 0, false, {}};
         return {program_seen::kind::good, 0, false, found->label.substr(0, found->label.find(':'))};
     }
-    auto writer = guard::other_writer(path);
-    auto seen = look_at_file(path, writer.empty());
+    const std::string file = plugin::real_file(path);
+    auto writer = guard::other_writer(file);
+    auto seen = look_at_file(file, writer.empty());
     seen.writer = without_controls(std::move(writer));
     return seen;
 }

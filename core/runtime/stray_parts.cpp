@@ -232,8 +232,9 @@ std::map<std::string, std::string> mounts_bound_to_fail(const configuration& con
 std::map<std::string, std::string> missing_plugins(const configuration& config, const std::string& node,
                                                    const std::string& plugin_dir) {
     std::map<std::string, std::string> found;
-    for (const auto& item : plugins_of(config, plugin_dir)) {
+    for (auto& item : plugins_of(config, plugin_dir)) {
         if (std::find(item.nodes.begin(), item.nodes.end(), node) == item.nodes.end()) continue;
+        item.path = plugin::real_file(item.path);
         if (auto who = guard::other_writer_of_file(item.path); !who.empty())
             found[item.package] = who.append(" may change the plugin ").append(item.path).append(" on ").append(node) +=
                 ", so it is not loaded";

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,8 +20,14 @@ namespace mainstay::plugin {
 [[nodiscard]] std::optional<std::vector<listed_plugin>> decode_descriptions(std::string_view data);
 
 // Loads each library in its own child process. A library that crashes, or hangs longer than `limit`, is listed with
-// that error. The caller must have only one thread. Defined in in_children.cpp, which is not part of the daemon.
+// that error. The files in `have_hung` get only a small part of that time. The caller must have only one thread.
+// Defined in in_children.cpp, which is not part of the daemon.
 [[nodiscard]] std::vector<listed_plugin> describe_directory(const std::string& directory,
-                                                            std::chrono::milliseconds limit);
+                                                            std::chrono::milliseconds limit,
+                                                            const std::set<std::string>& have_hung = {});
+
+[[nodiscard]] inline bool has_hung(const listed_plugin& item) {
+    return !item.info && item.info.error().message.ends_with(": hangs when it is loaded");
+}
 
 }  // namespace mainstay::plugin

@@ -11,6 +11,7 @@
 #include <csignal>
 #include <cstdio>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -37,9 +38,9 @@ int tell(std::string_view rest, int out) {
     return 0;
 }
 
-int describe(const std::string& directory, int out) {
-    return tell(mainstay::plugin::encode_descriptions(mainstay::plugin::describe_directory(directory, describe_limit)),
-                out);
+int describe(const std::string& directory, const std::set<std::string>& have_hung, int out) {
+    const auto list = mainstay::plugin::describe_directory(directory, describe_limit, have_hung);
+    return tell(mainstay::plugin::encode_descriptions(list), out);
 }
 
 int try_out(int socket) {
@@ -71,11 +72,16 @@ int main(int argc, char** argv) {
     const std::span<char*> args(argv, static_cast<std::size_t>(argc));
     std::optional<std::int64_t> socket;
     std::optional<std::string> directory;
+    std::set<std::string> have_hung;
     std::string mode;
     for (std::size_t i = 1; i < args.size(); ++i) {
         const std::string_view word(args[i]);
         if (word == "--describe" && i + 1 < args.size()) {
             directory = args[++i];
+            continue;
+        }
+        if (word == "--has-hung" && i + 1 < args.size()) {
+            have_hung.insert(args[++i]);
             continue;
         }
         if (word == "--try" || word == "--users") {
@@ -92,7 +98,7 @@ int main(int argc, char** argv) {
         }
     }
     if (mode == "--try") return try_out(static_cast<int>(socket.value_or(0)));
-    if (directory) return describe(*directory, static_cast<int>(socket.value_or(1)));
+    if (directory) return describe(*directory, have_hung, static_cast<int>(socket.value_or(1)));
     (void)mainstay::machine::hide_own_arguments();  // the guard warns if that fails
     if (mode == "--users") return mainstay::plugin::keep_user_door(static_cast<int>(socket.value_or(3)));
     outlive_sigterm();

@@ -98,15 +98,29 @@ private:
     bool in_time_ = false;
 };
 
-listed_plugin describe_file(const fs::path& file, std::chrono::milliseconds limit) {
-    child looking([&file](int out) {
-        auto loaded = load(file);
-        result<plugin_info> info = loaded ? result<plugin_info>(loaded->info()) : tl::make_unexpected(loaded.error());
-        write_all(out, encode_descriptions({{file, std::move(info)}}));
-    });
-    auto list = decode_descriptions(looking.hear(clock::now() + limit));
+void describe_here(const fs::path& file, int out) {
+    auto loaded = load(file);
+    result<plugin_info> info = loaded ? result<plugin_info>(loaded->info()) : tl::make_unexpected(loaded.error());
+    write_all(out, encode_descriptions({{file, std::move(info)}}));
+}
+
+listed_plugin described(child& looking, const fs::path& file, clock::time_point deadline) {
+    auto list = decode_descriptions(looking.hear(deadline));
     if (list && list->size() == 1) return std::move(list->front());
     return listed_plugin{file, fail(file.string() + ": " + looking.how_it_ended("when it is loaded"))};
+}
+
+std::vector<fs::path> libraries_of(const std::string& directory) {
+    std::set<fs::path> names;
+    for (const auto& folder : {fs::path(directory), local_directory_of(directory)}) {
+        std::error_code code;
+        for (fs::directory_iterator entry(folder, code), end; !code && entry != end; entry.increment(code))
+            if (entry->path().extension() == ".so") names.insert(entry->path().filename());
+    }
+    std::vector<fs::path> files;
+    files.reserve(names.size());
+    for (const auto& name : names) files.push_back(real_file(directory / name));
+    return files;
 }
 
 // It was made; only its answer is awaited.
@@ -127,11 +141,8 @@ void ask_status(instance& device, const instance_config& config, trial& seen) {
     }
 }
 
-// Asks about a cluster that does not exist: any answer shows that the arbitrator is there, and nothing is changed.
 void ask_arbitrator(instance& arbitrator, trial& seen) {
-    field_map nothing{{"cluster", "0"},    {"store", "0"},     {"version", "0"},
-                      {"term_round", "0"}, {"term_node", "0"}, {"node", "0"}};
-    auto told = arbitrator.perform({1, verb::told, {}, std::move(nothing)});
+    auto told = arbitrator.perform({1, verb::told, {}, about_no_cluster()});
     if (told.outcome == outcome::unknown) seen.silent = told.text.empty() ? "no answer" : told.text;
 }
 
@@ -164,6 +175,10 @@ void try_here(const instance_config& config, int out) {
         } else if (is_address(config)) {
             write_all(out, {&made_mark, 1});
             ask_for_owner(*made, seen);
+        } else if (config.file.ends_with("/ocf.so")) {
+            // Only the agent knows its parameters.
+            if (auto told = made->perform({1, verb::prepare, {}, {}}); told.outcome == outcome::failed)
+                seen.refused = config.instance + ": " + told.text;
         }
     }
     write_all(out, encode_trials({seen}));
@@ -197,15 +212,13 @@ void end_orphans() {
 
 }  // namespace
 
-std::vector<listed_plugin> describe_directory(const std::string& directory, std::chrono::milliseconds limit) {
-    std::vector<fs::path> files;
-    std::error_code code;
-    for (fs::directory_iterator entry(directory, code), end; !code && entry != end; entry.increment(code))
-        if (entry->path().extension() == ".so") files.push_back(entry->path());
-    std::sort(files.begin(), files.end());
+std::vector<listed_plugin> describe_directory(const std::string& directory, std::chrono::milliseconds limit,
+                                              const std::set<std::string>& have_hung) {
     std::vector<listed_plugin> list;
-    list.reserve(files.size());
-    for (const auto& file : files) list.push_back(describe_file(file, limit));
+    for (const auto& file : libraries_of(directory)) {
+        child looking([&file](int out) { describe_here(file, out); });
+        list.push_back(described(looking, file, clock::now() + (have_hung.contains(file) ? limit / 20 : limit)));
+    }
     return list;
 }
 

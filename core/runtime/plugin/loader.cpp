@@ -36,8 +36,25 @@ bool is_cut_off(std::ifstream& in, std::uintmax_t size) {
 
 }  // namespace
 
+fs::path local_directory_of(const fs::path& directory) {
+    constexpr std::string_view packaged = "/usr/lib/mainstay/plugins";
+    auto path = directory.string();
+    if (!path.ends_with(packaged)) return {};
+    return path.replace(path.size() - packaged.size(), packaged.size(), "/usr/local/lib/mainstay/plugins");
+}
+
+// A packaged plugin comes first. Else the rest of an old installation in /usr/local would be loaded in its place.
+fs::path real_file(const fs::path& file) {
+    const auto directory = local_directory_of(file.parent_path());
+    std::error_code code;
+    if (directory.empty() || fs::exists(fs::symlink_status(file, code))) return file;
+    auto local = directory / file.filename();
+    return fs::exists(fs::symlink_status(local, code)) ? local : file;
+}
+
 // Refusals before the library is run: dlopen's own words for these are of little help.
-std::string file_problem(const fs::path& file) {
+std::string file_problem(const fs::path& asked) {
+    const auto file = real_file(asked);
     std::error_code code;
     // This comes first, because that user could make each look at the file hang.
     if (auto who = ::geteuid() == 0 ? guard::other_writer_of_file(fs::absolute(file, code)) : ""; !who.empty())
@@ -150,7 +167,8 @@ result<library> refuse(const fs::path& file, std::string_view why) {
 
 }  // namespace
 
-result<library> load(const fs::path& file) {
+result<library> load(const fs::path& asked) {
+    const auto file = real_file(asked);
     if (auto problem = file_problem(file); !problem.empty()) return refuse(file, problem);
     // Lazy binding would turn a missing symbol into an abort in the middle of a failover.
     constexpr auto mode = boost::dll::load_mode::rtld_now | boost::dll::load_mode::rtld_local;

@@ -29,12 +29,18 @@ private:
     std::shared_ptr<const void> handle_;
 };
 
+// An administrator's own plugins lie beside the packaged ones: in /usr/local/lib/mainstay/plugins for
+// /usr/lib/mainstay/plugins. Returns that directory, or empty if `directory` has none.
+[[nodiscard]] std::filesystem::path local_directory_of(const std::filesystem::path& directory);
+// Returns `file`, unless it is missing and the local directory has one of its name. The functions below call it.
+[[nodiscard]] std::filesystem::path real_file(const std::filesystem::path& file);
+
 // Why load() would not even try this file, or empty. Nothing of it is run.
-[[nodiscard]] std::string file_problem(const std::filesystem::path& file);
+[[nodiscard]] std::string file_problem(const std::filesystem::path& asked);
 
 // The error starts with the file's path. Checked in this order: there, a regular file, ELF, can be
 // loaded (all symbols resolve), exports the entry, magic, ABI, sizes, functions, schema, name.
-[[nodiscard]] result<library> load(const std::filesystem::path& file);
+[[nodiscard]] result<library> load(const std::filesystem::path& asked);
 
 // A library of a directory, with its schema or the reason why it does not load (describe.hpp).
 struct listed_plugin {

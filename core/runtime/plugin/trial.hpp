@@ -22,6 +22,11 @@ struct trial {
     MAINSTAY_FIELDS(refused, silent, off, on, taken, warning)
 };
 
+// The fields of a `told` that changes nothing in an arbitrator. Any answer to it shows that the arbitrator is there.
+[[nodiscard]] inline field_map about_no_cluster() {
+    return {{"cluster", "0"}, {"store", "0"}, {"version", "0"}, {"term_round", "0"}, {"term_node", "0"}, {"node", "0"}};
+}
+
 // The question and the answer on the host's socket. The stream ends after each. There is one trial for each instance.
 [[nodiscard]] bytes encode_instances(const std::vector<instance_config>& list);
 [[nodiscard]] std::optional<std::vector<instance_config>> decode_instances(std::string_view data);

@@ -8,6 +8,8 @@ __attribute__((constructor)) static void at_load(void) {
     raise(SIGSEGV);
 #elif defined(EXITS)
     _exit(0);
+#elif defined(SLOW)
+    sleep(1);
 #elif defined(HANGS)
     for (;;) pause();
 #endif

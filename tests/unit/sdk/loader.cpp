@@ -100,7 +100,7 @@ TEST_CASE("a directory is listed with what is good and what is not") {
     CHECK(std::is_sorted(list.begin(), list.end(), [](const auto& a, const auto& b) { return a.file < b.file; }));
     auto good = std::count_if(list.begin(), list.end(), [](const auto& item) { return item.info.has_value(); });
     CHECK(good == 3);
-    CHECK(list.size() == 18);
+    CHECK(list.size() == 19);
     CHECK(plugin::describe_directory("/nowhere", std::chrono::seconds(2)).empty());
     auto problem = [&list](const std::string& name) {
         for (const auto& item : list)
@@ -125,4 +125,36 @@ TEST_CASE("the schema reaches the configuration check") {
     CHECK(schema.params.at(1).type == value_type::time_span);
     CHECK(schema.params.at(1).scope == value_scope::either);
     CHECK(schema.params.at(0).required);
+}
+
+TEST_CASE("an administrator's plugins lie in /usr/local, and never stand in for a packaged one") {
+    namespace fs = std::filesystem;
+    const auto root = fs::temp_directory_path() / ("mainstay-plugins-" + std::to_string(::getpid()));
+    const auto packaged = root / "usr/lib/mainstay/plugins";
+    const auto local = root / "usr/local/lib/mainstay/plugins";
+    for (const auto& each : {packaged, local}) {
+        fs::create_directories(each);
+        fs::copy_file(fs::path(folder) / "good-in-c.so", each / "good-in-c.so");
+    }
+    fs::copy_file(fs::path(folder) / "test-lamp.so", local / "test-lamp.so");
+    const auto list = plugin::describe_directory(packaged, std::chrono::seconds(20));
+    const auto lamp = plugin::load(packaged / "test-lamp.so");
+    fs::remove_all(root);
+    REQUIRE(list.size() == 2);
+    CHECK(list[0].file == packaged / "good-in-c.so");
+    CHECK(list[1].file == local / "test-lamp.so");
+    REQUIRE(lamp);
+    CHECK(lamp->info().file == local / "test-lamp.so");
+}
+
+TEST_CASE("a library that has hung gets less time") {
+    namespace fs = std::filesystem;
+    const auto place = fs::temp_directory_path() / ("mainstay-slow-" + std::to_string(::getpid()));
+    fs::create_directory(place);
+    fs::copy_file(fs::path(folder) / "slow-on-load.so", place / "slow.so");
+    const auto first = plugin::describe_directory(place, std::chrono::seconds(10));
+    const auto again = plugin::describe_directory(place, std::chrono::seconds(10), {place / "slow.so"});
+    fs::remove_all(place);
+    CHECK_FALSE(plugin::has_hung(first.at(0)));
+    CHECK(plugin::has_hung(again.at(0)));
 }
