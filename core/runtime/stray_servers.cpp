@@ -17,13 +17,13 @@ constexpr duration stray_patience{30'000'000};
 // several servers, so its arguments are a part of the name. Empty for other plugins: their status may change something,
 // or say the same on every node.
 std::string server_of(const plugin_instance& resource, const std::string& node) {
-    if (resource.plugin != "init-script" && resource.plugin != "systemd-unit") return {};
+    if (resource.plugin != "init-script" && resource.plugin != "systemd-unit" && resource.plugin != "ocf") return {};
     std::string name;
     std::string arguments;
     auto take = [&](const auto& params) {
         for (const auto& item : params) {
-            if (item.name == "script" || item.name == "unit") name = item.value;
-            if (item.name == "arguments") arguments = item.value;
+            if (item.name == "script" || item.name == "unit" || item.name == "agent") name = item.value;
+            if (item.name == "arguments" || item.name == "parameters") arguments = item.value;
         }
     };
     take(resource.params);

@@ -6,6 +6,7 @@
 
 #include "base/command_line.hpp"
 #include "base/named_paths.hpp"
+#include "base/ocf_agent.hpp"
 #include "base/system_folders.hpp"
 #include "base/unit_name.hpp"
 #include "model/mount_path.hpp"
@@ -77,6 +78,9 @@ public:
         }
         for (const auto& item : package.resources) {
             if (item.plugin == "systemd-unit") unit(item);
+            for (const auto& param : item.params)
+                if (item.plugin == "ocf" && param.name == "agent")
+                    add(ocf_agent_path(param.value), "resource_param", param.where, true);
             if (item.plugin != "init-script") continue;
             auto where = item.where;
             auto path = init_script_of(item, where);

@@ -2,7 +2,8 @@
 add_executable(mainstay_plugins_test
   host_process.cpp net_namespace.cpp child.cpp
   host.cpp manual.cpp stonith_exec.cpp notify_exec.cpp heartbeat_udp.cpp relocatable_ip.cpp init_script.cpp
-  filesystem.cpp lvm.cpp
+  filesystem.cpp lvm.cpp ocf.cpp
+  ${PROJECT_SOURCE_DIR}/resources/ocf/agent_words.cpp
   serial_frame.cpp heartbeat_serial.cpp serial_strip.cpp ups_nut.cpp
   arbitrator_disk.cpp arbitrator_server.cpp
   ${PROJECT_SOURCE_DIR}/plugins/heartbeat-serial/frame.cpp

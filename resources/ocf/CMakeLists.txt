@@ -1,0 +1,1 @@
+mainstay_plugin(ocf agent_words.cpp ocf.cpp LINK mainstay_plugin_kit)
