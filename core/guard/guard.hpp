@@ -97,6 +97,7 @@ private:
     void step_processes();
     void finish(process& ended);
     void end_calls();
+    void end_servers();
     void clear_packages();
     void use_late_look();
     // Null if no look can be had now.
@@ -155,7 +156,8 @@ private:
     std::uint64_t lines_lost_ = 0;  // on the way to the journal
 
     lookout looks_;
-    lookout::moment all_end_since_ = 0;  // when the guard began to kill all packages; 0 = it has not
+    lookout::moment all_end_since_ = 0;      // when the guard began to kill all packages; 0 = it has not
+    lookout::moment servers_end_since_ = 0;  // kill_servers waits for a look; 0 = it does not
     std::int64_t tell_slow_look_us_ = 0;
     daemon_state daemon_;
     std::map<request_id, std::unique_ptr<process>> processes_;

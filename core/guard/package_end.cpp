@@ -16,9 +16,16 @@ void guard::handle(const clear_package& message) {
 }
 
 void guard::handle(const kill_servers&) {
-    const auto grouped = groups_.members();
-    const auto all = look_at_processes(looks_.advance());
+    if (servers_end_since_ == 0) servers_end_since_ = looks_.advance();
+    end_servers();
+}
+
+// On a busy machine the look comes in a later turn.
+void guard::end_servers() {
+    const auto all = servers_end_since_ == 0 ? nullptr : look_at_processes(servers_end_since_);
     if (!all) return;
+    servers_end_since_ = 0;
+    const auto grouped = groups_.members();
     std::set<pid_t> at_work;
     for (const auto& [request, process] : processes_)
         if (!process->what().ends_whole && process->pid() != 0) at_work.insert(process->pid());
@@ -36,6 +43,7 @@ void guard::handle(const end_call& message) {
 
 // A late look is there for this turn only, so everything that may wait for it is due.
 void guard::use_late_look() {
+    end_servers();
     child_changed_ = true;
     calls_due_us_ = collect_us_ = now_us_;
     for (auto& [request, item] : clearings_) item.look_later(now_us_);

@@ -134,8 +134,7 @@ struct are_you_there {
 };
 
 // Sends SIGKILL to the services of all packages, and to all that their scripts and plugins have left running. Scripts
-// and plugin calls that are under way go on. There is no answer. If no look at the processes can be had, nothing is
-// done.
+// and plugin calls that are under way go on. There is no answer. A `set_lease` takes it back.
 struct kill_servers {
     MAINSTAY_FIELDS()
 };

@@ -29,8 +29,7 @@ public:
             if (kind == plugin::kind::event_source) event_source();
             if (kind == plugin::kind::arbitrator) arbitrator();
             if (kind == plugin::kind::notifier) notifier();
-            const bool ends = host_.end();
-            note("end the instance", ends, ends ? "" : "it hangs");
+            if (host_.runs()) end_instance();
         }
         if (c_.to.json)
             c_.to.line(nlohmann::json{{"steps", steps_}, {"wrong", wrong_}, {"not_tried", not_tried_}}.dump(
@@ -52,13 +51,13 @@ private:
         if (!ask("prepare", verb::prepare, {outcome::ok})) return;
         if (ask("start", verb::start, {outcome::ok})) {
             ask("status after the start", verb::status, {outcome::ok});
-            host_.end();
+            end_instance();
             ask("status from a new process", verb::status, {outcome::ok});
         }
         ask("stop", verb::stop, {outcome::ok});
         ask("status after the stop", verb::status, {outcome::not_running});
         ask("stop when it is stopped", verb::stop, {outcome::ok});
-        host_.end();
+        end_instance();
         std::string left;
         for (const auto& process : own_host::processes_left()) left += (left.empty() ? "" : ", ") + process;
         note("look for processes", left.empty(), left.empty() ? "" : "these still run, so end them by hand: " + left);
@@ -71,7 +70,7 @@ private:
         if (first.outcome == outcome::off) return void(not_tried_ = "off and on, because " + node + " is off");
         if (!may_change("off and on", "Cut the power of " + node + ", and switch it on again?")) return;
         if (ask("off", verb::off, {outcome::off, outcome::off_assumed})) {
-            host_.end();
+            end_instance();
             ask("status from a new process", verb::status, {outcome::off});
         }
         ask("on", verb::on, {outcome::on, outcome::ok});
@@ -93,6 +92,11 @@ private:
         if (!may_change("notify", "Send a notice of the event `test`?")) return;
         judge("notify", host_.call(verb::notify, "test", {{"event", "test"}, {"text", "sent by hactl plugin try"}}),
               {outcome::ok});
+    }
+
+    void end_instance() {
+        const auto wrong = host_.end();
+        note("end the instance", wrong.empty(), wrong);
     }
 
     // The cluster would know nothing of such a start or fence. A disk could be mounted on two nodes.

@@ -19,6 +19,8 @@ namespace {
 
 constexpr int look_every_ms = 20;
 
+std::string ended_with(int code) { return "its process ended with exit code " + std::to_string(code); }
+
 std::vector<pid_t> own_children() {
     while (::waitpid(-1, nullptr, WNOHANG) > 0) {
     }
@@ -72,15 +74,15 @@ std::string own_host::listen(duration time) {
 }
 
 // The host gives a hanging plugin two seconds, and then ends without it.
-bool own_host::end() {
+std::string own_host::end() {
     constexpr duration in_time{1'900'000};
-    if (process_.pid == 0) return true;
+    if (process_.pid == 0) return {};
     ::shutdown(process_.socket.get(), SHUT_WR);
     (void)listen(in_time);
-    if (process_.pid == 0) return true;
+    if (process_.pid == 0) return ended_ == ended_with(0) ? "" : ended_;
     ::kill(process_.pid, SIGKILL);
     (void)listen(patience_);
-    return false;
+    return "it hangs";
 }
 
 void own_host::pump() {
@@ -110,7 +112,7 @@ void own_host::reap() {
         if (pid != process_.pid) continue;
         process_.pid = 0;
         ended_ = WIFSIGNALED(status) ? std::string("its process ended by a signal: ") + ::strsignal(WTERMSIG(status))
-                                     : "its process ended with exit code " + std::to_string(WEXITSTATUS(status));
+                                     : ended_with(WEXITSTATUS(status));
     }
 }
 

@@ -25,8 +25,9 @@ public:
     [[nodiscard]] plugin::answer call(plugin::verb verb, std::string subject = {}, plugin::field_map arguments = {});
     // Returns how the process has ended, or empty if it has lived for that time.
     [[nodiscard]] std::string listen(duration time);
-    // Returns false if the process did not end by itself.
-    bool end();
+    [[nodiscard]] bool runs() const { return process_.pid != 0; }
+    // Returns what was wrong with that end, or empty.
+    std::string end();
 
     // The processes that have outlived their host, in words. Call it after end().
     [[nodiscard]] static std::vector<std::string> processes_left();

@@ -222,9 +222,11 @@ void links::run() {
         }
         // After the links have noticed what became of the beat.
         if (look) {
+            me.open_needed_links(now);
             me.tell_faults(now);
             me.next_look = now + me.beat_period / 2;
         }
+        due = std::min(due, me.next_try);
         auto wait = std::clamp<std::int64_t>((due - boot_now()).count(), 0, 1'000'000);
         timespec limit{0, static_cast<long>(wait % 1'000'000) * 1000};
         if (wait >= 1'000'000) limit = {1, 0};
@@ -274,7 +276,6 @@ void links::worker::configure(const wanted_links& wanted) {
     list.clear();
     std::set<std::string> texts;
     for (const auto& item : in_use) texts.insert(text_of(cluster, item));
-    std::erase_if(closed, [now = boot_now()](const auto& item) { return now >= item.second; });
     std::erase_if(had, [&](const auto& item) { return !texts.contains(item.first) || closed.contains(item.first); });
     auto logged = std::exchange(unusable, {});
     status_of_unusable.clear();
@@ -315,7 +316,7 @@ result<plugin::library> links::worker::library_of(const std::string& plugin) {
 result<std::unique_ptr<links::link>> links::worker::make(const cluster_config& cluster, const link_in_use& wanted) {
     const auto& config = wanted.config;
     if (closed.contains(text_of(cluster, wanted)))
-        return fail("closed for ten minutes, because its plugin " + config.plugin + " blocks the other links");
+        return fail("closed until it is needed, because its plugin " + config.plugin + " blocks the other links");
     plugin::instance_config setup;
     setup.instance = config.name;
     setup.own_node = name;

@@ -91,7 +91,6 @@ void links::worker::beats_every(duration period, time_point now) {
 // All links share this thread. One slow call may be the machine's fault, but not several in a row.
 time_point links::worker::tick(link& item, time_point now) {
     constexpr duration slow{20'000};
-    constexpr duration closed_for{600'000'000};
     const auto begun = boot_now();
     const auto next = item.transport.tick(now);
     const auto took = boot_now() - begun;
@@ -99,24 +98,41 @@ time_point links::worker::tick(link& item, time_point now) {
     if (item.slow_ticks == 3)
         tell.log("error", "link " + item.config.name + ": its plugin blocks for " +
                               std::to_string(took.count() / 1000) + " ms, and so delays the heartbeats of all links");
-    if (item.slow_ticks >= 3 && can_do_without(item, boot_now())) {
-        closed[item.text] = now + closed_for;
-        next_try = now;
-    }
+    if (item.slow_ticks >= 3) close_if_spare(item, boot_now());
     return next;
 }
 
+// Beats come just now, and pings are answered, by a link that counts and does not block.
+bool links::worker::is_well_reached(const std::string& peer, time_point now) const {
+    return std::any_of(list.begin(), list.end(), [&](const auto& on) {
+        const auto known = on->peers.find(peer);
+        return !on->slow && on->slow_ticks < 3 && known != on->peers.end() &&
+               known->second.beat >= now - 3 * on->beat_period && known->second.works_both_ways();
+    });
+}
+
 // A link that blocks is still better than none.
-bool links::worker::can_do_without(const link& item, time_point now) const {
-    bool any = false;
+void links::worker::close_if_spare(const link& item, time_point now) {
+    constexpr duration closed_for{600'000'000};
+    closed_link closing{now + closed_for};
     for (const auto& peer : item.names) {
-        const bool comes_elsewhere = std::any_of(list.begin(), list.end(), [&](const auto& on) {
-            return &*on != &item && !closed.contains(on->text) && has_brought(*on, peer, now);
-        });
-        if (!comes_elsewhere && has_brought(item, peer, now)) return false;
-        any = any || comes_elsewhere;
+        if (is_well_reached(peer, now))
+            closing.peers.push_back(peer);
+        else if (is_in_audience(item, peer) && has_brought(item, peer, now))
+            return;
     }
-    return any;
+    if (closing.peers.empty()) return;
+    closed[item.text] = std::move(closing);
+    next_try = now;
+}
+
+void links::worker::open_needed_links(time_point now) {
+    auto is_over = [&](const auto& item) {
+        const auto& [until, peers] = item.second;
+        return now >= until ||
+               !std::all_of(peers.begin(), peers.end(), [&](const auto& peer) { return is_well_reached(peer, now); });
+    };
+    if (std::erase_if(closed, is_over) > 0) next_try = now;
 }
 
 // One beat, the same bytes on every link that is due.

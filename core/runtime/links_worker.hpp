@@ -96,6 +96,12 @@ struct links::link {
     std::map<std::string, peer_record> peers;
 };
 
+// A link whose plugin blocks stays closed until then, but only while other links reach these peers.
+struct closed_link {
+    time_point until;
+    std::vector<std::string> peers;
+};
+
 // Everything of the heartbeat thread alone.
 struct links::worker {
     using send_kind = plugin::heartbeat_link::send_kind;
@@ -120,8 +126,8 @@ struct links::worker {
     std::map<std::string, time_point> unlisted;   // nodes with the cluster's key that no configuration here names
     std::map<std::string, std::string> unusable;  // links whose plugin could not be made, and why
     std::vector<link_status> status_of_unusable;
-    std::map<std::string, time_point> closed;  // links whose plugin blocks, by their text; until when
-    node::links_seen told;                     // as last seen by the core
+    std::map<std::string, closed_link> closed;  // by their text
+    node::links_seen told;                      // as last seen by the core
     // A change of the timings makes all links anew. It must not fail because a file has changed since the start.
     std::map<std::string, plugin::library> libraries;
     wanted_links configured;
@@ -157,7 +163,9 @@ struct links::worker {
     [[nodiscard]] std::vector<std::uint32_t> audience_on(const link& on) const;
     [[nodiscard]] duration longest_round_trip() const;
     time_point tick(link& item, time_point now);
-    [[nodiscard]] bool can_do_without(const link& item, time_point now) const;
+    [[nodiscard]] bool is_well_reached(const std::string& peer, time_point now) const;
+    void close_if_spare(const link& item, time_point now);
+    void open_needed_links(time_point now);
     void greet(link& on, std::uint32_t peer);
     void greet_next(link& on, const bytes* hello);
     void greet_outsider(link& on, const std::string& peer);

@@ -15,6 +15,8 @@
 #include <cstring>
 #include <utility>
 
+#include "runtime/clock.hpp"
+
 namespace mainstay::runtime {
 
 namespace {
@@ -22,6 +24,11 @@ namespace {
 // Above what the host allows for one library after the other; a directory of hanging ones is cut off.
 constexpr duration host_patience{30'000'000};
 constexpr std::size_t answer_max = 4U << 20;
+
+std::filesystem::file_time_type written_at(const std::string& file) {
+    std::error_code gone;
+    return std::filesystem::last_write_time(file, gone);
+}
 
 result<plugin_list> list_told(const bytes& said, const std::string& program) {
     auto list = plugin::decode_descriptions(said);
@@ -129,11 +136,15 @@ void plugin_catalog::list(handler done) {
     waiting_.push_back(std::move(done));
     if (waiting_.size() > 1) return;
     std::vector<std::string> words{program_, "--describe", directory_, "--fd", "3"};
-    for (const auto& file : std::exchange(have_hung_, {})) words.insert(words.end(), {"--has-hung", file});
+    // It may have been the disk that hung. So a library gets its whole time again after a while, or when it is new.
+    std::erase_if(have_hung_, [now = boot_now()](const auto& item) {
+        return now - item.second.first > std::chrono::minutes(5) || written_at(item.first) != item.second.second;
+    });
+    for (const auto& [file, when] : have_hung_) words.insert(words.end(), {"--has-hung", file});
     hosts_.ask(std::move(words), {}, host_patience, [this](const bytes& said) {
         auto found = list_told(said, program_);
         for (const auto& item : found.value_or(plugin_list{}))
-            if (plugin::has_hung(item)) have_hung_.push_back(item.file);
+            if (plugin::has_hung(item)) have_hung_.try_emplace(item.file, boot_now(), written_at(item.file));
         for (const auto& item : std::exchange(waiting_, {})) item(found);
     });
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -50,7 +51,8 @@ private:
     std::string program_;
     std::string directory_;
     std::vector<handler> waiting_;
-    std::vector<std::string> have_hung_;  // in the last list. Each command would wait for them again
+    // Each command would wait for these libraries again. For each: when it hung, and when its file was written.
+    std::map<std::string, std::pair<time_point, std::filesystem::file_time_type>> have_hung_;
 };
 
 }  // namespace mainstay::runtime

@@ -14,6 +14,7 @@
 #include <array>
 
 #include "base/limits.hpp"
+#include "base/standby_suffix.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/plugin/host_client.hpp"
 
@@ -63,10 +64,6 @@ std::uint64_t unguessable() {
 }
 
 bool is_of_a_package(const std::string& instance) { return instance.find('/') != std::string::npos; }
-
-// Added to the name of a resource for the look on a node where its package does not run. It has no blank, so the
-// programs of this look join the control group of the package like those of the resource itself.
-constexpr const char* apart = ":apart";
 
 }  // namespace
 
@@ -129,7 +126,7 @@ void plugin_hosts::configure(const configuration& config) {
             if (about(item.kind).how != run_as::plugin) continue;
             auto from = instance_of(config.cluster, package, item);
             add(from, instance + "/" + from.name);
-            if (item.kind == part_kind::resource) add(from, instance + "/" + from.name + apart);
+            if (item.kind == part_kind::resource) add(from, instance + "/" + from.name + standby_suffix);
         }
     }
     wanted.insert(script_addresses_.begin(), script_addresses_.end());
@@ -193,7 +190,7 @@ void plugin_hosts::call(const node::call_plugin& item) {
     }
     // A status call may be in the way: many devices and scripts serve one caller at a time.
     if (item.verb == "off") break_off(probe_of(item.instance));
-    break_off(item.instance + apart);
+    break_off(item.instance + standby_suffix);
     take_script_address(item);
     auto wanted = instances_.find(item.instance);
     auto verb = verb_of(item.verb == node::read_back_verb ? "status" : item.verb);
@@ -228,7 +225,7 @@ void plugin_hosts::call(const node::call_plugin& item) {
 }
 
 void plugin_hosts::call_apart(node::call_plugin item) {
-    item.instance += apart;
+    item.instance += standby_suffix;
     call(item);
     if (auto found = hosts_.find(item.instance); found != hosts_.end()) found->second->outdated = true;
 }
@@ -377,7 +374,7 @@ void plugin_hosts::pump(host& item) {
             if (auto asked = item.requests.extract(answer->id))
                 answered_({asked.mapped(), translate(answer->outcome), answer->text});
         } else if (const auto* event = std::get_if<plugin::event>(&*message)) {
-            if (item.config.instance.ends_with(apart)) continue;
+            if (item.config.instance.ends_with(standby_suffix)) continue;
             node::string_pairs details(event->args.begin(), event->args.end());
             event_({item.config.instance, event->name, std::string(to_string(event->severity)), std::move(details)});
         } else if (const auto* line = std::get_if<plugin::log_line>(&*message)) {

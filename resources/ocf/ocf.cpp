@@ -11,6 +11,7 @@
 
 #include "agent_words.hpp"
 #include "base/ocf_agent.hpp"
+#include "base/standby_suffix.hpp"
 #include "common/run_command.hpp"
 #include "common/text.hpp"
 
@@ -24,8 +25,6 @@ using std::chrono::milliseconds;
 
 enum code { success = 0, bad_arguments = 2, no_permission = 4, not_installed, not_configured, stopped, degraded = 190 };
 
-constexpr const char* standby_suffix = ":apart";  // of the instance that looks for a second copy of the server
-
 // The agent can't work on this machine, or not with these parameters.
 bool is_unfit(const kit::command_end& end) {
     return end.exited_with(bad_arguments) || end.exited_with(no_permission) || end.exited_with(not_installed) ||
@@ -34,7 +33,7 @@ bool is_unfit(const kit::command_end& end) {
 
 // Agents name their files after it, so each process of a resource must have the same one.
 std::string instance_for_agent(std::string name) {
-    if (name.ends_with(standby_suffix)) name.erase(name.rfind(':'));
+    if (name.ends_with(mainstay::standby_suffix)) name.erase(name.rfind(':'));
     if (const auto slash = name.find('/'); slash != std::string::npos) name.replace(slash, 1, "__");
     return name;
 }
@@ -70,7 +69,7 @@ public:
         : params_(setup.params),
           agent_(mainstay::ocf_agent_path(params_.text("agent"))),
           instance_(instance_for_agent(setup.instance)),
-          is_on_standby_(setup.instance.ends_with(standby_suffix)) {
+          is_on_standby_(setup.instance.ends_with(mainstay::standby_suffix)) {
         if (!agent_.is_absolute())
             throw sdk::refused("agent '" + agent_.string() +
                                "' is neither an absolute path nor like ocf:heartbeat:nginx");
@@ -88,8 +87,7 @@ public:
                              : sdk::answer{sdk::outcome::failed, agent_.string() + ' ' + wrong};
     }
 
-    // An agent that can't work here could not stop either, and its package could then start nowhere. So it begins
-    // nothing.
+    // If the agent can't work here, the answer is not_running. Else a stop would follow, fail, and block the failover.
     sdk::answer start() {
         if (auto described = prepare(); described.outcome != sdk::outcome::ok)
             return unless_it_runs(std::move(described.text));
@@ -132,8 +130,9 @@ public:
 private:
     // Only `failed` is followed by a stop.
     sdk::answer unless_it_runs(std::string text) {
-        return {status().outcome == sdk::outcome::ok ? sdk::outcome::failed : sdk::outcome::not_running,
-                std::move(text)};
+        const auto seen = status().outcome;
+        const bool runs = seen == sdk::outcome::ok || seen == sdk::outcome::failed;
+        return {runs ? sdk::outcome::failed : sdk::outcome::not_running, std::move(text)};
     }
 
     static std::string words_or(const sdk::answer& seen, const char* other) {

@@ -217,6 +217,10 @@ __attribute__((visibility("default"))) const mainstay_plugin* mainstay_plugin_en
             "node1", "sh", "-c", "cat /var/log/mainstay/*.log").stdout)
         self.lab.wait("the status says that it is closed", lambda: "its plugin slow blocks the other links" in
                       self.lab.hactl("node1", "status", "--json", check=False).stdout)
+        self.lab.run("node1", "nft", "add table ip t; add chain ip t c { type filter hook input priority 0; }; "
+                                     "add rule ip t c udp dport != 5409 drop")
+        self.lab.wait("the link is in use again", lambda: any(
+            link["name"] == "third" and link["up"] for link in self.lab.status("node1")["nodes"][0]["links"]))
 
 
 class BadScripts(MainstayCase):

@@ -50,7 +50,7 @@ class PluginTry(unittest.TestCase):
         self.assertIn("3 steps, 0 wrong. Not tried: start and stop. Add --yes", self.server()[1])
         self.assertFalse(os.path.exists(f"{self.directory}/pid"))
         code, said = self.server("--yes")
-        self.assertEqual((code, said.splitlines()[-1]), (0, "11 steps, 0 wrong"), said)
+        self.assertEqual((code, said.splitlines()[-1]), (0, "12 steps, 0 wrong"), said)
 
     def test_a_server_that_outlives_its_stop(self):
         code, said = self.server("--yes", stop="")

@@ -175,3 +175,17 @@ TEST_CASE("a plugin host ends with the processes of its call, although the look 
     CHECK(g.expect<exited>().signal == SIGKILL);
     CHECK_FALSE(is_alive(of_call));
 }
+
+TEST_CASE("the servers are killed although the look is slow") {
+    if (!has_own_mounts()) return;
+    real_guard g;
+    g.connect();
+    line_pipe pids(g.path("pids"));
+    g.run(leaves_server(pids), {.label = "run_script", .package = "web"});
+    const auto server = pid_from(pids);
+    CHECK(g.expect<exited>().exit_code == 0);
+    look_gate gate(g);
+    gate.let_through_slowly();
+    g.send(kill_servers{});
+    CHECK(is_dead_soon(server));
+}
