@@ -171,6 +171,7 @@ void guard::turn() {
     step_processes();
     begin_waiting();
     end_calls();
+    end_servers();
     clear_packages();
     sweep();
     read_strays();
@@ -271,7 +272,7 @@ void guard::handle(const kill_process& message) {
 }
 
 void guard::handle(const set_lease& message) {
-    servers_end_since_ = 0;  // the packages have halted, or may run again
+    servers_ending_.clear();  // the packages have halted, or may run again
     lease_end_ = message.end;
     lease_packages_ = message.packages;
     if (std::exchange(detached_, message.detached) != message.detached) keep_record();

@@ -156,8 +156,9 @@ private:
     std::uint64_t lines_lost_ = 0;  // on the way to the journal
 
     lookout looks_;
-    lookout::moment all_end_since_ = 0;      // when the guard began to kill all packages; 0 = it has not
-    lookout::moment servers_end_since_ = 0;  // kill_servers waits for a look; 0 = it does not
+    lookout::moment all_end_since_ = 0;  // when the guard began to kill all packages; 0 = it has not
+    std::set<std::pair<std::string, std::string>> servers_ending_;  // packages and parts; they wait for a look
+    lookout::moment servers_end_since_ = 0;
     std::int64_t tell_slow_look_us_ = 0;
     daemon_state daemon_;
     std::map<request_id, std::unique_ptr<process>> processes_;

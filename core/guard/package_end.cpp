@@ -15,24 +15,25 @@ void guard::handle(const clear_package& message) {
     clearings_.try_emplace(message.request, identity_, message, now_us_, looks_.advance());
 }
 
-void guard::handle(const kill_servers&) {
-    if (servers_end_since_ == 0) servers_end_since_ = looks_.advance();
-    end_servers();
+void guard::handle(const kill_servers& message) {
+    if (servers_ending_.empty()) servers_end_since_ = looks_.advance();
+    servers_ending_.emplace(message.package, message.part);
 }
 
 // On a busy machine the look comes in a later turn.
 void guard::end_servers() {
-    const auto all = servers_end_since_ == 0 ? nullptr : look_at_processes(servers_end_since_);
+    const auto all = servers_ending_.empty() ? nullptr : look_at_processes(servers_end_since_);
     if (!all) return;
-    servers_end_since_ = 0;
-    const auto grouped = groups_.members();
     std::set<pid_t> at_work;
     for (const auto& [request, process] : processes_)
         if (!process->what().ends_whole && process->pid() != 0) at_work.insert(process->pid());
     add_descendants(*all, at_work);
-    for (const auto& process : *all) {
-        const bool ours = is_of_a_package(identity_, process) || grouped.contains(process.pid);
-        if (ours && !process.zombie && !at_work.contains(process.pid)) signal_process(process, SIGKILL);
+    for (const auto& [package, part] : std::exchange(servers_ending_, {})) {
+        const auto members = part.empty()
+                                 ? marked_members_of(*all, package_mark(identity_, package), groups_.members(package))
+                                 : marked_members_of(*all, part_mark(identity_, package, part), {});
+        for (const auto& process : members)
+            if (!at_work.contains(process.pid)) signal_process(process, SIGKILL);
     }
 }
 
@@ -43,7 +44,6 @@ void guard::handle(const end_call& message) {
 
 // A late look is there for this turn only, so everything that may wait for it is due.
 void guard::use_late_look() {
-    end_servers();
     child_changed_ = true;
     calls_due_us_ = collect_us_ = now_us_;
     for (auto& [request, item] : clearings_) item.look_later(now_us_);

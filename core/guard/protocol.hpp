@@ -133,10 +133,12 @@ struct are_you_there {
     MAINSTAY_FIELDS()
 };
 
-// Sends SIGKILL to the services of all packages, and to all that their scripts and plugins have left running. Scripts
+// Sends SIGKILL to what the scripts and plugins of a package have left running, or only those of its `part`. Scripts
 // and plugin calls that are under way go on. There is no answer. A `set_lease` takes it back.
 struct kill_servers {
-    MAINSTAY_FIELDS()
+    std::string package;
+    std::string part = {};
+    MAINSTAY_FIELDS(package, part)
 };
 
 using to_guard = std::variant<daemon_hello, start_process, kill_process, set_lease, reset_node, shut_down, got_exit,

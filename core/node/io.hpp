@@ -375,12 +375,14 @@ struct break_off_calls {
     MAINSTAY_FIELDS(instance)
 };
 
-// The halts of all packages must end before `until`, or this node is reset. So their servers are killed. Scripts and
-// plugin calls that are under way go on, and then find their server dead.
+// The halt of this package has to end before `until`, or this node is reset. So the servers of this part are killed, or
+// all if it is empty. Scripts and plugin calls that are under way go on, and then find their server dead.
 struct kill_servers {
     static constexpr const char* name_ = "kill_servers";
+    std::string package;
+    std::string part;
     time_point until;
-    MAINSTAY_FIELDS(until)
+    MAINSTAY_FIELDS(package, part, until)
 };
 
 // Exactly these event sources are to run on this node.

@@ -225,7 +225,7 @@ void node::check_lease(turn& now) {
     auto news = lease_.check(now, packages_.any(journal_.record()));
     if (news == lease_news::lapsed) packages_.mark_generations_over(now);
     if (news == lease_news::halt) packages_.halt_all(now);
-    if (news == lease_news::late) packages_.tell_of_kill(now);
+    if (news == lease_news::late) packages_.hurry_halts(now);
 }
 
 leader* node::as_leader() {

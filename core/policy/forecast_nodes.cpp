@@ -392,9 +392,10 @@ bool forecaster::break_tie(const std::vector<consensus::voter>& here) {
     return false;
 }
 
-// A new leader does not know until when the former leader acknowledged leases.
+// A new leader does not know until when the former leader acknowledged leases. After a tie the leader is a new
+// one even if it is the same node.
 void forecaster::lead(node_id node) {
-    if (std::exchange(seen_.self, node) == node) return;
+    seen_.self = node;
     auto lost = seen_.lost_for_sure;
     for (const auto& item : lost) set_lost_for_sure(item.first, seen_.now);
 }

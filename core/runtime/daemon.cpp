@@ -663,7 +663,7 @@ private:
         if (item.part.empty()) machine_->halted(item.package);
     }
     void act(const node::kill_servers& item) {
-        guard_->kill_servers();
+        guard_->kill(item);
         units_.kill_servers(item.until);
     }
     void act(node::write_log item) {

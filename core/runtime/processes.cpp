@@ -101,7 +101,7 @@ void processes::clear(const node::clear_package& item) {
     client_.send(guard::clear_package{item.request, item.package, item.part});
 }
 
-void processes::kill_servers() { client_.send(guard::kill_servers{}); }
+void processes::kill(const node::kill_servers& item) { client_.send(guard::kill_servers{item.package, item.part}); }
 
 void processes::write_log(const node::write_log& item) { client_.send(guard::write_log{item.log_file, item.text}); }
 

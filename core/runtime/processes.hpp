@@ -38,7 +38,7 @@ public:
     void run(const node::run_process& item);
     void kill(const node::kill_process& item);
     void clear(const node::clear_package& item);
-    void kill_servers();
+    void kill(const node::kill_servers& item);
     void write_log(const node::write_log& item);
     // A plugin host; its socket comes with host_started.
     void run_host(request_id request, const std::string& instance, std::vector<std::string> argv, std::string log_file);

@@ -140,8 +140,9 @@ void unit_keeper::follow_packages(const node::node& core) {
     if (unwritten_) write(core);
 }
 
-void unit_keeper::kill_servers(time_point until) const {
-    if (active_) std::ofstream(units_are_killed) << until.time_since_epoch().count() << '\n';
+void unit_keeper::kill_servers(time_point until) {
+    if (active_ && std::exchange(kills_until_, until) != until)
+        std::ofstream(units_are_killed) << until.time_since_epoch().count() << '\n';
 }
 
 void unit_keeper::look(const node::node& core) {

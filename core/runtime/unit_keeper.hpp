@@ -27,7 +27,7 @@ public:
     // Call it every few seconds. It mends what somebody has removed, and finds parts that were installed since.
     void look(const node::node& core);
     // The servers of units are out of the guard's reach. This tells their plugin to kill them.
-    void kill_servers(time_point until) const;
+    void kill_servers(time_point until);
     // Why a lock or a permit could not be written; or empty.
     [[nodiscard]] std::string trouble() const {
         return lock_troubles_.empty() ? permit_trouble_ : lock_troubles_.begin()->second;
@@ -50,6 +50,7 @@ private:
     std::set<std::string> reached_;  // the packages whose start has reached a unit
     unit_families families_;         // as they were read last
     bool unwritten_ = false;         // the configuration has changed, and the locks have not followed yet
+    time_point kills_until_;
     time_point due_ = time_point::min();
     std::map<std::string, std::string> lock_troubles_;  // by unit
     std::string permit_trouble_;

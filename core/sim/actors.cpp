@@ -245,7 +245,7 @@ void world::act(machine& where, node::run_process item) {
 
 void world::act(machine& where, node::kill_process item) {
     auto found = where.processes.find(item.request);
-    if (found == where.processes.end() || found->second.ending) return;
+    if (found == where.processes.end() || (found->second.ending && item.grace.count() > 0)) return;
     found->second.ending = true;
     auto life = where.life;
     auto request = item.request;
@@ -282,18 +282,9 @@ void world::act(machine& where, const node::clear_package& item) {
     });
 }
 
-void world::act(machine& where, const node::kill_servers&) {
-    for (const auto& [package, held] : where.resources) (void)servers_end(where, {{}, package});
-    where.leavings.clear();
-    for (auto& [request, process] : where.processes) {
-        if (!process.service) continue;
-        count("mark_servers_killed");
-        say(where, "kills " + process.package + " " + process.label);
-        process.ending = true;
-        after(duration{10'000}, [this, &where, life = where.life, request = request] {
-            if (where.life == life) process_ends(where, request, -9, false);
-        });
-    }
+void world::act(machine& where, const node::kill_servers& item) {
+    (void)servers_end(where, {{}, item.package, item.part});
+    if (item.part.empty()) where.leavings.erase(item.package);
 }
 
 void world::process_ends(machine& where, request_id request, std::int32_t code, bool timed_out) {

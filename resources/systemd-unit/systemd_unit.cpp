@@ -16,6 +16,7 @@
 #include "base/unit_name.hpp"
 #include "unit_family.hpp"
 #include "unit_health.hpp"
+#include "unit_hurry.hpp"
 #include "unit_manager.hpp"
 #include "unit_notes.hpp"
 #include "unit_server.hpp"
@@ -178,6 +179,7 @@ public:
         const bool was_running = watch_.has_value();
         watch_.reset();
         started_here.clear(name_);
+        const auto hurry = mainstay::systemd_unit::hurry_when_late(unit_);
         auto systemd = reach_systemd();
         for (const auto& unit : own_units()) finish_restart_by_hand(systemd, unit);
         wait_for_reloads(systemd, own_units());

@@ -186,16 +186,21 @@ bool ran_before_its_package(const std::string& unit) {
                std::pair(permit.st_mtim.tv_sec, permit.st_mtim.tv_nsec);
 }
 
-std::string unneeded_helper_left(unit_manager& systemd, const std::vector<std::string>& family,
-                                 std::chrono::milliseconds limit) {
-    using namespace std::chrono_literals;
-    const auto end = std::chrono::steady_clock::now() + limit;
+std::vector<std::string> unneeded_helpers(unit_manager& systemd, const std::vector<std::string>& family) {
     auto all = family;
     for (std::size_t i = 0; i < all.size(); ++i)
         for (auto& helper : systemd.related(all[i], {"Wants", "Requires", "BindsTo"}))
             if (helper.ends_with(".service") && !units::has_word(all, helper) && systemd.stops_when_unneeded(helper))
                 all.push_back(std::move(helper));
     all.erase(all.begin(), all.begin() + std::ssize(family));
+    return all;
+}
+
+std::string unneeded_helper_left(unit_manager& systemd, const std::vector<std::string>& family,
+                                 std::chrono::milliseconds limit) {
+    using namespace std::chrono_literals;
+    const auto end = std::chrono::steady_clock::now() + limit;
+    const auto all = unneeded_helpers(systemd, family);
     // One quiet look is not enough: the end of one helper may begin the stop of the next.
     for (int quiet = 0; !all.empty() && quiet < 2;) {
         std::this_thread::sleep_for(50ms);

@@ -24,6 +24,8 @@ void forget_family(const std::string& unit);
 // The unit, its remembered family, and those that `systemctl stop` would end with them, in the order in which systemd
 // would stop them. First come the sockets and timers that would start one of them again.
 [[nodiscard]] std::vector<std::string> units_to_stop(unit_manager& systemd, const std::string& unit);
+// The services with StopWhenUnneeded= that these units need.
+[[nodiscard]] std::vector<std::string> unneeded_helpers(unit_manager& systemd, const std::vector<std::string>& family);
 
 // Returns the units that start and stop with this one, recursively. Debian's postgresql.service consists only of such.
 [[nodiscard]] std::vector<std::string> parts_of(unit_manager& systemd, const std::string& unit);

@@ -10,7 +10,6 @@
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
-#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <set>
@@ -27,16 +26,6 @@ namespace mainstay::systemd_unit {
 namespace {
 
 using clock = std::chrono::steady_clock;
-
-constexpr std::chrono::milliseconds kill_look_period{100};
-
-// The lease of this node has ended, and the node will be reset unless its packages are down very soon.
-bool is_out_of_time() {
-    std::int64_t until_us = 0;
-    timespec now{};
-    return std::ifstream(units_are_killed) >> until_us && ::clock_gettime(CLOCK_BOOTTIME, &now) == 0 &&
-           now.tv_sec * 1'000'000 + now.tv_nsec / 1000 < until_us;
-}
 
 constexpr const char* service = units::systemd_name;
 constexpr const char* root = units::systemd_path;
@@ -164,9 +153,7 @@ std::string unit_manager::run(const char* method, const std::string& unit, const
     item.path = path;
     // Signals that arrived meanwhile wait in the queue, so we don't miss the end of this job.
     auto end = clock::now() + limit;
-    const bool starts = std::string_view(method) == "StartUnit";
-    const auto look_period = starts ? std::chrono::milliseconds(cluster_look_period) : kill_look_period;
-    auto look_at_cluster = clock::now() + look_period;
+    auto look_at_cluster = std::string_view(method) == "StartUnit" ? clock::now() + cluster_look_period : end;
     while (item.result.empty()) {
         int handled = sd_bus_process(bus_.get(), nullptr);
         check(handled, unit);
@@ -174,25 +161,14 @@ std::string unit_manager::run(const char* method, const std::string& unit, const
         auto now = clock::now();
         if (now >= end) return {};
         if (now >= look_at_cluster) {
-            if (starts && waits_for_cluster(unit) && item.result.empty()) return "Mainstay is being stopped";
-            if (!starts && is_out_of_time()) kill_server(unit);
-            look_at_cluster = now + look_period;
+            if (waits_for_cluster(unit) && item.result.empty()) return "Mainstay is being stopped";
+            look_at_cluster = now + cluster_look_period;
             continue;
         }
         auto left = std::chrono::ceil<std::chrono::microseconds>(std::min(end, look_at_cluster) - now);
         check(sd_bus_wait(bus_.get(), static_cast<std::uint64_t>(left.count())), unit);
     }
     return item.result;
-}
-
-// The stop command goes on, because it may have more to undo than the server.
-void unit_manager::kill_server(const std::string& unit) {
-    if (!unit.ends_with(".service")) return;
-    std::uint32_t stop_command = 0;
-    (void)sd_bus_get_property_trivial(bus_.get(), service, path_of(unit).c_str(), "org.freedesktop.systemd1.Service",
-                                      "ControlPID", nullptr, 'u', &stop_command);
-    (void)sd_bus_call_method(bus_.get(), service, root, manager, "KillUnit", nullptr, nullptr, "ssi", unit.c_str(),
-                             stop_command == 0 ? "all" : "main", SIGKILL);
 }
 
 // systemd begins no start of a unit that is ordered before mainstay.service while that stops. And mainstay.service does
@@ -570,6 +546,13 @@ bool unit_manager::is_populated(const std::string& unit) {
 void unit_manager::forget_failures(const std::string& unit) {
     (void)sd_bus_call_method(bus_.get(), service, root, manager, "ResetFailedUnit", nullptr, nullptr, "s",
                              unit.c_str());
+}
+
+pid_t unit_manager::running_command(const std::string& unit) {
+    std::uint32_t pid = 0;
+    (void)sd_bus_get_property_trivial(bus_.get(), service, path_of(unit).c_str(), "org.freedesktop.systemd1.Service",
+                                      "ControlPID", nullptr, 'u', &pid);
+    return static_cast<pid_t>(pid);
 }
 
 void unit_manager::kill(const std::string& unit, int signal) {

@@ -62,6 +62,7 @@ public:
     [[nodiscard]] bool has_limit(const std::string& unit, const char* name);  // false for "infinity"
     [[nodiscard]] std::string pam_name(const std::string& unit);
     [[nodiscard]] std::vector<pid_t> processes(const std::string& unit);
+    [[nodiscard]] pid_t running_command(const std::string& unit);  // of a service, such as its ExecStop=; 0 = none
     [[nodiscard]] bool is_populated(const std::string& unit);      // also by processes that processes() misses
     [[nodiscard]] bool is_down_for_good(const std::string& unit);  // and no job will start it
     // Like `systemctl reset-failed`. Else earlier starts count against the unit's StartLimitBurst=.
@@ -92,7 +93,6 @@ private:
     [[nodiscard]] bool runs_only_true(const std::string& unit, const std::vector<const char*>& lists);
     [[nodiscard]] int connect();
     void reload();
-    void kill_server(const std::string& unit);
     void take_signals();
     template <class Work>
     auto over_upgrades(Work work);

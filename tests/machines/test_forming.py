@@ -198,23 +198,50 @@ class Forming(MachinesCase):
                 page.type(self.machines, node, command)
         self.until("node2", "hactl status", "any one of 2 nodes")
 
-    def test_a_slow_client_does_not_cost_a_guest_that_has_lost_its_lease(self):
+    def test_slow_halts_do_not_cost_a_guest_that_has_lost_its_lease(self):
         self.form_two_guests()
-        self.on("node1", "systemctl disable --now nginx")
-        self.on("node2", "systemctl disable --now nginx")
-        self.machines.write("node1", "/root/web.conf", Page("README.md", "Have it").block("package_name web"))
-        self.on("node1", "hactl package add web.conf")
-        self.runs_on("node1")
+        deaf = "trap '' TERM; echo $$ >/run/$1.pid; while :; do sleep 1; done"
+        stop = "kill $(cat /run/$1.pid) || exit 1; while kill -0 $(cat /run/$1.pid); do sleep 0.1; done"
+        units = {"once.service": "[Service]\nType=oneshot\nRemainAfterExit=yes\n"
+                                 "ExecStart=/usr/bin/setsid -f /opt/deaf once\nExecStop=/opt/stop once",
+                 "child.service": "[Unit]\nWants=helper.service\n[Service]\nKillMode=process\n"
+                                  "ExecStart=/bin/sh -c '/opt/deaf child & exec sleep 1000'",
+                 "helper.service": "[Unit]\nStopWhenUnneeded=yes\n[Service]\nExecStart=/opt/deaf helper",
+                 "late.service": "[Service]\nExecStartPre=/bin/sh -c '[ $(hostname) = node2 ] || sleep 1000'\n"
+                                 "TimeoutStartSec=1000\nExecStart=/bin/sleep 1000",
+                 "many.target": "[Unit]\nWants=" + " ".join(f"part@{n}.service" for n in range(12)),
+                 "part@.service": "[Unit]\nPartOf=many.target\n[Service]\nExecStart=/opt/deaf part"}
+        scripts = {"deaf": deaf, "stop": stop,
+                   "strict": "case $1 in start) setsid -f /opt/deaf strict;; stop) exec /opt/stop strict;; esac"}
+        for node in ("node1", "node2"):
+            self.on(node, "systemctl disable --now nginx")
+            for name, text in units.items():
+                self.machines.write(node, f"/etc/systemd/system/{name}", text + "\n")
+            for name, text in scripts.items():
+                self.machines.write(node, f"/opt/{name}", f"#!/bin/sh\n{text}\n", 0o755)
+            self.on(node, "systemctl daemon-reload")
+        by_unit = "resource_name r\nresource_plugin systemd-unit\nresource_param unit "
+        packages = {"web": by_unit + "nginx", "once": by_unit + "once", "child": by_unit + "child",
+                    "many": by_unit + "many.target",
+                    "strict": "external_script /opt/strict\nservice_name deaf\nservice_cmd \"/opt/deaf service\"",
+                    "late": by_unit + "late"}
+        for name, text in packages.items():
+            self.machines.write("node1", "/root/p.conf",
+                                f"package_name {name}\nnode_name node1\nnode_name node2\n{text}\n")
+            if name != "late":
+                self.on("node1", "hactl package add p.conf")
+                self.runs_on("node1", name)
+        self.on("node1", "systemd-run hactl package add /root/p.conf")
+        self.until("node1", "systemctl show -P SubState late", "start-pre")
         # nginx does not end before this request is complete.
         self.on("node1", "systemd-run --unit client bash -c "
                          "'exec 3<>/dev/tcp/127.0.0.1/80; echo GET / HTTP/1.1 >&3; touch /run/asks; sleep 600'")
         self.until("node1", "ls /run", "asks")
         self.on("node1", "ip link set eth0 down")
-        self.until("node1", "cat /var/log/mainstay/web.log", "package halt completed")
-        self.assertIn("servers are killed; it waits for nginx", self.on("node1", "cat /var/log/mainstay/web.log"))
+        for name in packages:
+            self.until("node1", f"cat /var/log/mainstay/{name}.log", "package halt completed")
+            self.assertIn("what it waits for is killed", self.on("node1", f"cat /var/log/mainstay/{name}.log"))
         self.runs_on("node2")
-        self.on("node1", "ip link set eth0 up")
-        self.until("node2", "hactl status", "any one of 2 nodes")
         self.on("node1", "ls /run/asks")  # it has not booted since
 
     def test_two_guests_and_an_arbitrator_as_the_page_says(self):

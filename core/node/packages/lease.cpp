@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/mutation.hpp"
+#include "node/journal.hpp"
 #include "node/peers/audience.hpp"
 #include "node/peers/hearing.hpp"
 #include "node/replica.hpp"
@@ -56,23 +57,35 @@ lease_news node_lease::check(turn& now, bool has_packages) {
             if (!now.out.resets_node()) news = lease_news::halt;
         }
     }
-    const bool is_halting = lost_ && has_packages && !lease_is_endless(now);
-    const auto last_moment = dates_.end() + now.times.halt_timeout;
-    if (!is_halting) killed_at_.reset();
-    if (is_halting && now.at >= last_moment) now.out.reset_node("packages did not halt within lease_halt_timeout");
-    if (is_halting && news == lease_news::none && !now.out.resets_node() && now.at >= next_kill(now)) {
-        if (!std::exchange(killed_at_, now.at)) news = lease_news::late;
-        now.out.add(kill_servers{last_moment});
-    }
+    if (const auto due = watch_halt(now, has_packages); news == lease_news::none) news = due;
     tell_guard(now, has_packages);
     return news;
 }
 
+// The guard resets the node at the last moment. The daemon comes a little earlier, because it can say why.
+time_point node_lease::halts_end(const view& now) const {
+    return dates_.end() + now.times.halt_timeout - std::min(now.times.halt_timeout / 20, duration{50'000});
+}
+
+lease_news node_lease::watch_halt(turn& now, bool has_packages) {
+    if (!lost_ || !has_packages || lease_is_endless(now)) {
+        killed_at_.reset();
+    } else if (now.at >= halts_end(now)) {
+        std::string names;
+        for (const auto& [name, item] : now.disk.record().packages) names += (names.empty() ? ": " : ", ") + name;
+        now.out.reset_node("the lease ended, and packages did not halt within lease_halt_timeout" + names);
+    } else if (now.at >= next_kill(now)) {
+        killed_at_ = now.at;
+        return lease_news::late;
+    }
+    return lease_news::none;
+}
+
 // A killed server loses less than a reset machine, and the machine stays up to run the packages again. The rest of the
-// time is for the steps that follow: scripts, addresses and disks. A server may fork, so the kill is repeated.
+// time is for the steps that follow: scripts, addresses and disks. Each of them may need a kill of its own.
 time_point node_lease::next_kill(const view& now) const {
     constexpr duration for_the_rest{3'000'000};
-    constexpr duration again{250'000};
+    constexpr duration again{100'000};
     if (killed_at_) return *killed_at_ + again;
     return dates_.end() + now.times.halt_timeout - std::min(now.times.halt_timeout / 3, for_the_rest);
 }
@@ -82,8 +95,8 @@ void node_lease::tell_guard(turn& now, bool has_packages) {
     // With on_quorum_loss halt, the guard waits until the halt has had its time.
     auto end = lease_is_endless(now) ? lease_without_end : dates_.end() + now.times.halt_timeout;
     bool bound_again = told_detached_ || (holds_for_ && !holds_told_);
-    bool is_news = end < told_end_ || has_packages != told_packages_ || told_end_ == time_point::min() || bound_again ||
-                   end - told_end_ >= now.times.heartbeat_interval / 2;
+    bool is_news = (lost_ ? end != told_end_ : end < told_end_) || has_packages != told_packages_ ||
+                   told_end_ == time_point::min() || bound_again || end - told_end_ >= now.times.heartbeat_interval / 2;
     if (!is_news) return;
     told_detached_ = false;
     holds_told_ = static_cast<bool>(holds_for_);
@@ -95,7 +108,7 @@ void node_lease::tell_guard(turn& now, bool has_packages) {
 time_point node_lease::deadline(const view& now, bool has_packages) const {
     if (!guard_known_ || !has_packages || lease_is_endless(now) || is_unbound(now)) return never;
     if (!lost_) return dates_.end();
-    return now.at < dates_.end() + now.times.halt_timeout ? next_kill(now) : never;
+    return now.at < halts_end(now) ? std::min(next_kill(now), halts_end(now)) : never;
 }
 
 void node_lease::have_let_go(turn& now) {

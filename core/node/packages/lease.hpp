@@ -14,7 +14,7 @@ enum class lease_news : std::uint8_t {
     none,
     lapsed,  // all generations that were given to this node so far are over
     halt,    // the same, and they are to be halted
-    late,    // that halt has used up its time, so their servers are being killed
+    late,    // that halt has used up its time, so they are to be hurried. This comes again and again
 };
 
 class node_lease {
@@ -27,6 +27,8 @@ public:
     // Looks whether the lease has ended, and tells the guard its end. It may reset the node.
     [[nodiscard]] lease_news check(turn& now, bool has_packages);
     [[nodiscard]] time_point deadline(const view& now, bool has_packages) const;
+    // When the node is reset, if its packages are still halting for want of a lease.
+    [[nodiscard]] time_point halts_end(const view& now) const;
     [[nodiscard]] bool has_lapsed() const { return lapsed_; }
     [[nodiscard]] bool is_lost() const { return lost_; }
     // The log says that this machine is off, and it runs packages.
@@ -51,6 +53,7 @@ public:
                     killed_at_)
 
 private:
+    [[nodiscard]] lease_news watch_halt(turn& now, bool has_packages);
     [[nodiscard]] time_point next_kill(const view& now) const;
     void tell_guard(turn& now, bool has_packages);
     [[nodiscard]] bool quorum_stays(const view& now) const;

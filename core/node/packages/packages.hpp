@@ -62,7 +62,7 @@ public:
     void probe_addresses(turn& now, const cluster::fence_request& request);
     void mark_generations_over(const view& now);
     void halt_all(turn& now);
-    void tell_of_kill(turn& now);
+    void hurry_halts(turn& now);
     // cmrunserv, cmhaltserv, cmmodnet (SG 4.5).
     void script_asks(turn& now, const admin_call& call, script_call asked);
     bool let_go(turn& now);

@@ -58,13 +58,10 @@ void packages::halt_in_order(turn& now) {
     });
 }
 
-void packages::tell_of_kill(turn& now) {
-    for (const auto& name : active(now.disk.record())) {
-        now.out.say("error", "package " + name +
-                                 " has not halted yet, and lease_halt_timeout is nearly over: its "
-                                 "servers are killed. This node resets itself if that does not end the halt");
-        if (auto item = runners_.find(name); item != runners_.end()) item->second.servers_are_killed(now.out);
-    }
+void packages::hurry_halts(turn& now) {
+    busy_ = true;
+    for (auto& [name, item] : runners_)
+        if (!unbegun_.contains(name)) item.hurry(now.lease.halts_end(now), now.out);
 }
 
 }  // namespace mainstay::node

@@ -292,10 +292,32 @@ void runner::release_halt(effects& out) {
     go_on(out);
 }
 
-void runner::servers_are_killed(effects& out) {
-    std::string text = "the halt takes too long for lease_halt_timeout, so the servers are killed";
-    if (!under_way_.empty()) text += "; it waits for " + name_of(under_way_.front().what);
-    now_.log_frame(text, out);
+// A stop script may fail if its server is dead before it begins. So each step gets a moment first, and the servers of
+// later steps are killed only if that has not helped.
+void runner::hurry(time_point until, effects& out) {
+    constexpr std::uint32_t for_its_server = 2;
+    constexpr std::uint32_t for_all_servers = 6;
+    if (hurried_.empty() && (clearing_ || !under_way_.empty())) {
+        const auto text = "the halt takes too long for lease_halt_timeout, so what it waits for is killed: " +
+                          (clearing_ ? "what it has left" : name_of(under_way_.front().what));
+        now_.log_frame(text, out);
+        out.say("error", "package " + now_.config.name + ": " + text);
+    }
+    for (const auto request : orphans_) out.add(kill_process{request, duration{0}});
+    if (clearing_ && ++hurried_[clearing_] > 0) out.add(kill_servers{now_.config.name, {}, until});
+    for (const auto& each : under_way_) {
+        const auto times = ++hurried_[each.request];
+        const auto how = about(each.what.kind).how;
+        const bool starts = each.to == verb::start || each.to == verb::check;
+        if (how == run_as::process || (starts && how == run_as::script)) {
+            out.add(kill_process{each.request, duration{0}});
+        } else if (starts && each.what.kind == part_kind::resource) {
+            if (times == 1) out.add(break_off_calls{now_.plugin_instance_of(each.what)});
+        } else if (times >= for_its_server) {
+            const bool all = times >= for_all_servers || each.what.kind == part_kind::control_script;
+            out.add(kill_servers{now_.config.name, all ? "" : name_of(each.what), until});
+        }
+    }
 }
 
 void runner::halt(effects& out, const std::string& why, halt_reason reason) {
@@ -307,6 +329,7 @@ void runner::halt(effects& out, const std::string& why, halt_reason reason) {
         halt_failure_.reset();
         failure_detail_.clear();
         halt_stopped_ = false;
+        hurried_.clear();
     }
     now_.halt_asked = true;
     now_.reason = reason;

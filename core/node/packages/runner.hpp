@@ -36,7 +36,8 @@ public:
     // A halt takes no step between these two. Nothing is restarted meanwhile.
     void hold_halt() { halt_is_held_ = true; }
     void release_halt(effects& out);
-    void servers_are_killed(effects& out);
+    // The halt has to end before `until`. Call it every few moments: it kills what the halt waits for.
+    void hurry(time_point until, effects& out);
     // A new configuration. It is ignored if it could be applied only with the package down, and something is here.
     void take_config(package_config config, string_pairs environment, effects& out);
     // SG cmmodpkg -R: for the service of that name, or for all if it is empty.
@@ -114,7 +115,7 @@ public:
     MAINSTAY_FIELDS(now_, services_, scripts_, health_, only_, under_way_, orphans_, clearing_, record_, stuck_,
                     try_again_, changed_, start_failure_, halt_failure_, failure_detail_, halt_stopped_, ended_,
                     resets_node_, needed_, adopted_, awaited_until_, slow_step_, slow_at_, slow_told_, pause_ends_,
-                    replaced_, not_stopped_, halt_is_held_)
+                    replaced_, not_stopped_, halt_is_held_, hurried_)
 
 private:
     enum class record_stage : std::uint8_t { stored, wanted, on_its_way, count_ };
@@ -187,7 +188,8 @@ private:
     std::optional<cluster::report> halt_failure_;
     std::string failure_detail_;
     bool halt_is_held_ = false;
-    bool halt_stopped_ = false;  // SG 4.8, exit 3: the halt stops at this script
+    std::map<request_id, std::uint32_t> hurried_;  // how often hurry() has found each step under way
+    bool halt_stopped_ = false;                    // SG 4.8, exit 3: the halt stops at this script
     bool ended_ = false;
     bool resets_node_ = false;  // fail fast: nothing more is done
 

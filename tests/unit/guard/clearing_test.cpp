@@ -76,7 +76,7 @@ TEST_CASE("when the servers are killed, a halt script that waits for one goes on
     const auto waits = "(echo >" + g.path("pids") + "; while kill -0 " + server + "; do sleep 0.05; done)";
     g.run(waits + " && echo saw its end", {.label = "halt_script", .package = "web"});
     pids.read_line();
-    g.send(kill_servers{});
+    g.send(kill_servers{"web"});
     const auto halt = g.expect<exited>();
     CHECK(halt.exit_code == 0);
     CHECK(halt.tail.ends_with("saw its end\n"));

@@ -186,6 +186,6 @@ TEST_CASE("the servers are killed although the look is slow") {
     CHECK(g.expect<exited>().exit_code == 0);
     look_gate gate(g);
     gate.let_through_slowly();
-    g.send(kill_servers{});
+    g.send(kill_servers{"web"});
     CHECK(is_dead_soon(server));
 }
