@@ -7,6 +7,9 @@ namespace mainstay {
 
 inline constexpr const char* ocf_root = "/usr/lib/ocf";
 
+// The status on a standby begins so if a start would be refused there.
+inline constexpr const char* agent_is_unfit = "the agent can't work: ";
+
 // For ocf:heartbeat:nginx, heartbeat:nginx, nginx, or a path.
 [[nodiscard]] inline std::string ocf_agent_path(std::string name) {
     if (name.find('/') != std::string::npos) return name;

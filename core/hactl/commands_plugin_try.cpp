@@ -47,8 +47,11 @@ private:
         const auto first = host_.call(verb::status);
         if (!judge("status", first, {outcome::not_running, outcome::ok})) return;
         if (first.outcome == outcome::ok) return void(not_tried_ = "start and stop, because it runs here already");
+        // The plugin ocf only compares its parameters with the agent's. Others may check a disk.
+        const bool only_reads = c_.given.words.at(0) == "ocf";
+        if (only_reads && !ask("prepare", verb::prepare, {outcome::ok})) return;
         if (!may_change("start and stop", "Start it on this machine, and stop it again?")) return;
-        if (!ask("prepare", verb::prepare, {outcome::ok})) return;
+        if (!only_reads && !ask("prepare", verb::prepare, {outcome::ok})) return;
         if (ask("start", verb::start, {outcome::ok})) {
             ask("status after the start", verb::status, {outcome::ok});
             end_instance();

@@ -253,8 +253,9 @@ std::vector<std::string> scripts_at_boot(const configuration& config, const std:
     source_position unused;
     for (const auto& package : config.packages)
         for (const auto& item : package.resources)
-            if (auto path = init_script_of(item, unused); item.plugin == "init-script" && !package.everywhere() &&
-                                                          package.may_run_on(node) && starts_at_boot(path))
+            if (auto path =
+                    item.plugin == "init-script" ? init_script_of(item, unused) : init_script_behind_agent(item);
+                !package.everywhere() && package.may_run_on(node) && starts_at_boot(path))
                 out.push_back(boot_start_text(path, node));
     return out;
 }

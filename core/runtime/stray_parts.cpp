@@ -232,6 +232,7 @@ std::map<std::string, std::string> mounts_bound_to_fail(const configuration& con
 std::map<std::string, std::string> missing_plugins(const configuration& config, const std::string& node,
                                                    const std::string& plugin_dir) {
     std::map<std::string, std::string> found;
+    const bool has_local = !plugin::local_directory_of(plugin_dir).empty();
     for (auto& item : plugins_of(config, plugin_dir)) {
         if (std::find(item.nodes.begin(), item.nodes.end(), node) == item.nodes.end()) continue;
         item.path = plugin::real_file(item.path);
@@ -239,7 +240,8 @@ std::map<std::string, std::string> missing_plugins(const configuration& config, 
             found[item.package] = who.append(" may change the plugin ").append(item.path).append(" on ").append(node) +=
                 ", so it is not loaded";
         else if (::access(item.path.c_str(), F_OK) != 0 && errno == ENOENT)
-            found[item.package] = "the plugin " + item.path + " is missing on " + node;
+            found[item.package] =
+                "the plugin " + item.path + " is missing on " + node + (has_local ? ", also below /usr/local" : "");
         else if (auto why = plugin::file_problem(item.path); !why.empty())
             found[item.package] = "the plugin " + item.path + " on " + node + ' ' + why;
     }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/disk_words.hpp"
+#include "base/ocf_agent.hpp"
 #include "base/unit_name.hpp"
 
 namespace mainstay::runtime {
@@ -11,6 +12,8 @@ namespace mainstay::runtime {
 namespace {
 
 constexpr int seen_enough = 2;
+// No resource has this call. So the plugin's process makes the instance, and then answers `failed` by itself.
+constexpr const char* only_make_instance = "told";
 constexpr duration stray_patience{30'000'000};
 
 // "nginx" for /etc/init.d/nginx and for nginx.service; the whole path for any other script. One script may serve
@@ -58,7 +61,7 @@ std::vector<node::call_plugin> stray_servers::look(const configuration& config, 
         auto& item = servers_.at(instance);
         if (item.call || (hurries ? item.looks_left > 0 && item.seen != 1 : --item.looks_left > 0)) return;
         item.call = new_request();
-        calls.push_back({item.call, instance, "status", {}, stray_patience});
+        calls.push_back({item.call, instance, item.is_only_made ? only_make_instance : "status", {}, stray_patience});
     };
     auto former = std::exchange(servers_, {});
     for (const auto& package : config.packages) {
@@ -72,10 +75,13 @@ std::vector<node::call_plugin> stray_servers::look(const configuration& config, 
                 (servers_[instance] = former[instance]).call = {};
                 continue;
             }
-            if (name.empty() || wanted.contains(name)) continue;
+            if (!name.empty() && wanted.contains(name)) continue;
+            if (name.empty() && begun.contains(package.name)) continue;
             auto& item = servers_[instance] = former[instance];
             item.package = package.name;
-            item.of_systemd = resource.plugin == "systemd-unit";
+            item.plugin = resource.plugin;
+            item.resource = resource.name;
+            item.is_only_made = name.empty();
             auto without_arguments = name.substr(0, name.find(' '));  // users may not see them
             without_arguments.erase(0, without_arguments.rfind('/') + 1);
             item.words =
@@ -93,6 +99,19 @@ std::vector<node::call_plugin> stray_servers::look(const configuration& config, 
     return calls;
 }
 
+// The plugin's own words stay out, because all users may read an alarm.
+void stray_servers::note_refusal(server& asked, const node::plugin_answer& answer) {
+    const bool refuses = answer.text.find(" (" + asked.plugin + "): ") != std::string::npos;
+    if (answer.outcome != node::call_outcome::unknown)
+        asked.load_error.clear();
+    else if (answer.text.starts_with(agent_is_unfit))
+        asked.load_error =
+            "the OCF agent of resource " + asked.resource + " can't work there: hactl plugin try says why";
+    else if (refuses)
+        asked.load_error = "the plugin " + asked.plugin + " refuses the parameters of resource " + asked.resource +
+                           " there: mainstayd.log says why";
+}
+
 bool stray_servers::answered(const node::plugin_answer& item) {
     for (auto& [instance, each] : servers_) {
         if (each.call != item.request) continue;
@@ -104,6 +123,13 @@ bool stray_servers::answered(const node::plugin_answer& item) {
             each.looks_left = each.load_error.empty() ? looks_between : 1;
             return true;
         }
+        if (each.is_only_made || each.plugin == "ocf") note_refusal(each, item);
+        if (each.is_only_made) {
+            each.answers_awaited = 0;
+            each.looks_left = looks_between;
+            return true;
+        }
+        const bool of_systemd = each.plugin == "systemd-unit";
         // "failed" means that it runs and does not work.
         bool runs = item.outcome == node::call_outcome::ok || item.outcome == node::call_outcome::failed;
         each.answers_awaited =
@@ -115,8 +141,8 @@ bool stray_servers::answered(const node::plugin_answer& item) {
             each.seen = 0;
         }
         // The words of an init script stay out, because all users may read an alarm.
-        if (runs) each.said = each.of_systemd && item.outcome == node::call_outcome::failed ? ": " + item.text : "";
-        if (each.of_systemd && (runs || item.outcome == node::call_outcome::not_running))
+        if (runs) each.said = of_systemd && item.outcome == node::call_outcome::failed ? ": " + item.text : "";
+        if (of_systemd && (runs || item.outcome == node::call_outcome::not_running))
             each.load_error = item.text.starts_with(unit_not_loaded) ? item.text : "";
         each.looks_left = runs || !each.load_error.empty() ? 1 : looks_between;
         return true;

@@ -37,8 +37,8 @@ public:
     [[nodiscard]] std::map<std::string, std::string> found() const;
     // The packages with a server that runs, or has given no clear answer yet. An older alarm about them stays.
     [[nodiscard]] std::set<std::string> not_seen_down() const;
-    // The same answers show which packages have a unit that systemd can't load here, or a volume group that this node
-    // does not see.
+    // The same answers show which packages have a unit that systemd can't load here, a plugin that refuses, or a volume
+    // group that this node does not see.
     [[nodiscard]] std::map<std::string, std::string> unloadable() const;
 
 private:
@@ -47,13 +47,17 @@ private:
         std::string words;
         std::string said;  // by the plugin
         std::string load_error;
-        bool of_systemd = false;
-        int answers_awaited = 2;  // a status that never can tell must not keep an older alarm for ever
-        bool is_group = false;    // a volume group, of which we only ask whether it is there
-        request_id call;          // 0 = none is under way
+        std::string plugin;
+        std::string resource;
+        bool is_only_made = false;  // we don't know what its status does, and only ask whether it takes its parameters
+        int answers_awaited = 2;    // a status that never can tell must not keep an older alarm for ever
+        bool is_group = false;      // a volume group, of which we only ask whether it is there
+        request_id call;            // 0 = none is under way
         int looks_left = 0;
         int seen = 0;  // times in a row
     };
+    static void note_refusal(server& asked, const node::plugin_answer& answer);
+
     std::map<std::string, server> servers_;  // by plugin instance
     bool hurries_ = false;
 };

@@ -115,6 +115,9 @@ public:
 
     sdk::answer status() {
         const auto end = run("monitor", params_.duration("status_timeout"));
+        if (is_on_standby_ && end.what != kit::command_end::how::timed_out && !end.exited_with(success))
+            if (const auto described = prepare(); described.outcome != sdk::outcome::ok)
+                return {sdk::outcome::unknown, mainstay::agent_is_unfit + described.text};
         if (end.exited_with(stopped)) return {sdk::outcome::not_running, words("monitor", end)};
         if (end.exited_with(success) || end.exited_with(degraded)) {
             was_running_ = true;

@@ -91,6 +91,9 @@ class OcfAgent(MainstayCase):
         said = self.lab.hactl("node1", "plugin", "try", "ocf", "agent=Dummy", "--yes",
                               "--plugin-dir", f"{BUILD}/plugins")
         self.assertIn("because mainstayd runs here", said.stdout)
+        self.lab.run("node3", "mount", "-t", "tmpfs", "none", "/usr/lib/ocf/lib")
+        self.lab.wait("node3 is unfit", lambda: "OCF agent of resource server" in
+                      self.lab.hactl("node1", "status", check=False).stdout, 120)
         self.lab.hactl("node1", "package", "move", "web", "node2")
         self.lab.wait_running("web", "node2")
         self.lab.run("node2", "sh", "-c", "kill -9 $(cat /run/nginx.pid)")

@@ -46,6 +46,9 @@ std::string remedy(const program_seen& seen, const named_program& program, const
     switch (seen.what) {
         case program_seen::kind::missing:
             if (program.goes) return ", and this change has to call it with stop; put it back until then";
+            if (program.keyword == plugin_keyword && !good.empty())
+                return "; copy it from " + good.front() +
+                       ". A plugin of your own lies in /usr/local/lib/mainstay/plugins";
             if (program.keyword == "fs_name") return ": the package could not start there";
             if (program.keyword == "fs_type") return "; install the tools of that file system there";
             if (program.keyword == "fs_directory") return "; mkdir -p " + program.path + " there";

@@ -271,6 +271,23 @@ std::string init_script_of(const plugin_instance& item, source_position& where) 
     return {};
 }
 
+std::string init_script_behind_agent(const plugin_instance& item) {
+    if (item.plugin != "ocf") return {};
+    std::string type;
+    std::string parameters;
+    for (const auto& param : item.params) {
+        if (param.name == "agent") type = param.value.substr(param.value.find_last_of(":/") + 1);
+        if (param.name == "parameters") parameters = param.value;
+    }
+    const std::map<std::string, std::string> others{
+        {"apache", "apache2"}, {"mysql", "mariadb"}, {"pgsql", "postgresql"}, {"redis", "redis-server"}};
+    const auto script = others.contains(type) ? others.at(type) : type;
+    // Files in other places show an instance of its own.
+    auto names = [&parameters](const std::string& text) { return parameters.find(text) != std::string::npos; };
+    const bool is_usual = !names("/") || names("/etc/" + script + '/') || names("/etc/" + type + '/');
+    return is_usual ? "/etc/init.d/" + script : "";
+}
+
 std::vector<named_program> programs_of(const configuration& config) {
     collector all(config);
     for (const auto& package : config.packages) all.collect(package);

@@ -100,6 +100,9 @@ struct named_program {
     std::vector<std::string> active_on;  // for a unit: the nodes on which its package is active now
 };
 
+// For an OCF resource that runs the machine's usual instance of a server: Debian's init script for that one. Else
+// empty.
+[[nodiscard]] std::string init_script_behind_agent(const plugin_instance& item);
 // Returns the script of an init-script resource, as the plugin resolves it, and sets `where` to its line. Empty = none.
 [[nodiscard]] std::string init_script_of(const plugin_instance& item, source_position& where);
 

@@ -587,3 +587,15 @@ TEST_CASE("the shell needs the names and directories of a simple line") {
           "cd /a || mkdir /a && serve", "/bin/sh -c 'a || b'", "/bin/sh start"})
         CHECK(needs_of_shell(line).empty());
 }
+
+TEST_CASE("an OCF agent stands for Debian's own instance of its server, unless it names files of its own") {
+    auto script = [](const char* agent, const char* parameters) {
+        plugin_instance item;
+        item.plugin = "ocf";
+        item.params = {{"agent", agent, {}}, {"parameters", parameters, {}}};
+        return init_script_behind_agent(item);
+    };
+    CHECK(script("nginx", "port=80") == "/etc/init.d/nginx");
+    CHECK(script("ocf:heartbeat:pgsql", "config=/etc/postgresql/15/main/postgresql.conf") == "/etc/init.d/postgresql");
+    CHECK(script("nginx", "configfile=/srv/shop/nginx.conf").empty());
+}

@@ -68,14 +68,16 @@ TEST_CASE("an answer does not count when the package has come meanwhile") {
     CHECK_FALSE(lab.says(node::call_outcome::ok));
 }
 
-TEST_CASE("servers that may rightly run here are not asked, nor are other plugins") {
+TEST_CASE("servers that may rightly run here are not asked, and other plugins are not asked for a status") {
     stray_lab lab;
     lab.add("same", "systemd-unit", "unit", "nginx.service");
     lab.add("cloud", "their-own", "script", "x");
     lab.add("elsewhere", "init-script", "script", "exim");
     lab.config.packages.back().nodes = {"n2"};
-    CHECK(lab.look({"same"}) == 0);
-    CHECK(lab.look() == 2);
+    CHECK(lab.look({"same", "cloud"}) == 0);
+    const auto calls = lab.servers.look(lab.config, "n1", {}, [&lab] { return request_id{++lab.last}; });
+    REQUIRE(calls.size() == 3);
+    for (const auto& call : calls) CHECK((call.verb == "status") == (call.instance != "cloud/r"));
 }
 
 TEST_CASE("one script with other arguments is another server") {
@@ -116,4 +118,23 @@ TEST_CASE("scripts with one name in two directories are two servers") {
     stray_lab lab;
     lab.add("shop", "init-script", "script", "/opt/shop/nginx");
     CHECK(lab.look({"shop"}) == 1);
+}
+
+TEST_CASE("a standby is unfit while a plugin refuses its parameters, or an agent can't work") {
+    using node::call_outcome;
+    const auto [plugin, said, well] = GENERATE(table<const char*, std::string, call_outcome>(
+        {{"lamp", "web/r: no answer to 'told': web/r (lamp): password hush is too short", call_outcome::failed},
+         {"ocf", "the agent can't work: hush", call_outcome::not_running}}));
+    stray_lab lab;
+    lab.config.packages.clear();
+    lab.add("web", plugin, "agent", "x");
+    auto answer = [&lab](call_outcome outcome, const std::string& text) {
+        for (int i = 1; lab.look() == 0; ++i) REQUIRE(i < runtime::stray_servers::looks_between);
+        REQUIRE(lab.servers.answered({request_id{lab.last}, outcome, text}));
+        return lab.servers.unloadable();
+    };
+    CHECK(answer(call_outcome::unknown, "web/r: no answer to 'told' in time").empty());
+    CHECK_THAT(answer(call_outcome::unknown, said)["web"], Catch::Contains("resource r") && !Catch::Contains("hush"));
+    for (int i = 0; i < 3; ++i) CHECK(answer(well, "").empty());
+    CHECK(lab.servers.found().empty());
 }
