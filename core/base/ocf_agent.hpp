@@ -7,7 +7,7 @@ namespace mainstay {
 
 inline constexpr const char* ocf_root = "/usr/lib/ocf";
 
-// The status on a standby begins so if a start would be refused there.
+// The status on a standby begins so if the agent's `meta-data` fails, or does not fit the parameters.
 inline constexpr const char* agent_is_unfit = "the agent can't work: ";
 
 // For ocf:heartbeat:nginx, heartbeat:nginx, nginx, or a path.

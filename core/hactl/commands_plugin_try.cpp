@@ -29,7 +29,7 @@ public:
             if (kind == plugin::kind::event_source) event_source();
             if (kind == plugin::kind::arbitrator) arbitrator();
             if (kind == plugin::kind::notifier) notifier();
-            if (host_.runs()) end_instance();
+            end_instance();
         }
         if (c_.to.json)
             c_.to.line(nlohmann::json{{"steps", steps_}, {"wrong", wrong_}, {"not_tried", not_tried_}}.dump(
@@ -98,6 +98,7 @@ private:
     }
 
     void end_instance() {
+        if (!host_.runs()) return;  // the call in which it has ended has said so
         const auto wrong = host_.end();
         note("end the instance", wrong.empty(), wrong);
     }

@@ -98,7 +98,7 @@ time_point links::worker::tick(link& item, time_point now) {
     if (item.slow_ticks == 3)
         tell.log("error", "link " + item.config.name + ": its plugin blocks for " +
                               std::to_string(took.count() / 1000) + " ms, and so delays the heartbeats of all links");
-    if (item.slow_ticks >= 3) close_if_spare(item, boot_now());
+    if (item.slow_ticks >= 3 && now >= no_closing_until) close_if_spare(item, boot_now());
     return next;
 }
 
@@ -132,7 +132,9 @@ void links::worker::open_needed_links(time_point now) {
         return now >= until ||
                !std::all_of(peers.begin(), peers.end(), [&](const auto& peer) { return is_well_reached(peer, now); });
     };
-    if (std::erase_if(closed, is_over) > 0) next_try = now;
+    if (std::erase_if(closed, is_over) == 0) return;
+    next_try = now;
+    no_closing_until = now + duration{10'000'000};  // the peer that needs it has to open its end, and be heard
 }
 
 // One beat, the same bytes on every link that is due.

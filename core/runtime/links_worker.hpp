@@ -126,6 +126,7 @@ struct links::worker {
     std::map<std::string, time_point> unlisted;   // nodes with the cluster's key that no configuration here names
     std::map<std::string, std::string> unusable;  // links whose plugin could not be made, and why
     std::vector<link_status> status_of_unusable;
+    time_point no_closing_until = time_point::min();
     std::map<std::string, closed_link> closed;  // by their text
     node::links_seen told;                      // as last seen by the core
     // A change of the timings makes all links anew. It must not fail because a file has changed since the start.

@@ -102,11 +102,12 @@ std::vector<node::call_plugin> stray_servers::look(const configuration& config, 
 // The plugin's own words stay out, because all users may read an alarm.
 void stray_servers::note_refusal(server& asked, const node::plugin_answer& answer) {
     const bool refuses = answer.text.find(" (" + asked.plugin + "): ") != std::string::npos;
-    if (answer.outcome != node::call_outcome::unknown)
-        asked.load_error.clear();
-    else if (answer.text.starts_with(agent_is_unfit))
+    const bool has_answered = answer.text.find(": no answer to '") == std::string::npos;
+    if (answer.text.starts_with(agent_is_unfit))
         asked.load_error =
             "the OCF agent of resource " + asked.resource + " can't work there: hactl plugin try says why";
+    else if (has_answered)
+        asked.load_error.clear();
     else if (refuses)
         asked.load_error = "the plugin " + asked.plugin + " refuses the parameters of resource " + asked.resource +
                            " there: mainstayd.log says why";

@@ -89,8 +89,7 @@ public:
 
     // If the agent can't work here, the answer is not_running. Else a stop would follow, fail, and block the failover.
     sdk::answer start() {
-        if (auto described = prepare(); described.outcome != sdk::outcome::ok)
-            return unless_it_runs(std::move(described.text));
+        if (auto described = prepare(); described.outcome != sdk::outcome::ok) return unless_it_runs(described);
         // Not `validate-all`: Pacemaker does not ask it either, and it refuses settings that work.
         if (const auto end = run("monitor", params_.duration("status_timeout")); is_unfit(end))
             return {sdk::outcome::not_running, words("monitor", end)};
@@ -132,10 +131,12 @@ public:
 
 private:
     // Only `failed` is followed by a stop.
-    sdk::answer unless_it_runs(std::string text) {
+    sdk::answer unless_it_runs(const sdk::answer& described) {
         const auto seen = status().outcome;
-        const bool runs = seen == sdk::outcome::ok || seen == sdk::outcome::failed;
-        return {runs ? sdk::outcome::failed : sdk::outcome::not_running, std::move(text)};
+        // An agent that can't even describe itself fails at `monitor` too.
+        const bool runs =
+            seen == sdk::outcome::ok || (seen == sdk::outcome::failed && described.outcome == sdk::outcome::failed);
+        return {runs ? sdk::outcome::failed : sdk::outcome::not_running, described.text};
     }
 
     static std::string words_or(const sdk::answer& seen, const char* other) {

@@ -37,9 +37,9 @@ bool descends_from(pid_t pid, pid_t ancestor) {
 void kill_servers(unit_manager& systemd, const std::string& unit) {
     if (!unit.ends_with(".service")) return;
     auto all = systemd.processes(unit);
+    for (const auto& session : sessions_of(systemd, unit))
+        for (const auto pid : systemd.processes(session)) all.push_back(pid);
     const auto command = all.empty() ? 0 : systemd.running_command(unit);
-    for (const auto& session : command == 0 ? sessions_of(systemd, unit) : std::vector<std::string>())
-        systemd.kill(session, SIGKILL);
     std::erase_if(all, [command](pid_t pid) { return pid <= 1 || descends_from(pid, command); });
     for (const auto pid : all) ::kill(pid, SIGKILL);
 }

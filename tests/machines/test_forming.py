@@ -240,7 +240,7 @@ class Forming(MachinesCase):
         self.on("node1", "ip link set eth0 down")
         for name in packages:
             self.until("node1", f"cat /var/log/mainstay/{name}.log", "package halt completed")
-            self.assertIn("what it waits for is killed", self.on("node1", f"cat /var/log/mainstay/{name}.log"))
+            self.assertIn("its servers are killed", self.on("node1", f"cat /var/log/mainstay/{name}.log"))
         self.runs_on("node2")
         self.on("node1", "ls /run/asks")  # it has not booted since
 

@@ -279,9 +279,11 @@ std::string init_script_behind_agent(const plugin_instance& item) {
         if (param.name == "agent") type = param.value.substr(param.value.find_last_of(":/") + 1);
         if (param.name == "parameters") parameters = param.value;
     }
-    const std::map<std::string, std::string> others{
-        {"apache", "apache2"}, {"mysql", "mariadb"}, {"pgsql", "postgresql"}, {"redis", "redis-server"}};
-    const auto script = others.contains(type) ? others.at(type) : type;
+    const std::map<std::string, std::string> scripts{
+        {"apache", "apache2"},   {"mysql", "mariadb"},   {"named", "named"},        {"nginx", "nginx"},
+        {"pgsql", "postgresql"}, {"postfix", "postfix"}, {"redis", "redis-server"}, {"slapd", "slapd"}};
+    if (!scripts.contains(type)) return {};
+    const auto& script = scripts.at(type);
     // Files in other places show an instance of its own.
     auto names = [&parameters](const std::string& text) { return parameters.find(text) != std::string::npos; };
     const bool is_usual = !names("/") || names("/etc/" + script + '/') || names("/etc/" + type + '/');

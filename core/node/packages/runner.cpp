@@ -298,13 +298,16 @@ void runner::hurry(time_point until, effects& out) {
     constexpr std::uint32_t for_its_server = 2;
     constexpr std::uint32_t for_all_servers = 6;
     if (hurried_.empty() && (clearing_ || !under_way_.empty())) {
-        const auto text = "the halt takes too long for lease_halt_timeout, so what it waits for is killed: " +
+        const auto text = "the halt takes too long for lease_halt_timeout, so its servers are killed; it waits for " +
                           (clearing_ ? "what it has left" : name_of(under_way_.front().what));
         now_.log_frame(text, out);
         out.say("error", "package " + now_.config.name + ": " + text);
     }
     for (const auto request : orphans_) out.add(kill_process{request, duration{0}});
-    if (clearing_ && ++hurried_[clearing_] > 0) out.add(kill_servers{now_.config.name, {}, until});
+    if (clearing_) {
+        ++hurried_[clearing_];
+        out.add(kill_servers{now_.config.name, {}, until});
+    }
     for (const auto& each : under_way_) {
         const auto times = ++hurried_[each.request];
         const auto how = about(each.what.kind).how;

@@ -407,7 +407,8 @@ void runner::halt_failed(cluster::report how, const std::string& detail, effects
     // The first failure is reported, unless it is exit 2: that says that the package is down all the same.
     if (!halt_failure_ || halt_failure_ == report::halt_exit_2) halt_failure_ = how;
     append_failure(failure_detail_, detail);
-    if (!hurried_.empty()) failure_detail_ += ", after servers were killed near the end of lease_halt_timeout";
+    if (!hurried_.empty())
+        failure_detail_ += "; lease_halt_timeout was nearly over, so its server may have been killed";
 }
 
 // The package has failed while it ran. With fail fast the node is reset, and no halt script runs (SG 4.9).

@@ -597,5 +597,6 @@ TEST_CASE("an OCF agent stands for Debian's own instance of its server, unless i
     };
     CHECK(script("nginx", "port=80") == "/etc/init.d/nginx");
     CHECK(script("ocf:heartbeat:pgsql", "config=/etc/postgresql/15/main/postgresql.conf") == "/etc/init.d/postgresql");
+    CHECK(script("docker", "image=web").empty());
     CHECK(script("nginx", "configfile=/srv/shop/nginx.conf").empty());
 }

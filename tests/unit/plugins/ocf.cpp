@@ -95,3 +95,8 @@ TEST_CASE("ocf: a server that is not installed on this node does not keep its pa
     CHECK(host.call(verb::stop).outcome == outcome::ok);
     CHECK(host.call(verb::status).outcome == outcome::not_running);
 }
+
+TEST_CASE("ocf: an agent that fails at everything begins nothing") {
+    const test::scratch dir;
+    CHECK(test::host_process(agent(own_agent(dir, "*) exit 1;;"))).call(verb::start).outcome == outcome::not_running);
+}

@@ -124,7 +124,7 @@ TEST_CASE("a standby is unfit while a plugin refuses its parameters, or an agent
     using node::call_outcome;
     const auto [plugin, said, well] = GENERATE(table<const char*, std::string, call_outcome>(
         {{"lamp", "web/r: no answer to 'told': web/r (lamp): password hush is too short", call_outcome::failed},
-         {"ocf", "the agent can't work: hush", call_outcome::not_running}}));
+         {"ocf", "the agent can't work: hush", call_outcome::unknown}}));
     stray_lab lab;
     lab.config.packages.clear();
     lab.add("web", plugin, "agent", "x");
