@@ -125,7 +125,7 @@ exit_code node_remove(context& c) {
         c, *change,
         name +
             " is removed. On that machine: systemctl disable --now mainstay; hactl node reset; mv /etc/mainstay "
-            "/etc/mainstay.old. It still has the key of the cluster, until hactl cluster key new");
+            "/etc/mainstay.old. If it has the key of the cluster, that key works until hactl cluster key new");
 }
 
 exit_code stonith_add(context& c) {

@@ -325,7 +325,7 @@ std::string more_protection(const json& status, bool gaps) {
         missing.emplace_back("a second heartbeat link (hactl edit)");
     if (text_of(member(status, "fencing"), "state") == "answers")
         missing.emplace_back("a test of the fencing (hactl node fence NODE)");
-    auto untested = joined(member(member(status, "fencing"), "untested"), " and ");
+    auto untested = joined(member(member(status, "fencing"), "untested"), ", ");
     if (text_of(member(status, "fencing"), "state") == "verified" && !untested.empty())
         missing.push_back("a test of the fencing of " + untested + " (hactl node fence NODE)");
     else if (is_set(member(status, "fencing"), "untimed"))

@@ -122,7 +122,7 @@ std::string waits_for_voters(const view& now, time_point since) {
                ". It has the only vote, so nothing goes on without it. If it is gone for good, see \"The machine that "
                "was stopped last does not come back\" in the manual";
     // The others do not answer a node that is not in their configuration, so nobody can tell it that it was taken out.
-    bool alone = here == 1 && now.at - since > 10 * now.times.member_timeout;
+    bool alone = here <= 1 && now.at - since > 10 * now.times.member_timeout;
     if (alone)
         text +=
             ". Nothing comes from them: are they off, is a cable out, does a firewall here close the heartbeat port "

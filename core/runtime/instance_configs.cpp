@@ -179,7 +179,7 @@ problems judge_trials(const std::vector<new_instance>& instances, const std::vec
                  where,
                  keyword,
                  config.instance + " does not answer on " + config.own_node +
-                     (keyword == "arbitrator_plugin" ? ", so it can't break a tie: " : ", so it can't fence: ") +
+                     (keyword == "arbitrator_plugin" ? ", so it can't break a tie: " : ", so a fence may fail: ") +
                      trials[i].silent,
                  {},
                  {}});

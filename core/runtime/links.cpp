@@ -334,7 +334,7 @@ result<std::unique_ptr<links::link>> links::worker::make(const cluster_config& c
     }
     plugin::host_callbacks callbacks;
     callbacks.log = [this, link = config.name](plugin::severity level, std::string_view text) {
-        tell.log(std::string(to_string(level)), "link " + link + ": " + std::string(text));
+        tell.log(std::string(to_string(level)), "link " + link + ": " + without_controls(std::string(text)));
     };
     callbacks.post = [](plugin::severity, std::string_view, const plugin::field_map&) {};
     auto made = plugin::heartbeat_link::create(std::move(*library), setup, callbacks);

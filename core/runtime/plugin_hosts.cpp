@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/controls.hpp"
 #include "base/limits.hpp"
 #include "base/standby_suffix.hpp"
 #include "runtime/clock.hpp"
@@ -395,7 +396,7 @@ void plugin_hosts::take_line(host& item, const plugin::log_line& line) {
     if (!item.lines.take(limits::log_lines, boot_now())) return void(++item.lines_left_out);
     if (auto count = std::exchange(item.lines_left_out, 0); count > 0)
         log_("warning", item.config.instance + ": wrote too much, " + std::to_string(count) + " lines are left out");
-    log_(std::string(to_string(line.severity)), item.config.instance + ": " + line.text);
+    log_(std::string(to_string(line.severity)), item.config.instance + ": " + without_controls(line.text));
 }
 
 void plugin_hosts::arm(host& item) {

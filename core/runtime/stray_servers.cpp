@@ -103,6 +103,7 @@ std::vector<node::call_plugin> stray_servers::look(const configuration& config, 
 void stray_servers::note_refusal(server& asked, const node::plugin_answer& answer) {
     const bool refuses = answer.text.find(" (" + asked.plugin + "): ") != std::string::npos;
     const bool has_answered = answer.text.find(": no answer to '") == std::string::npos;
+    asked.unanswered = has_answered ? 0 : asked.unanswered + 1;
     if (answer.text.starts_with(agent_is_unfit))
         asked.load_error =
             "the OCF agent of resource " + asked.resource + " can't work there: hactl plugin try says why";
@@ -111,6 +112,8 @@ void stray_servers::note_refusal(server& asked, const node::plugin_answer& answe
     else if (refuses)
         asked.load_error = "the plugin " + asked.plugin + " refuses the parameters of resource " + asked.resource +
                            " there: mainstayd.log says why";
+    else if (asked.is_only_made && asked.unanswered >= seen_enough)
+        asked.load_error = "the plugin " + asked.plugin + " of resource " + asked.resource + " hangs or crashes there";
 }
 
 bool stray_servers::answered(const node::plugin_answer& item) {
@@ -127,7 +130,7 @@ bool stray_servers::answered(const node::plugin_answer& item) {
         if (each.is_only_made || each.plugin == "ocf") note_refusal(each, item);
         if (each.is_only_made) {
             each.answers_awaited = 0;
-            each.looks_left = looks_between;
+            each.looks_left = each.unanswered == 1 ? 1 : looks_between;
             return true;
         }
         const bool of_systemd = each.plugin == "systemd-unit";

@@ -53,6 +53,7 @@ private:
         int answers_awaited = 2;    // a status that never can tell must not keep an older alarm for ever
         bool is_group = false;      // a volume group, of which we only ask whether it is there
         request_id call;            // 0 = none is under way
+        int unanswered = 0;         // calls in a row
         int looks_left = 0;
         int seen = 0;  // times in a row
     };

@@ -383,8 +383,9 @@ void world::resource(machine& where, const node::call_plugin& item) {
     auto life = where.life;
     auto daemon_life = where.daemon_life;
     auto request = item.request;
-    // A mount that is broken off counts as done, so the checks notice a halt that does not unmount it.
-    bool breakable = !stops && item.instance.find("/filesystem ") != std::string::npos;
+    // A mount or a start that is broken off counts as done, so the checks notice a halt that does not undo it.
+    bool breakable = !stops && (item.instance.find("/filesystem ") != std::string::npos ||
+                                (starts && item.instance.find(' ') == std::string::npos));
     if (breakable) where.breakable_calls[request] = item.instance;
     after(wait, [=, this, &where, instance = item.instance] {
         if ((breakable && where.breakable_calls.erase(request) == 0) || where.life != life) return;

@@ -1,5 +1,4 @@
-// ocf: start, stop and monitor of an OCF resource agent. The exit code of a start or stop is believed only if `monitor`
-// agrees.
+// ocf: start, stop and monitor of an OCF resource agent. The exit code of a start is believed only if `monitor` agrees.
 #include <mainstay/plugin.hpp>
 
 #include <sys/stat.h>
@@ -101,15 +100,14 @@ public:
         return {sdk::outcome::failed, "its start has succeeded, but " + seen.text};
     }
 
+    // The daemon asks for the status next. A second `monitor` would only make the halt longer.
     sdk::answer stop() {
         was_running_ = false;
         const auto end = run("stop", params_.duration("stop_timeout"));
-        const auto seen = status();
+        if (end.exited_with(success) || end.exited_with(stopped)) return {sdk::outcome::ok, {}};
         // After a start that was refused for its parameters, the stop is refused too.
-        const bool is_done = end.exited_with(success) || end.exited_with(stopped);
-        if (seen.outcome == sdk::outcome::not_running && (is_done || is_unfit(end))) return {sdk::outcome::ok, {}};
-        if (!is_done) return {sdk::outcome::failed, words("stop", end)};
-        return {sdk::outcome::failed, "its stop has succeeded, but " + words_or(seen, "it is still running")};
+        if (is_unfit(end) && status().outcome == sdk::outcome::not_running) return {sdk::outcome::ok, {}};
+        return {sdk::outcome::failed, words("stop", end)};
     }
 
     sdk::answer status() {
@@ -137,10 +135,6 @@ private:
         const bool runs =
             seen == sdk::outcome::ok || (seen == sdk::outcome::failed && described.outcome == sdk::outcome::failed);
         return {runs ? sdk::outcome::failed : sdk::outcome::not_running, described.text};
-    }
-
-    static std::string words_or(const sdk::answer& seen, const char* other) {
-        return seen.text.empty() ? other : seen.text;
     }
 
     [[nodiscard]] std::string words(const char* action, const kit::command_end& end) const {

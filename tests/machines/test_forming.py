@@ -212,6 +212,7 @@ class Forming(MachinesCase):
                  "many.target": "[Unit]\nWants=" + " ".join(f"part@{n}.service" for n in range(12)),
                  "part@.service": "[Unit]\nPartOf=many.target\n[Service]\nExecStart=/opt/deaf part"}
         scripts = {"deaf": deaf, "stop": stop,
+                   "sulky": "case $1 in start) setsid -f /opt/deaf sulky;; stop) /opt/stop sulky && exit 1; :;; esac",
                    "strict": "case $1 in start) setsid -f /opt/deaf strict;; stop) exec /opt/stop strict;; esac"}
         for node in ("node1", "node2"):
             self.on(node, "systemctl disable --now nginx")
@@ -222,7 +223,7 @@ class Forming(MachinesCase):
             self.on(node, "systemctl daemon-reload")
         by_unit = "resource_name r\nresource_plugin systemd-unit\nresource_param unit "
         packages = {"web": by_unit + "nginx", "once": by_unit + "once", "child": by_unit + "child",
-                    "many": by_unit + "many.target",
+                    "many": by_unit + "many.target", "sulky": "external_script /opt/sulky",
                     "strict": "external_script /opt/strict\nservice_name deaf\nservice_cmd \"/opt/deaf service\"",
                     "late": by_unit + "late"}
         for name, text in packages.items():
@@ -240,7 +241,8 @@ class Forming(MachinesCase):
         self.on("node1", "ip link set eth0 down")
         for name in packages:
             self.until("node1", f"cat /var/log/mainstay/{name}.log", "package halt completed")
-            self.assertIn("its servers are killed", self.on("node1", f"cat /var/log/mainstay/{name}.log"))
+            log = self.on("node1", f"cat /var/log/mainstay/{name}.log")
+            self.assertEqual("its servers are killed" in log, name != "late", log)
         self.runs_on("node2")
         self.on("node1", "ls /run/asks")  # it has not booted since
 

@@ -448,6 +448,8 @@ void packages::adopt_recovered(turn& now) {
         bool counted = known != now.state.packages.end() && known->second.generation == recorded.generation;
         if (counted) item.restarts_counted(known->second.restarts);
         item.maintained(known != now.state.packages.end() && known->second.maintained);
+        if (const auto end = now.lease.dates().end(); !now.lease.holds(now) && end != time_point::min())
+            wait_for_dependents(now, item, end);
         item.adopt(living_, recorded.phase, now.out, !over);
         runners_.insert_or_assign(next->first, std::move(item));
         next = recovered_.erase(next);

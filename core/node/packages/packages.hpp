@@ -73,6 +73,7 @@ public:
 
 private:
     void follow_log(turn& now, const std::string& name, const cluster::package_state& item);
+    void wait_for_dependents(const view& now, runner& item, time_point since);
     void halt_in_order(turn& now);
     void announce_after_a_return(const view& now);
     void tell_parts_gone(turn& now);

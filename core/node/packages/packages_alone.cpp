@@ -29,18 +29,20 @@ void packages::mark_generations_over(const view& now) {
 void packages::halt_all(turn& now) {
     busy_ = true;
     mark_generations_over(now);
-    const auto longest = time_for_dependents(now);
     for (auto& [name, item] : runners_) {
         if (unbegun_.contains(name) || item.phase() == runner_phase::over) continue;
-        if (item.phase() == runner_phase::running || halts_by_.contains(name)) {
-            auto& latest = halts_by_.try_emplace(name, never).first->second;
-            latest =
-                std::min(latest, now.at + std::min(longest, item.config().successor_halt_timeout.value_or(longest)));
-            item.hold_halt();
-        }
+        if (item.phase() == runner_phase::running || halts_by_.contains(name)) wait_for_dependents(now, item, now.at);
         item.halt(now.out, "this node may not run packages any more");
+        if (now.lease.is_lost()) item.break_off_resource_starts(now.out);
     }
     halt_in_order(now);
+}
+
+void packages::wait_for_dependents(const view& now, runner& item, time_point since) {
+    const auto longest = time_for_dependents(now);
+    auto& latest = halts_by_.try_emplace(item.config().name, never).first->second;
+    latest = std::min(latest, since + std::min(longest, item.config().successor_halt_timeout.value_or(longest)));
+    item.hold_halt();
 }
 
 // Without a leader, this node itself lets the packages here halt before those that they need.

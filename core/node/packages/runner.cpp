@@ -292,6 +292,12 @@ void runner::release_halt(effects& out) {
     go_on(out);
 }
 
+void runner::break_off_resource_starts(effects& out) const {
+    for (const auto& each : under_way_)
+        if (each.to == verb::start && each.what.kind == part_kind::resource)
+            out.add(break_off_calls{now_.plugin_instance_of(each.what)});
+}
+
 // A stop script may fail if its server is dead before it begins. So each step gets a moment first, and the servers of
 // later steps are killed only if that has not helped.
 void runner::hurry(time_point until, effects& out) {
@@ -314,8 +320,6 @@ void runner::hurry(time_point until, effects& out) {
         const bool starts = each.to == verb::start || each.to == verb::check;
         if (how == run_as::process || (starts && how == run_as::script)) {
             out.add(kill_process{each.request, duration{0}});
-        } else if (starts && each.what.kind == part_kind::resource) {
-            if (times == 1) out.add(break_off_calls{now_.plugin_instance_of(each.what)});
         } else if (times >= for_its_server) {
             const bool all = times >= for_all_servers || each.what.kind == part_kind::control_script;
             out.add(kill_servers{now_.config.name, all ? "" : name_of(each.what), until});
@@ -333,6 +337,7 @@ void runner::halt(effects& out, const std::string& why, halt_reason reason) {
         failure_detail_.clear();
         halt_stopped_ = false;
         hurried_.clear();
+        stopped_again_.clear();
     }
     now_.halt_asked = true;
     now_.reason = reason;

@@ -36,6 +36,8 @@ public:
     // A halt takes no step between these two. Nothing is restarted meanwhile.
     void hold_halt() { halt_is_held_ = true; }
     void release_halt(effects& out);
+    // For a halt that has no time to wait for them.
+    void break_off_resource_starts(effects& out) const;
     // The halt has to end before `until`. Call it every few moments: it kills what the halt waits for.
     void hurry(time_point until, effects& out);
     // A new configuration. It is ignored if it could be applied only with the package down, and something is here.
@@ -115,7 +117,7 @@ public:
     MAINSTAY_FIELDS(now_, services_, scripts_, health_, only_, under_way_, orphans_, clearing_, record_, stuck_,
                     try_again_, changed_, start_failure_, halt_failure_, failure_detail_, halt_stopped_, ended_,
                     resets_node_, needed_, adopted_, awaited_until_, slow_step_, slow_at_, slow_told_, pause_ends_,
-                    replaced_, not_stopped_, halt_is_held_, hurried_)
+                    replaced_, not_stopped_, halt_is_held_, hurried_, stopped_again_)
 
 private:
     enum class record_stage : std::uint8_t { stored, wanted, on_its_way, count_ };
@@ -189,6 +191,7 @@ private:
     std::string failure_detail_;
     bool halt_is_held_ = false;
     std::map<request_id, std::uint32_t> hurried_;  // how often hurry() has found each step under way
+    std::set<std::string> stopped_again_;          // parts whose stop has failed after a kill, and was repeated
     bool halt_stopped_ = false;                    // SG 4.8, exit 3: the halt stops at this script
     bool ended_ = false;
     bool resets_node_ = false;  // fail fast: nothing more is done

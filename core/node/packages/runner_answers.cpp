@@ -317,6 +317,10 @@ void runner::halted(held_part& held, const outcome& end, effects& out) {
         // Most likely the script fails at everything on this node. That must not keep the package from the others.
         now_.log_frame("the stop after its failed start has failed too: " + end.said, out);
         if (start_failure_) append_failure(failure_detail_, "its stop failed too");
+    } else if (!end.ok && !hurried_.empty() && stopped_again_.insert(name_of(held.what)).second) {
+        // Most likely the stop has failed because its server was killed under it.
+        now_.log_frame("the stop is repeated: " + end.said, out);
+        held.stage = was;
     } else if (!end.ok) {
         halt_failed(end.verdict, end.said, out);  // the rest is halted all the same
         held.gave_up = false;
@@ -435,7 +439,9 @@ void runner::tell_end(effects& out) {
         const auto* what = how == start_failure_ ? "package start failed: " : "package halt failed: ";
         now_.log_frame(what + std::string(to_string(how)) + ": " + failure_detail_, out);
     }
-    now_.news.push_back({.report = how, .detail = how == report::halted ? "" : failure_detail_});
+    const char* if_halted =
+        hurried_.empty() ? "" : "lease_halt_timeout was nearly over, so servers may have been killed";
+    now_.news.push_back({.report = how, .detail = how == report::halted ? if_halted : failure_detail_});
 }
 
 }  // namespace mainstay::node

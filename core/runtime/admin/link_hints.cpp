@@ -55,4 +55,10 @@ std::vector<std::string> link_hints(const std::vector<link_status>& links, const
     return out;
 }
 
+std::string without_guesses(const std::string& waiting, const std::vector<std::string>& hints) {
+    auto is_of_the_key = [](const std::string& hint) { return hint.starts_with(wrong_key_hint); };
+    if (std::none_of(hints.begin(), hints.end(), is_of_the_key)) return waiting;
+    return waiting.substr(0, std::min(waiting.find(". If they stay off"), waiting.find(". Nothing comes from them")));
+}
+
 }  // namespace mainstay::runtime

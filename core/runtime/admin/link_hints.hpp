@@ -18,4 +18,8 @@ namespace mainstay::runtime {
 // "the heartbeat port (UDP 405)"
 [[nodiscard]] std::string heartbeat_port_text(const std::vector<link_status>& links);
 
+// The core knows nothing of keys, so it guesses why voters are missing. This takes its guesses out of `waiting` if a
+// hint says that the key does not fit.
+[[nodiscard]] std::string without_guesses(const std::string& waiting, const std::vector<std::string>& hints);
+
 }  // namespace mainstay::runtime

@@ -18,6 +18,7 @@
 #include "policy/next_nodes.hpp"
 #include "policy/protection.hpp"
 #include "policy/start_in_doubt.hpp"
+#include "runtime/admin/link_hints.hpp"
 #include "runtime/admin/standing.hpp"
 #include "runtime/admin/status_alarms.hpp"
 #include "runtime/admin/status_fencing.hpp"
@@ -55,8 +56,9 @@ public:
             out["waiting_for"] = core_.forming().not_heard();
         }
         auto waiting = core_.waiting_for(now_);
-        out["waiting"] = or_null(waiting);
-        out["hints"] = status_hints(backend_, links_, waiting, now_);
+        const auto hints = status_hints(backend_, links_, waiting, now_);
+        out["waiting"] = or_null(without_guesses(waiting, hints));
+        out["hints"] = hints;
         if (auto troubles = backend_.machine_troubles(); !troubles.empty()) out["machine_troubles"] = troubles;
         add_quorum(out);
         out["fencing"] = fencing_status(core_, now_);

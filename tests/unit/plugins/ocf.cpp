@@ -53,9 +53,6 @@ TEST_CASE("ocf: an agent that lies is found out") {
     const test::scratch dir;
     auto told = test::host_process(agent(own_agent(dir, "monitor) exit 7;;"))).call(verb::start);
     CHECK(told.outcome == outcome::failed);
-    told = test::host_process(agent(own_agent(dir, ""))).call(verb::stop);
-    CHECK(told.outcome == outcome::failed);
-    CHECK_THAT(told.text, Contains("still running"));
     told = test::host_process(
                agent(own_agent(dir, "stop) echo ocf-exit-reason:it is busy; echo more; exit 1;; *) exit 7;;")))
                .call(verb::stop);

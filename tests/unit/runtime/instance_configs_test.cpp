@@ -53,7 +53,7 @@ TEST_CASE("a fencing device that can't be asked is a warning in its own words") 
     auto found = tried(with_device(strip + "  stonith_param command /nowhere/fence\n"));
     REQUIRE(found.size() == 1);
     CHECK(found[0].severity == problem::level::warning);
-    CHECK(found[0].message.starts_with("strip does not answer on n1, so it can't fence: status of n2: "));
+    CHECK(found[0].message.starts_with("strip does not answer on n1, so a fence may fail: status of n2: "));
     CHECK(found[0].message.find("/nowhere/fence: not found") != std::string::npos);
     CHECK(tried(with_device(strip + "  stonith_param command \"echo on\"\n")).empty());
 }
@@ -61,7 +61,7 @@ TEST_CASE("a fencing device that can't be asked is a warning in its own words") 
 TEST_CASE("a device that hangs is told of, and nothing of it lives on") {
     auto found = tried(with_device(strip + "  stonith_param command \"/bin/sh -c 'sleep 1000; :'; :\"\n"));
     REQUIRE(found.size() == 1);
-    CHECK(found[0].message == "strip does not answer on n1, so it can't fence: hangs when it is asked for a status");
+    CHECK(found[0].message == "strip does not answer on n1, so a fence may fail: hangs when it is asked for a status");
 }
 
 TEST_CASE("a plugin that crashes or takes too long costs nobody else his answer") {
@@ -90,5 +90,5 @@ TEST_CASE("a device is asked about the node whose parameters have changed, also 
     };
     auto found = tried(with_third("/nowhere/fence"), with_third("\"echo on\""));
     REQUIRE(found.size() == 1);
-    CHECK(found[0].message.starts_with("strip does not answer on n1, so it can't fence: status of n3: "));
+    CHECK(found[0].message.starts_with("strip does not answer on n1, so a fence may fail: status of n3: "));
 }

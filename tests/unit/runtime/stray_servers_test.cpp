@@ -134,6 +134,8 @@ TEST_CASE("a standby is unfit while a plugin refuses its parameters, or an agent
         return lab.servers.unloadable();
     };
     CHECK(answer(call_outcome::unknown, "web/r: no answer to 'told' in time").empty());
+    CHECK(answer(call_outcome::unknown, "web/r: no answer to 'told' in time").empty() ==
+          (plugin == std::string("ocf")));
     CHECK_THAT(answer(call_outcome::unknown, said)["web"], Catch::Contains("resource r") && !Catch::Contains("hush"));
     for (int i = 0; i < 3; ++i) CHECK(answer(well, "").empty());
     CHECK(lab.servers.found().empty());
