@@ -14,6 +14,14 @@ if(MAINSTAY_SANITIZE)
   endforeach()
 endif()
 
+# These throw and catch nothing, and an exception from below ends the program. Two programs would carry the code to
+# clean up after one, and a node has to stay below 10 MB.
+if(NOT MAINSTAY_SANITIZE)
+  foreach(part cluster policy)
+    target_compile_options(mainstay_${part} PRIVATE -fno-exceptions)
+  endforeach()
+endif()
+
 # Nothing of this build is shipped. So it has the deliberate breakages too, and the tests compile the core once less.
 if(MAINSTAY_SANITIZE AND NOT MAINSTAY_FUZZ)
   target_sources(mainstay_base PRIVATE sim/mutation.cpp)
