@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/fence_test.hpp"
 #include "cluster/late_fence.hpp"
 #include "cluster/staying.hpp"
 #include "node/packages/lease.hpp"
@@ -228,6 +229,8 @@ void fencing::collect_results(turn& now) {
         } else {
             bool on = news.result.outcome != cluster::fence_outcome::failed;
             if (!on && is_up_again(now.state, news)) continue;  // somebody else has done it
+            if (on && cluster::ran_on(now.state, news.node))
+                news.result.detail = "so says the device, but that was most likely another machine";
             cluster::cluster_event event;
             event.node = now.self.id;
             event.event = on ? cluster::power_on_event : cluster::power_on_failed_event;

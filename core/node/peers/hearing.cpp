@@ -121,7 +121,11 @@ time_point port_is_awaited_until(const view& now, node_id other) {
     // A voter that has booted or restarted counts too. It may have done so during an outage of the network.
     const auto together = majority_since(now, &peer::resumed);
     const auto heard = last_heard(now, other);
-    if (heard == time_point::min() || heard >= together) return time_point::min();
+    // A port that has only just come up may go down once more.
+    const auto* known = now.heard.find(other);
+    const bool was_back_briefly = known != nullptr && known->resumed > std::max(together, known->since) &&
+                                  heard - known->resumed < now.times.member_timeout;
+    if (heard == time_point::min() || (heard >= together && !was_back_briefly)) return time_point::min();
     // A majority that loses each other again and again must not put the fence off for ever.
     const auto& logged = now.state.nodes.at(other);
     const bool has_had_its_time =

@@ -335,6 +335,7 @@ private:
             auto left = core_.active_packages();
             return std::count(left.begin(), left.end(), instance) > 0 ? "failed" : "halted";
         }
+        if (item.phase == package_phase::halting && is_fresh() && !core_.lease().is_lost()) return {};
         if (over || phase == node::runner_phase::halting || phase == node::runner_phase::undoing) return "halting";
         return found->second.has_failed() ? "failing" : "";
     }

@@ -101,7 +101,7 @@ private:
         const auto until = port_is_awaited_until(core_.look(now_), id);
         if (until <= now_) return {};
         return node.name +
-               " has not been heard since the others found each other again. Its switch port may be late, "
+               " has not been heard steadily since the others found each other again. Its switch port may be late, "
                "so its fence waits for up to " +
                duration_text(std::chrono::ceil<std::chrono::seconds>(until - now_));
     }
