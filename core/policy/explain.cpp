@@ -67,7 +67,7 @@ std::string why_down(const cluster::state& state, const plan& made, const std::s
             end = "it ended with its node (" + now.phase_by.reason + "), and ";
         } else if (now.phase_by.reason.starts_with(to_string(cluster::report::lease_ended)) &&
                    now.start_by.when > now.switching_by.when) {
-            end = "it ended when " + state.node_name(now.owner) + " had no quorum, and ";
+            end = "it ended with the lease of " + state.node_name(now.owner) + ", and ";
         } else if (now.failed && now.start_by.when > now.switching_by.when) {
             end = "it has failed on " + state.node_name(now.owner) + " (hactl history says why), and ";
         }

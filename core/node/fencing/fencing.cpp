@@ -158,13 +158,13 @@ void fencing::tell_of_device(turn& now, const std::string& device, const std::st
     bool fails = found != troubles.end();
     // A wrong "off" is told once, also when the alarm stands already for another reason.
     const auto& lives = devices_.all().at(device).lives;
-    const bool is_wrong = fails && !lives.empty() && (about.empty() || about == lives);
+    const bool wrong_device = fails && !lives.empty() && (about.empty() || about == lives);
     if (!fails) devices_told_.erase(alarm + " lives");
-    const bool is_newly_wrong = is_wrong && devices_told_.emplace(alarm + " lives", true).second;
+    const bool is_newly_wrong = wrong_device && devices_told_.emplace(alarm + " lives", true).second;
     const auto logged = now.state.alarms.find(alarm);
     const bool is_logged = (logged != now.state.alarms.end()) == fails && !is_newly_wrong;
     if (is_logged) devices_told_.erase(alarm);
-    if (is_logged && (!fails || is_wrong || !reasons_.is_due(alarm, logged->second.text, found->second, now.at)))
+    if (is_logged && (!fails || wrong_device || !reasons_.is_due(alarm, logged->second.text, found->second, now.at)))
         return;
     // The report is on its way already.
     auto told = devices_told_.find(alarm);
@@ -175,7 +175,7 @@ void fencing::tell_of_device(turn& now, const std::string& device, const std::st
                          {"said", fails ? found->second : std::string()}};
     if (!fails && !about.empty() && devices_.all().at(device).fails_for_all()) details.emplace_back("now", "for all");
     if (!fails && about.empty() && devices_.all().at(device).works == false) details.emplace_back("now", "for some");
-    if (is_wrong) details.emplace_back("lives", lives);
+    if (wrong_device) details.emplace_back("lives", lives);
     now.submit(cluster::cluster_event{now.self.id, device, cluster::device_event, fails ? "alarm" : "info",
                                       std::move(details)});
 }
@@ -229,7 +229,8 @@ void fencing::collect_results(turn& now) {
         } else {
             bool on = news.result.outcome != cluster::fence_outcome::failed;
             if (!on && is_up_again(now.state, news)) continue;  // somebody else has done it
-            if (on && cluster::ran_on(now.state, news.node))
+            const auto wrong_device = cluster::wrong_device_alarm(news.result.device, now.state.node_name(news.node));
+            if (on && cluster::ran_on(now.state, news.node) && now.state.alarms.contains(wrong_device))
                 news.result.detail = "so says the device, but that was most likely another machine";
             cluster::cluster_event event;
             event.node = now.self.id;

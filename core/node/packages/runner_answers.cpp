@@ -317,7 +317,8 @@ void runner::halted(held_part& held, const outcome& end, effects& out) {
         // Most likely the script fails at everything on this node. That must not keep the package from the others.
         now_.log_frame("the stop after its failed start has failed too: " + end.said, out);
         if (start_failure_) append_failure(failure_detail_, "its stop failed too");
-    } else if (!end.ok && !hurried_.empty() && stopped_again_.insert(name_of(held.what)).second) {
+    } else if (!end.ok && end.verdict == report::halt_exit_1 && !hurried_.empty() &&
+               stopped_again_.insert(name_of(held.what)).second) {
         // Most likely the stop has failed because its server was killed under it.
         now_.log_frame("the stop is repeated: " + end.said, out);
         held.stage = was;

@@ -58,7 +58,12 @@ std::vector<std::string> link_hints(const std::vector<link_status>& links, const
 std::string without_guesses(const std::string& waiting, const std::vector<std::string>& hints) {
     auto is_of_the_key = [](const std::string& hint) { return hint.starts_with(wrong_key_hint); };
     if (std::none_of(hints.begin(), hints.end(), is_of_the_key)) return waiting;
-    return waiting.substr(0, std::min(waiting.find(". If they stay off"), waiting.find(". Nothing comes from them")));
+    auto rest = waiting;
+    for (const auto& [first, last] : {std::pair<std::string, std::string>{". If they stay off", "--certify-down NODE"},
+                                      {". Nothing comes from them", "hactl node reset"}})
+        if (const auto from = rest.find(first), to = rest.find(last, from); to != std::string::npos)
+            rest.erase(from, to + last.size() - from);
+    return rest;
 }
 
 }  // namespace mainstay::runtime

@@ -95,12 +95,12 @@ TEST_CASE("a flood on all links leaves time for the rest of the daemon, and an o
 }
 
 TEST_CASE("a node with another key does not guess that the others are off") {
-    const std::string waits = "1 of 2 voters are here: waiting for n2. Nothing comes from them: are they off?";
+    const std::string waits = "1 of 2 voters are here: waiting for n2. Nothing comes from them: hactl node reset; more";
     const time_point now{std::chrono::seconds(100)};
     auto said = [&](time_point unreadable) {
         const runtime::link_status link{.peers = {{"n2", time_point::min(), unreadable}}};
         return runtime::without_guesses(waits, runtime::link_hints({link}, {"n2"}, waits, now));
     };
-    CHECK(said(now) == "1 of 2 voters are here: waiting for n2");
+    CHECK(said(now) == "1 of 2 voters are here: waiting for n2; more");
     CHECK(said(time_point::min()) == waits);
 }
