@@ -9,6 +9,7 @@
 #include <array>
 #include <cstring>
 #include <fstream>
+#include <iterator>
 #include <utility>
 
 #include "runtime/clock.hpp"
