@@ -151,6 +151,58 @@ def a_package_comes_and_goes(site, dice):
 
 
 @deed(1)
+def a_package_follows_its_generic_resource(site, dice):
+    text = ("package_name guest\nauto_run no\nservice_name guest\nservice_cmd /bin/sleep 100000\n"
+            "generic_resource_name feed\ngeneric_resource_evaluation_type before_package_start\n")
+    first, second = dice.sample(site.names, 2)
+    with no_restarts(site):
+        insist(site, dice, "package", "add", hand_out(site, text))
+        must_be_refused(site, dice, "package", "start", "guest", first)
+        insist(site, dice, "package", "enable", "guest")
+        site.hactl(first, "resource", "set", "feed", "up")
+        site.wait_running("guest", first)
+        for node, value in ((second, "up"), (first, "down")):
+            insist(site, dice, "resource", "set", "feed", value, "--node", node)
+        site.wait_running("guest", second)
+        yield Due()
+        insist(site, dice, "package", "halt", "guest")
+        insist(site, dice, "resource", "set", "feed", "down", "--node", second)
+        insist(site, dice, "package", "remove", "guest")
+
+
+@deed(1)
+def the_restarts_of_a_service_are_forgotten(site, dice):
+    """The service may restart once. Without the command, its second death would move the package."""
+    def wait_restarts(count):
+        site.wait(f"the service of web runs, and has {count} restarts", lambda: [("running", count)] == [
+            (each["state"], each["restarts"]) for each in site.package("web")["services"]])
+
+    def forget():
+        insist(site, dice, "package", "reset-restarts", "web", *dice.choice([[], ["web_echo"]]))
+        wait_restarts(0)
+    with no_restarts(site):
+        forget()  # an earlier deed may have used the restart up
+        for _ in range(2):
+            site.wait("the server of web is killed", lambda: site.kill(site.owner("web"), "echo_service"))
+            wait_restarts(1)
+            yield Due(packages=["web"])
+            forget()
+
+
+@deed(1)
+def a_local_edit_is_undone(site, dice):
+    node = anyone(site, dice)
+    file = pathlib.Path(site.path(node, f"/etc/mainstay/packages/{any_package(site, dice)}.conf"))
+    site.wait(f"{node} has {file.name}", file.exists)  # the deed before may have added the package a moment ago
+    with no_restarts(site):
+        file.write_text(file.read_text() + "pev_mistake yes\n")
+        site.hactl(node, "cluster", "get", "--write")
+        if "pev_mistake" in file.read_text() + site.hactl(node, "cluster", "get").stdout:
+            raise LabError(f"hactl cluster get --write has not undone the edit of {file.name} on {node}")
+        yield Due()
+
+
+@deed(1)
 def a_package_is_removed_and_put_back(site, dice):
     package = any_package(site, dice)
     with no_restarts(site, but=[package]):

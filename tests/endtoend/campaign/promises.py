@@ -2,6 +2,7 @@
 
 Each deed draws one promise from the status, and breaks that thing. The promises about nodes are tried in deeds.py.
 """
+import json
 import os
 
 from cluster import PROGRAMS
@@ -89,3 +90,23 @@ def an_arbitrator_fails_that_the_status_can_do_without(site, dice):
     applied(site, dice, lambda text: text.replace(lines, ""))
     yield Due()
     site.end(*servers.values())
+
+
+@deed(1)
+def a_disk_is_formatted_and_breaks_the_ties(site, dice):
+    def record():
+        return json.loads(site.hactl(site.living()[0], "arbitrator", "status", disk, "--json").stdout)
+    if not can_lose_any_node(site):
+        return
+    disk = f"{site.directory}/shared/tie"
+    lines = ("tie_break arbitrator\narbitrator_name disk\n  arbitrator_plugin arbitrator-disk\n"
+             f"  arbitrator_param device {disk}\n")
+    site.hactl(dice.choice(site.names), "arbitrator", "format", disk)
+    applied(site, dice, lambda text: text + lines)
+    site.wait("the cluster counts on the disk", lambda: record()["floor"] and all(
+        can_lose_any_node(site, node) for node in site.names))
+    yield Due()
+    yield from loss_of_a_busy_node(site, dice)
+    applied(site, dice, lambda text: text.replace(lines, ""))
+    yield Due()
+    os.remove(disk)
