@@ -2,7 +2,7 @@
 import pathlib
 import re
 
-from cluster import PROGRAMS, program
+from cluster import PROGRAMS
 from lab import LabError
 
 from campaign.deeds import any_package, anyone, applied, command, deed, for_a_while, no_restarts, until_taken
@@ -30,7 +30,7 @@ OF_A_PACKAGE = {"auto_run": "yes no", "node_fail_fast_enabled": "yes no", "run_s
 
 
 def insist(site, dice, *words, editor="false"):
-    line = ["env", f"EDITOR={editor}", program("hactl"), *words]
+    line = ["env", f"EDITOR={editor}", site.program("hactl"), *words]
     until_taken(site, " ".join(words), lambda: site.run(dice.choice(site.living()), *line, check=False, limit_s=200))
 
 
@@ -72,7 +72,8 @@ def keywords_are_changed_as_far_as_the_check_allows(site, dice):
     changed = hand_out(site, with_keywords(text, OF_A_PACKAGE if package else OF_THE_CLUSTER, dice))
     before = site.hactl(site.names[0], "cluster", "get").stdout
     edit = ["edit", *filter(None, [package]), "--yes"]
-    run = site.run(anyone(site, dice), "env", f"EDITOR=cp {changed}", program("hactl"), *edit, check=False, limit_s=200)
+    run = site.run(anyone(site, dice), "env", f"EDITOR=cp {changed}", site.program("hactl"), *edit, check=False,
+                   limit_s=200)
     if run.returncode not in (0, 1):
         raise LabError(f"hactl edit: exit code {run.returncode} {run.stdout}{run.stderr}")
     print("      " + ("refused" if run.returncode else "applied"), flush=True)

@@ -9,7 +9,7 @@ import shutil
 import signal
 import time
 
-from cluster import end_of_journal, program
+from cluster import end_of_journal
 from lab import LabError
 
 from campaign.judge import Due
@@ -362,7 +362,7 @@ def a_dead_node_is_certified_down(site, dice):
     moved = site.on(node) if len(site.names) > 2 else site.clients
     site.fault(node, "fail")
     site.power_off(node)
-    line = [program("hactl"), "cluster", "run", "--certify-down", node]
+    line = [site.program("hactl"), "cluster", "run", "--certify-down", node]
     until_taken(site, "cluster run", lambda: site.run(site.living()[0], *line, check=False, limit_s=200, text=node))
     yield Due(packages=moved, shot=[node])
 

@@ -8,7 +8,6 @@ import pathlib
 import signal
 import subprocess
 
-from cluster import program
 from lab import LabError, start_time, wait
 
 from campaign.deeds import any_package, anyone, deed, for_a_while, loss_of, no_restarts
@@ -61,8 +60,8 @@ def during_a_move(site, dice, package, target, victim):
         seen.update(site.package(package))
         return move.poll() is not None or seen.get("node") == target or (at_halt and seen.get("state") != "running")
     at_halt, seen = dice.random() < 0.5, {}
-    move = site.spawn(dice.choice([node for node in site.names if node != victim]), program("hactl"), "package", "move",
-                      package, target, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    move = site.spawn(dice.choice([node for node in site.names if node != victim]), site.program("hactl"),
+                      "package", "move", package, target, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     site.services.append(move)
     wait(f"{package} is on its way", has_come_so_far, 200, pace_s=0.002)  # a halt may be over in a few ms
     print(f"      {package} is {seen.get('state')} on {seen.get('node')}; the fault hits {victim}", flush=True)

@@ -1,15 +1,18 @@
 """The cluster that an administrator has for some weeks: three packages, and a client of each that asks all the time."""
+import contextlib
 import os
 import signal
 import subprocess
 
-from cluster import Cluster, echo_package, program
+from cluster import BUILD, Cluster, echo_package, program
 from database import POSTGRES, as_postgres, make_database
 from demo import install_nginx
 from lab import HERE, wait
 from watchers import AddressWatch, Prober
 
 ADDRESSES = {"web": "10.77.0.100", "db": "10.77.0.101", "pages": "10.77.0.102"}
+# A node's boot command can't change. So with two builds it goes through this link, which each node has on its own disk.
+INSTALLED = "/var/opt/mainstay"
 
 PAGES = """package_name pages
 {nodes}
@@ -41,7 +44,8 @@ exec setpriv --reuid postgres --regid postgres --init-groups {postgres}/postgres
 
 
 class Site(Cluster):
-    def __init__(self, nodes, member_timeout):
+    def __init__(self, nodes, member_timeout, former=None):
+        """former: the folder of an earlier build, with which all nodes begin."""
         names = [f"node{i}" for i in range(1, nodes + 1)]
         lines = "\n".join(f"node_name {name}" for name in names)
         super().__init__(nodes=nodes, member_timeout=member_timeout, packages={
@@ -49,6 +53,9 @@ class Site(Cluster):
             "db": DATABASE.format(nodes=lines), "pages": PAGES.format(nodes=lines, here=HERE)})
         self.clients = {}
         self.services = []  # started by hand: after a stop, or an arbitrator
+        self.former = former
+        if former:
+            self.plugins = f"{INSTALLED}/plugins"
 
     @property
     def data(self):
@@ -56,6 +63,8 @@ class Site(Cluster):
 
     def prepare(self, name, disk):
         super().prepare(name, disk)
+        if self.former:
+            self.install(name, self.former)
         install_nginx(disk)
         self.write(name, "/etc/mainstay/db-server", DATABASE_SERVER.format(data=self.data, postgres=POSTGRES), 0o755)
 
@@ -75,6 +84,40 @@ class Site(Cluster):
         self.probers += self.clients.values()
         for client in self.clients.values():
             client.wait_answer(limit_s=60)
+        if self.former:
+            self.wait_right_builds()
+
+    # --- builds
+
+    def program(self, name):
+        return f"{INSTALLED}/bin/{name}" if self.former else program(name)
+
+    def install(self, node, build):
+        link = self.path(node, INSTALLED)
+        os.makedirs(os.path.dirname(link), exist_ok=True)
+        os.symlink(os.path.realpath(build), link + ".new")
+        os.rename(link + ".new", link)
+
+    def installed(self, node):
+        return os.path.realpath(self.path(node, INSTALLED) if self.former else BUILD)
+
+    def not_upgraded(self):
+        return [node for node in self.names if self.installed(node) != os.path.realpath(BUILD)]
+
+    def running_builds(self, node):
+        """The folders that the node's guard, daemon and plugin hosts were started from, as the kernel knows it."""
+        found = set()
+        for pid, _ in self.processes(node):
+            with contextlib.suppress(OSError):  # it has ended meanwhile
+                folder, _, name = os.readlink(f"/proc/{pid}/exe").rpartition("/bin/")
+                if name.startswith("mainstay"):
+                    found.add(folder)
+        return found
+
+    def wait_right_builds(self):
+        for node in self.names:
+            wait(lambda: f"{node} runs only {self.installed(node)}; it runs {sorted(self.running_builds(node))}",
+                 lambda: self.running_builds(node) == {self.installed(node)})
 
     # --- asking
 

@@ -67,8 +67,12 @@ class Cluster(Lab):
         self.shared = f"{self.directory}/shared/writers"
         self.probers = []
 
+    def program(self, name):
+        """Where the nodes have it."""
+        return program(name)
+
     def boot_command(self, node):
-        command = [program("mainstay-guard"), "--foreground", "--daemon", program("mainstayd"),
+        command = [self.program("mainstay-guard"), "--foreground", "--daemon", self.program("mainstayd"),
                    "--plugin-dir", self.plugins, "--config-dir", "/etc/mainstay",
                    "--state-dir", "/var/lib/mainstay", "--run-dir", "/run/mainstay", "--log-dir", "/var/log/mainstay",
                    "--node", node, "--reset-command", f"{PROGRAMS}/reset"]
@@ -132,7 +136,7 @@ class Cluster(Lab):
         return Admin(pid)
 
     def hactl(self, node, *arguments, check=True, limit_s=60):
-        return self.run(node, program("hactl"), *arguments, check=check, limit_s=limit_s)
+        return self.run(node, self.program("hactl"), *arguments, check=check, limit_s=limit_s)
 
     def status(self, node=None):
         """Of `node`, or of the first node that answers and has quorum, else of any that answers. None: nobody does."""
