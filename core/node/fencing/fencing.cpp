@@ -74,9 +74,10 @@ void fencing::begin_requested(turn& now) {
         const auto& victim = now.state.nodes.at(target);
         if (now.links.cut_off() && victim.fence_asked_by.empty()) continue;
         begun = request.id;
-        // A late request may be out of date. Only a node that the log still calls lost is fenced (invariant 5).
+        // A late request may be out of date. Only a node that the log still calls lost is fenced (invariant 5). A new
+        // leader commits the requests of a former term before it knows what the other voters hear.
         bool heard = victim.status != cluster::node_status::lost || cluster::has_left(now.state, target) ||
-                     is_spared(now, target, who_hears(now, target, {}));
+                     is_spared(now, target, who_hears(now, target, {})) || is_about_to_return(now, target);
         if (heard && victim.fence_asked_by.empty()) {
             now.submit(cluster::fence_result{request.id, cluster::fence_outcome::cancelled, "", "heard again"});
         } else {

@@ -81,6 +81,12 @@ bool is_spared(const view& now, node_id other, const hearing& heard) {
     return heard.by_majority && !is_deaf(now, other, over);
 }
 
+bool is_about_to_return(const view& now, node_id other) {
+    if (now.is_silent(other) || is_deaf(now, other) || mutated(mutation::fence_what_majority_hears)) return false;
+    return now.raft.leads() ||
+           now.heard.witnesses_until(now.raft.leader(), other, {}, now.times.member_timeout) >= now.at;
+}
+
 namespace {
 
 // The end of the last gap in which this node has heard no majority of the voters.
