@@ -28,5 +28,6 @@ mainstay_manual(cmrunserv node cmhaltserv cmmodnet cmsetresource cmgetresource c
 mainstay_manual(mainstay-arbitrator arbitrator)
 mainstay_manual(cmviewcl node cmgetconf cmeval cmrunpkg cmhaltpkg cmmodpkg cmrunnode cmhaltnode cmruncl cmhaltcl
   cmquerycl cmmakepkg cmcheckconf cmapplyconf cmdeleteconf)
-install(DIRECTORY examples docs DESTINATION ${CMAKE_INSTALL_DOCDIR} USE_SOURCE_PERMISSIONS)
+install(DIRECTORY examples docs DESTINATION ${CMAKE_INSTALL_DOCDIR} USE_SOURCE_PERMISSIONS
+  REGEX /examples/plugins$ EXCLUDE)  # these come with the headers
 include(MainstayPackages)

@@ -62,7 +62,8 @@ class PluginTry(unittest.TestCase):
 
     def test_a_plugin_that_crashes_hangs_or_refuses(self):
         self.assertIn("ended by a signal: Segmentation fault", self.server(status="kill -SEGV $PPID;")[1])
-        self.assertIn("no answer to 'status' in time", self.server("--call-timeout", "3", status="sleep 4;")[1])
+        hang = "while kill -0 $PPID; do sleep 0.1; done;"  # until the plugin's process is ended
+        self.assertIn("no answer to 'status' in time", self.server("--call-timeout", "3", status=hang)[1])
         self.assertRegex(self.tried("init-script", "scrpit=x")[1], "WRONG  make an instance: .*scrpit")
 
     def test_a_fencing_device_that_does_not_switch(self):
@@ -70,6 +71,29 @@ class PluginTry(unittest.TestCase):
                                 "status_command=true", "--call-timeout", "3", "--node", "node2", "--yes")
         self.assertEqual(code, 1)
         self.assertIn("WRONG  off", said)
+
+
+class Template(unittest.TestCase):
+    def run_well(self, *argv, **more):
+        run = subprocess.run(argv, capture_output=True, text=True, timeout=600, stdin=subprocess.DEVNULL, **more)
+        self.assertEqual(run.returncode, 0, run.stdout + run.stderr)
+        return run.stdout
+
+    def test_the_examples_build_with_the_installed_headers_and_keep_the_rules(self):
+        top = self.enterContext(tempfile.TemporaryDirectory())
+        self.run_well("cmake", "--install", BUILD, "--component", "dev", "--prefix", f"{top}/usr")
+        self.run_well("cmake", "-S", f"{top}/usr/share/doc/mainstay-dev/examples/plugins", "-B", f"{top}/build", "-G",
+                      "Ninja", f"-DCMAKE_PREFIX_PATH={top}/usr", f"-DMAINSTAY_HACTL={BUILD}/bin/hactl",
+                      "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Werror")
+        self.run_well("cmake", "--build", f"{top}/build")
+        said = self.run_well("ctest", "--test-dir", f"{top}/build", "--verbose")
+        for line in ("ok     off: off", "ok     status after the stop: not_running", "0 tests failed out of 2"):
+            self.assertIn(line, said)
+        self.run_well("cmake", "--install", f"{top}/build", "--prefix", f"{top}/local")
+        self.assertEqual(sorted(os.listdir(f"{top}/local/lib/mainstay/plugins")), ["stonith-relay.so", "symlink.so"])
+        flags = self.run_well("pkg-config", "--cflags", "mainstay",
+                              env={**os.environ, "PKG_CONFIG_PATH": f"{top}/usr/share/pkgconfig"})
+        self.assertTrue(os.path.exists(f"{flags.strip().removeprefix('-I')}/mainstay/plugin.hpp"), flags)
 
 
 class OcfAgent(MainstayCase):
