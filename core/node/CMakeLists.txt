@@ -45,6 +45,8 @@ mainstay_library(node
   packages/repairs.cpp
   packages/runner.cpp
   packages/runner_answers.cpp
+  packages/runner_halt.cpp
+  packages/runner_restart.cpp
   packages/script_requests.cpp
   packages/service_watch.cpp
   packages/services.cpp

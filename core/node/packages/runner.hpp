@@ -1,6 +1,7 @@
 // One generation of one package on this node. One loop, go_on(), takes its parts from what is held to what is wanted:
 // for a start, a halt, the undoing of a failed start, a change while it runs, a partial start and a restart in place.
-// runner.cpp has the loop and the wishes, runner_answers.cpp what follows from the end of a step.
+// runner.cpp has the loop and the wishes, runner_answers.cpp what follows from the end of a step. runner_halt.cpp has
+// the wish to halt, and runner_restart.cpp the record for the next daemon.
 #pragma once
 
 #include <set>
@@ -139,12 +140,14 @@ private:
     void begin(step next, effects& out);
     void begin_service_stops(part_kind kind, effects& out);
     void arrived(effects& out);
-    void break_off_starts(effects& out) const;
     [[nodiscard]] bool awaits_services() const;
-    [[nodiscard]] bool resume_start();
     [[nodiscard]] const step* under_way(request_id request) const;
     [[nodiscard]] bool script_may_begin(request_id script) const;
     void tell_if_slow(time_point at);
+
+    // runner_halt.cpp, runner_restart.cpp
+    void break_off_starts(effects& out) const;
+    [[nodiscard]] bool resume_start();
 
     // runner_answers.cpp
     void step_ended(request_id request, const outcome& end, effects& out);
