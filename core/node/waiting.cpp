@@ -94,8 +94,9 @@ std::string waits_in_tie(const view& now, const std::vector<tie_attempt>& attemp
     return {};
 }
 
-std::string waits_for_voters(const view& now, time_point since) {
+std::string waits_for_voters(const view& now, time_point since, const std::set<std::string>& other_key) {
     std::string missing;
+    bool may_be_off = true;
     std::size_t here = 0;
     const auto& set = now.raft.active().back().set;
     for (const auto& member : set.voters) {
@@ -103,14 +104,14 @@ std::string waits_for_voters(const view& now, time_point since) {
             ++here;
         } else {
             missing += (missing.empty() ? "" : ", ") + now.state.node_name(member.node);
+            may_be_off = may_be_off && !other_key.contains(now.state.node_name(member.node));
         }
     }
     auto text = std::to_string(here) + " of " + std::to_string(set.voters.size()) + " voters are here";
     text += (missing.empty() ? ", an election is under way" : ": waiting for " + missing) + seconds(now.at - since);
     if (!missing.empty() && !now.settled() && 2 * here == set.voters.size())
-        text +=
-            "; a node whose service has just started fences nobody. If they stay off: hactl cluster run --certify-down "
-            "NODE";
+        text.append("; a node whose service has just started fences nobody")
+            .append(may_be_off ? ". If they stay off: hactl cluster run --certify-down NODE" : "");
     for (const auto& [id, known] : now.heard.all()) {
         if (now.is_silent(id) || known.last.commit <= now.raft.last_index()) continue;
         return text + "; " + now.state.node_name(id) +
@@ -123,7 +124,7 @@ std::string waits_for_voters(const view& now, time_point since) {
                "was stopped last does not come back\" in the manual";
     // The others do not answer a node that is not in their configuration, so nobody can tell it that it was taken out.
     bool alone = here <= 1 && now.at - since > 10 * now.times.member_timeout;
-    if (alone)
+    if (alone && may_be_off)
         text +=
             ". Nothing comes from them: are they off, is a cable out, does a firewall here close the heartbeat port "
             "(UDP " +
@@ -136,7 +137,7 @@ std::string waits_for_voters(const view& now, time_point since) {
 }  // namespace
 
 std::string waiting_for(const view& now, const ties& tied, const std::string& join_refused,
-                        const std::string& store_trouble) {
+                        const std::string& store_trouble, const std::set<std::string>& other_key) {
     if (auto text = waits_for_admin(now, join_refused, store_trouble)) return *text;
     if (is_led(now)) return "";
     auto since = std::max({now.raft.leader_heard(), now.clock.started_at, now.replicated.led_until()});
@@ -144,7 +145,7 @@ std::string waiting_for(const view& now, const ties& tied, const std::string& jo
         return "its own links, and fences nobody meanwhile: " + now.links.reasons() + seconds(now.at - since);
     if (auto text = waits_in_tie(now, tied.all()); !text.empty()) return text;
     auto old = now.links.has_old_configuration(now);
-    return waits_for_voters(now, since) + (old.empty() ? "" : ". Also, " + old);
+    return waits_for_voters(now, since, other_key) + (old.empty() ? "" : ". Also, " + old);
 }
 
 }  // namespace mainstay::node

@@ -1,11 +1,31 @@
 #include "runtime/admin/link_hints.hpp"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "runtime/admin/hint_words.hpp"
 
 namespace mainstay::runtime {
+
+namespace {
+
+time_point last_heard(const std::vector<link_status>& links, const std::string& name) {
+    auto heard = time_point::min();
+    for (const auto& link : links)
+        for (const auto& peer : link.peers)
+            if (peer.name == name) heard = std::max(heard, peer.heard);
+    return heard;
+}
+
+bool has_working_link_to(const std::vector<link_status>& links, const std::string& name) {
+    return std::any_of(links.begin(), links.end(), [&name](const auto& link) {
+        return !link.local_fault && std::any_of(link.peers.begin(), link.peers.end(),
+                                                [&name](const auto& peer) { return peer.name == name; });
+    });
+}
+
+}  // namespace
 
 std::string heartbeat_port_text(const std::vector<link_status>& links) {
     std::set<std::string> ports;
@@ -16,9 +36,24 @@ std::string heartbeat_port_text(const std::vector<link_status>& links) {
     return "the heartbeat port" + (text.empty() ? text : text + ')');
 }
 
+std::set<std::string> nodes_with_other_key(const std::vector<link_status>& links, time_point now) {
+    constexpr duration lately{10'000'000};
+    std::map<std::string, time_point> unreadable;
+    for (const auto& link : links)
+        for (const auto& peer : link.peers)
+            if (peer.unreadable > now - lately) {
+                auto& newest = unreadable.emplace(peer.name, peer.unreadable).first->second;
+                newest = std::max(newest, peer.unreadable);
+            }
+    std::set<std::string> names;
+    for (const auto& [name, newest] : unreadable)
+        if (last_heard(links, name) < newest - lately) names.insert(name);  // else it has the right key on some link
+    return names;
+}
+
 std::vector<std::string> link_hints(const std::vector<link_status>& links, const std::vector<std::string>& expected,
                                     std::string_view said, time_point now) {
-    constexpr duration lately{10'000'000};
+    const auto unreadable = nodes_with_other_key(links, now);
     std::vector<std::string> out;
     for (const auto& link : links)
         if (link.local_fault && !link.text.empty() && said.find(link.text) == std::string_view::npos)
@@ -26,21 +61,9 @@ std::vector<std::string> link_hints(const std::vector<link_status>& links, const
     const auto faults = std::ssize(out);
     std::string other_key;
     for (const auto& name : expected) {
-        bool known = false;
-        auto heard = time_point::min();
-        auto unreadable = time_point::min();
-        for (const auto& link : links) {
-            for (const auto& peer : link.peers) {
-                if (peer.name != name) continue;
-                known = known || !link.local_fault;
-                heard = std::max(heard, peer.heard);
-                unreadable = std::max(unreadable, peer.unreadable);
-            }
-        }
-        // A node that is heard on any link has the right key.
-        if (unreadable != time_point::min() && now - unreadable < lately && heard < unreadable - lately) {
+        if (unreadable.contains(name)) {
             other_key += (other_key.empty() ? "" : ", ") + name;
-        } else if (known && heard == time_point::min()) {
+        } else if (has_working_link_to(links, name) && last_heard(links, name) == time_point::min()) {
             out.push_back("nothing has come from " + name +
                           " over the heartbeat links as they are now: does mainstay run there, and is " +
                           heartbeat_port_text(links) + " open on both?");
@@ -53,17 +76,6 @@ std::vector<std::string> link_hints(const std::vector<link_status>& links, const
                    "runs to the node that is left out, and restart the service of that one. If hactl cluster key new "
                    "has failed, run it again after that");
     return out;
-}
-
-std::string without_guesses(const std::string& waiting, const std::vector<std::string>& hints) {
-    auto is_of_the_key = [](const std::string& hint) { return hint.starts_with(wrong_key_hint); };
-    if (std::none_of(hints.begin(), hints.end(), is_of_the_key)) return waiting;
-    auto rest = waiting;
-    for (const auto& [first, last] : {std::pair<std::string, std::string>{". If they stay off", "--certify-down NODE"},
-                                      {". Nothing comes from them", "hactl node reset"}})
-        if (const auto from = rest.find(first), to = rest.find(last, from); to != std::string::npos)
-            rest.erase(from, to + last.size() - from);
-    return rest;
 }
 
 }  // namespace mainstay::runtime

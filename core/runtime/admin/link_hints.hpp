@@ -1,6 +1,7 @@
 // Why a node may not be heard, and what to look at: another key and a closed port both look like a cut cable.
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,8 +19,7 @@ namespace mainstay::runtime {
 // "the heartbeat port (UDP 405)"
 [[nodiscard]] std::string heartbeat_port_text(const std::vector<link_status>& links);
 
-// The core knows nothing of keys, so it guesses why voters are missing. This takes its guesses out of `waiting` if a
-// hint says that the key does not fit.
-[[nodiscard]] std::string without_guesses(const std::string& waiting, const std::vector<std::string>& hints);
+// Datagrams come from these nodes that the key of this node does not fit.
+[[nodiscard]] std::set<std::string> nodes_with_other_key(const std::vector<link_status>& links, time_point now);
 
 }  // namespace mainstay::runtime

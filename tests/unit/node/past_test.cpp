@@ -104,6 +104,27 @@ TEST_CASE("a machine that goes by another name than in the log says so") {
     }
 }
 
+TEST_CASE("a node does not guess that a voter is off whose datagrams have another key") {
+    cluster_lab lab;
+    lab.apply({term{1, n1}, consensus::voter_set{.version = 2, .voters = {{n1, store_id{101}}, {n2, store_id{102}}}}});
+    nodes::start_info info;
+    info.name = "n1";
+    info.boot = {2, 1};
+    info.store = store_id{101};
+    info.log.log = lab.log;
+    info.log.commit = lab.index;
+    const nodes::node machine(info, {nodes::at(1), wall_time{1}});
+    auto guesses = [&machine](const char* other_key) {
+        const auto text = machine.waiting_for(nodes::at(60'000), {other_key});
+        INFO(text);
+        CHECK(text.find("waiting for n2") != std::string::npos);
+        return std::pair{text.find("--certify-down") != std::string::npos,
+                         text.find("node reset") != std::string::npos};
+    };
+    CHECK(guesses("n2") == std::pair{false, false});
+    CHECK(guesses("n3") == std::pair{true, true});  // it has no vote
+}
+
 TEST_CASE("no flood pushes a change of the key, a call of a script or a command out of the history") {
     nodes::kept_history history;
     std::uint64_t index = 0;

@@ -94,13 +94,11 @@ TEST_CASE("a flood on all links leaves time for the rest of the daemon, and an o
     CHECK((links.size() == 1 ? idle == 0ms : idle >= 900ms / static_cast<int>(links.size() + 1)));
 }
 
-TEST_CASE("a node with another key does not guess that the others are off") {
-    const std::string waits = "1 of 2 voters are here: waiting for n2. Nothing comes from them: hactl node reset; more";
-    const time_point now{std::chrono::seconds(100)};
-    auto said = [&](time_point unreadable) {
-        const runtime::link_status link{.peers = {{"n2", time_point::min(), unreadable}}};
-        return runtime::without_guesses(waits, runtime::link_hints({link}, {"n2"}, waits, now));
-    };
-    CHECK(said(now) == "1 of 2 voters are here: waiting for n2; more");
-    CHECK(said(time_point::min()) == waits);
+TEST_CASE("a node has another key if nothing readable has come from it lately") {
+    using namespace std::chrono_literals;
+    const time_point now{100s};
+    const auto none = time_point::min();
+    const runtime::link_status one{.peers = {{"n2", none, now}, {"n3", none, now}, {"n4", none, now - 11s}}};
+    const runtime::link_status two{.peers = {{"n2", now - 11s, none}, {"n3", now - 1s, none}, {"n5", none, none}}};
+    CHECK(runtime::nodes_with_other_key({one, two}, now) == std::set<std::string>{"n2"});
 }
